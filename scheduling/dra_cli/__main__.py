@@ -11,9 +11,9 @@ from importlib import import_module
 from pathlib import Path
 from typing import TextIO
 
+from dra_cli import shell_completion
 from dra_cli.arguments import ALL_COMMANDS, parser
-from dra_cli.commands.completion import run as completion
-from dra_cli.commands.own_commands import COMPLETE
+from dra_cli.commands.completion import COMPLETE
 from dra_cli.terminal.escaping import EscapingStream
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 
@@ -51,7 +51,7 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 def _run(argv: Sequence[str]) -> int:
     if argv and argv[0] == COMPLETE:
-        return completion.main(argv[1:])
+        return shell_completion.main(argv[1:])
     arguments = _parser(_program()).parse_args(argv)
     # Help and mistyped words need not wait for what the commands import.
     module, function = COMMANDS[arguments.command].split(":")

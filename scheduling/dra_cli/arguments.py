@@ -5,30 +5,44 @@ import sys
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from dra_cli.commands import cluster_commands, file_commands, own_commands, setup_commands
-from dra_cli.commands.command import Command, add_connection
-from dra_cli.sources.scheduler_flags import add_gpu, topology_args_of
-
-__all__ = ["ALL_COMMANDS", "add_gpu", "command_parsers", "parser", "topology_args_of"]
+from dra_cli.commands.check.flags import CHECK
+from dra_cli.commands.claims.flags import CLAIMS
+from dra_cli.commands.command import Command
+from dra_cli.commands.completion import COMPLETION
+from dra_cli.commands.devices.flags import DEVICES
+from dra_cli.commands.doctor.flags import DOCTOR
+from dra_cli.commands.dump.flags import DUMP
+from dra_cli.commands.explain.flags import EXPLAIN
+from dra_cli.commands.gangs.flags import GANGS
+from dra_cli.commands.install.flags import INSTALL
+from dra_cli.commands.instancetype.flags import INSTANCETYPE
+from dra_cli.commands.nodeclaims.flags import NODECLAIMS
+from dra_cli.commands.queues.flags import QUEUES
+from dra_cli.commands.replay.flags import REPLAY
+from dra_cli.commands.shared_flags import add_connection
+from dra_cli.commands.simulate.flags import SIMULATE
+from dra_cli.commands.uninstall.flags import UNINSTALL
+from dra_cli.commands.version import VERSION, version_text
+from dra_cli.ui.flags import UI
 
 ALL_COMMANDS = (
-    file_commands.SIMULATE,
-    file_commands.CHECK,
-    file_commands.REPLAY,
-    cluster_commands.EXPLAIN,
-    cluster_commands.DEVICES,
-    cluster_commands.CLAIMS,
-    cluster_commands.QUEUES,
-    cluster_commands.GANGS,
-    cluster_commands.NODECLAIMS,
-    cluster_commands.UI,
-    cluster_commands.INSTANCETYPE,
-    cluster_commands.DUMP,
-    setup_commands.INSTALL,
-    setup_commands.UNINSTALL,
-    setup_commands.DOCTOR,
-    own_commands.COMPLETION,
-    own_commands.VERSION,
+    SIMULATE,
+    CHECK,
+    REPLAY,
+    EXPLAIN,
+    DEVICES,
+    CLAIMS,
+    QUEUES,
+    GANGS,
+    NODECLAIMS,
+    UI,
+    INSTANCETYPE,
+    DUMP,
+    INSTALL,
+    UNINSTALL,
+    DOCTOR,
+    COMPLETION,
+    VERSION,
 )
 LATER_FLAGS = (
     {"--example", "--filename", "--kubeconfig", "--now", "--selector", "--watch", "--all-namespaces"},
@@ -52,7 +66,7 @@ class _Version(argparse.Action):
         values: str | Sequence[object] | None,  # noqa: ARG002 - argparse's signature
         option_string: str | None = None,  # noqa: ARG002 - argparse's signature
     ) -> None:
-        sys.stdout.write(own_commands.version_text(parser.prog))
+        sys.stdout.write(version_text(parser.prog))
         parser.exit()
 
 

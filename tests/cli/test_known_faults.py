@@ -8,10 +8,11 @@ from pathlib import Path
 import pytest
 
 from dra_cases.case_files import load_yaml
+from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import load
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
-from dra_cli.simulation.simulated_provider import Catalogue, Provider
+from dra_cli.simulation.cluster import SimulatedCluster
+from dra_cli.simulation.provider import Provider
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from dra_checkout import ROOT, project_files
-from dra_cli.commands.uninstall.run import INSTALLED
+from dra_cli.manifests.shipped_files import INSTALLED
 from dra_controlplane.client import Json
 from dra_controlplane.installation import resources
 from dra_manifests.chart import WITHOUT_CRDS, render

@@ -1,10 +1,11 @@
-"""What a command of `dra` consists of, and the flags that commands share with kubectl."""
+"""What a command of `dra` consists of, and its exit codes."""
 
 import argparse
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-FORMATS = ("table", "wide", "json", "yaml")
+READ_ONLY = "Reads the cluster of the kubeconfig or, in a pod, of the service account, and changes nothing."
+DONE, SAYS_NO = 0, 1
 
 
 class Command(NamedTuple):
@@ -23,22 +24,3 @@ class Command(NamedTuple):
     add_arguments: Callable[[argparse.ArgumentParser], None] | None = None
     settle: Callable[[argparse.Namespace], None] | None = None
     notes: str = ""
-
-
-def add_connection(command: argparse.ArgumentParser) -> None:
-    """Add the flags that choose a cluster. Every command takes them, so that an alias may hold them."""
-    group = command.add_argument_group("global options")
-    group.add_argument("--kubeconfig", metavar="FILE", help="the kubeconfig (default: $KUBECONFIG, or ~/.kube/config)")
-    group.add_argument("--context", metavar="NAME", help="the context of the kubeconfig (default: the current one)")
-
-
-def add_output(command: argparse.ArgumentParser, formats: Sequence[str] = FORMATS) -> None:
-    """Add `-o`, whose value `output.emit` takes."""
-    command.add_argument(
-        "-o", "--output", choices=formats, help="the format (default: table on a terminal, otherwise json)"
-    )
-
-
-def add_namespace(command: argparse.ArgumentParser, meaning: str, default: str | None = None) -> None:
-    """Add `-n`."""
-    command.add_argument("-n", "--namespace", metavar="NAMESPACE", default=default, help=meaning)

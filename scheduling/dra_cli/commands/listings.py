@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, NamedTuple, TextIO
 
+from dra_cli.commands.command import DONE
 from dra_cli.sources.snapshots import Kinds, ReadScope, Snapshot, snapshots
 from dra_cli.terminal.output import Block, RunningOutput, emit
 from dra_cli.terminal.problems import UnusableInputError
 
-DONE = 0
 LONGEST_PAUSE_SECONDS = 2.0
 Item = Mapping[str, Any]
 

@@ -11,6 +11,29 @@ WEB_VIEW_EXAMPLE = _PACKAGE / "ui/example.json.gz"
 """A dump of a busy cluster, which `make example` writes."""
 OTHER_OWNERS = {"kai": ("scheduling.run.ai", "kai.scheduler"), "karpenter": ("karpenter.sh",)}
 """The programs that may have installed some of the CRDs, and the API groups of these."""
+PART_OF = "app.kubernetes.io/part-of"
+PROJECT = "dra-scheduler"
+DEFINITION = "CustomResourceDefinition"
+INSTALLED = (
+    ("apps/v1", "Deployment", "deployments"),
+    ("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
+    ("v1", "Service", "services"),
+    ("v1", "ServiceAccount", "serviceaccounts"),
+    ("rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),
+    ("rbac.authorization.k8s.io/v1", "Role", "roles"),
+    ("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "clusterrolebindings"),
+    ("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles"),
+    ("flowcontrol.apiserver.k8s.io/v1", "FlowSchema", "flowschemas"),
+    ("scheduling.k8s.io/v1", "PriorityClass", "priorityclasses"),
+    ("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings"),
+    ("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy", "mutatingadmissionpolicies"),
+    ("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings"),
+    ("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies"),
+    ("resource.k8s.io/v1", "ResourceClaimTemplate", "resourceclaimtemplates"),
+    ("apiextensions.k8s.io/v1", DEFINITION, "customresourcedefinitions"),
+    ("v1", "Namespace", "namespaces"),
+)
+"""The kinds of `dra install` and of the kustomizations, and the operator's templates, in the order of deletion."""
 
 
 def owner_of(group: str) -> str:

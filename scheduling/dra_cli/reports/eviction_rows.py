@@ -2,17 +2,28 @@
 
 from collections.abc import Sequence
 
-from dra_cli.simulation.simulated_evictions import PodEviction
+import msgspec
+
 from dra_cli.terminal.output import Table
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.search.victim_search import Victims
 
 SHOWN = 5
+
+
+class PodEviction(msgspec.Struct, frozen=True, kw_only=True):
+    """A pod is evicted, for a `preemptor` if there is one. `time` is in seconds since 1970."""
+
+    pod: Pod
+    reason: str
+    time: float
+    preemptor: ObjectKey | None = None
 
 
 class VictimChoice(Value, frozen=True, kw_only=True):

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator, Sequence
 
-from dra_cli.reports.explain.request_cells import COUNT_HEADERS, count_cells
+from dra_cli.emulation.instance_catalogue import Catalogue
+from dra_cli.reports.explain.request_cells import COUNT_HEADERS, count_cells, request_in_plain_values
 from dra_cli.reports.host_views import ProvisioningExplanation, TypeGroup
-from dra_cli.simulation.simulated_provider import Catalogue
 from dra_cli.terminal.output import Block, Table, paragraph
 from dra_scheduling.basics.reasons import FoldedReason, fold
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
@@ -122,3 +122,43 @@ def _claim_row(claim: NodeClaim, catalogue: Catalogue) -> tuple[str, ...]:
 def reasons_text(reasons: Sequence[FoldedReason]) -> str:
     """Return reasons in one line."""
     return "; ".join(reason.message for reason in reasons)
+
+
+def supply_in_plain_values(explanation: ProvisioningExplanation) -> dict[str, object]:
+    """Return the explanation as JSON has it."""
+    miss = explanation.nearest_miss
+    return {
+        "nodeClaims": [
+            {"name": host.name, "fits": host.refusal is None, "reasons": _reasons(fold([host.refusal]))}
+            if host.refusal is not None
+            else {"name": host.name, "fits": True, "reasons": []}
+            for host in explanation.hosts
+        ],
+        "instanceTypes": [group_in_plain_values(group) for group in explanation.groups],
+        "refusals": _reasons(fold(explanation.refusals)),
+        "nearestMiss": None
+        if miss is None
+        else {
+            "nodePool": miss.view.node_pool,
+            "instanceType": miss.view.name,
+            "reasons": _reasons(miss.reasons),
+        },
+    }
+
+
+def group_in_plain_values(group: TypeGroup) -> dict[str, object]:
+    """Return types that look the same as JSON has them."""
+    return {
+        "nodePool": group.view.node_pool,
+        "instanceType": group.view.name,
+        "count": len(group.names),
+        "names": list(group.names),
+        "price": group.view.price,
+        "fits": group.fits,
+        "reasons": _reasons(group.reasons),
+        "requests": [request_in_plain_values(each) for each in group.view.requests],
+    }
+
+
+def _reasons(folded: tuple[FoldedReason, ...]) -> list[dict[str, object]]:
+    return [{"reason": item.reason, "message": item.message} for item in folded]

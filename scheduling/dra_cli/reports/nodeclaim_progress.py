@@ -1,18 +1,22 @@
 """What NodeClaims are, and what each of them waits for."""
 
 from collections.abc import Iterable, Iterator
-from datetime import UTC, datetime
+from datetime import datetime
 
 import msgspec
 
+from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.reports.host_tables import types_of
+from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, NODE_POOL_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.inventory import nominees_of
-from dra_scheduling.model.crds.instancetypes import Failure
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
+from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices, shut_by
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     CONSOLIDATABLE,
@@ -97,11 +101,6 @@ def age_text(since: str, now: str) -> str:
     return f"{max(seconds, 0) // unit[0]}{unit[1]}"
 
 
-def time_now() -> str:
-    """Return the time of day, RFC 3339."""
-    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
 def phase_of(claim: NodeClaim) -> str:
     """Return the last step that the NodeClaim has reached, or that it has failed or is being deleted."""
     if claim.metadata.is_deleting:
@@ -178,3 +177,48 @@ def _missing(claim: NodeClaim, node: Node | None, expanded: Expanded | None, sli
 def _holds(claim: NodeClaim, kind: str) -> bool:
     condition = claim.condition(kind)
     return condition is not None and condition.is_true
+
+
+def concerns(claim: NodeClaim, namespace: str | None) -> bool:
+    """Whether the NodeClaim was made for a pod of the namespace; None stands for all."""
+    return namespace is None or any(nominee.key.namespace == namespace for nominee in nominees_of(claim))
+
+
+def progress_of(snapshot: Snapshot, claim: NodeClaim) -> NodeClaimProgress:
+    """Return where a NodeClaim stands."""
+    around = NodeClaimSurroundings(snapshot.cluster, snapshot.kept(_local_slices), snapshot.now)
+    return nodeclaim_progress(claim, _launched_type(snapshot, claim), around)
+
+
+def gate_of(snapshot: Snapshot, claim: NodeClaim) -> dict[str, str]:
+    """Return the drivers that the initialization gate asks for, each with what it lacks, if anything."""
+    state, slices = snapshot.cluster.node_of(claim), snapshot.kept(_local_slices)
+    drivers = gate_drivers(claim, _launched_type(snapshot, claim))
+    if state is None:
+        return dict.fromkeys(drivers, "the node is not registered")
+    return {one: shut.message if (shut := shut_by((one,), state.node.name, slices)) else "" for one in drivers}
+
+
+def _launched_type(snapshot: Snapshot, claim: NodeClaim) -> Expanded | None:
+    named, catalogue = claim.metadata.labels.get(INSTANCE_TYPE_LABEL), snapshot.kept(_catalogue, InstanceType)
+    return None if named is None else catalogue.called(named, claim.spec.node_class_ref.name)
+
+
+def _catalogue(snapshot: Snapshot) -> Catalogue:
+    return Catalogue(snapshot.cluster)
+
+
+def _local_slices(snapshot: Snapshot) -> NodeSlices:
+    """Return the slices by node, which follow the snapshot from now on."""
+    slices = NodeSlices(snapshot.arguments.features)
+
+    def follow(kind: type, key: ObjectKey, _before: object, now: object) -> None:
+        if isinstance(now, ResourceSlice):
+            slices.apply(now)
+        elif kind is ResourceSlice:
+            slices.remove(key.name)
+
+    for value in snapshot.by_key(ResourceSlice).values():
+        slices.apply(value)
+    snapshot.watchers.append(follow)
+    return slices

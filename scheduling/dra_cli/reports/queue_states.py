@@ -43,6 +43,10 @@ class QueueAmounts(msgspec.Struct, frozen=True, kw_only=True):
         return max(self.quota - self.allocated, 0) if self.quota < INFINITE else 0
 
 
+UNSEEN_QUEUES = "You may not list Queues. An administrator allows it by binding the ClusterRole dra-queue-reader."
+AS_WRITTEN = "Amounts are from the status of the Queues. Only the waiting jobs that you may see are shown."
+
+
 class QueueSummary(msgspec.Struct, frozen=True, kw_only=True):
     """A Queue, or a name that pods use for one. `path` goes up to the top, and is empty if that is not reached."""
 

@@ -1,34 +1,31 @@
 """`dra simulate`: schedules all pending pods of the input, and plans nodes for those that do not fit."""
 
+import argparse
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto
 from math import inf
 
 import msgspec
 
-from dra_cli.commands.gangs.run import GangRecord, gang_record
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.instance_catalogue import Catalogue
+from dra_cli.emulation.loaded_manifests import World, complete, strictly
 from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
-from dra_cli.reports.eviction_rows import VictimChoice
-from dra_cli.reports.gang_states import GangState, gang_states
-from dra_cli.reports.volume_claims import VolumeRow, volume_rows
-from dra_cli.simulation.simulated_cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
-from dra_cli.simulation.simulated_evictions import PodEviction
-from dra_cli.simulation.simulated_provider import Catalogue, Provider
+from dra_cli.manifests.load import Loaded
+from dra_cli.reports.simulation_result import Left, Simulation
+from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
+from dra_cli.simulation.provider import Provider
+from dra_cli.sources.eviction_flags import eviction_of
+from dra_cli.sources.scheduler_flags import topology_args_of
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.fit.scoring.profiles import PACK
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.state.assignments import Assignment, Nominated
 from dra_scheduling.wire import KubernetesObject, key_of
-
-Left = Unschedulable | Waiting | OutOfBudget
 
 
 class Whose(Enum):
@@ -43,44 +40,6 @@ class Nodes(Enum):
 
     PLANNED = auto()
     LAUNCHED = auto()
-
-
-class Simulation(msgspec.Struct, frozen=True, kw_only=True):
-    """What came of it: decisions by pod name, and figures. `cluster` is the cluster with all decisions counted.
-
-    A pod is in one of `assignments`, `nominations` and `pending`. `node_claims` were made, changed or brought up.
-    """
-
-    assignments: tuple[Assignment, ...]
-    nominations: tuple[Nominated, ...] = ()
-    pending: tuple[Left, ...]
-    node_claims: tuple[NodeClaim, ...] = ()
-    evictions: tuple[PodEviction, ...] = ()
-    choices: tuple[VictimChoice, ...] = ()
-    start: float = 0.0
-    """When it began, in seconds since 1970."""
-    cluster: Cluster
-    pods: int
-    nodes: int
-    steps: int
-    published: frozenset[DeviceID]
-    allocated: frozenset[DeviceID]
-
-    @property
-    def gangs(self) -> list[GangRecord]:
-        """The `gang_states` as JSON has them."""
-        return list(map(gang_record, self.gang_states))
-
-    @property
-    def gang_states(self) -> list[GangState]:
-        """The PodGroups as they are in the end."""
-        waiting: tuple[PodCondition, ...] = (*self.nominations, *self.pending)
-        return gang_states(self.cluster, {one.pod.key: one for one in waiting})
-
-    @property
-    def volumes(self) -> list[VolumeRow]:
-        """The volumes of the placed pods that have a PersistentVolumeClaim."""
-        return [row for one in self.assignments for row in volume_rows(self.cluster.volumes, one.pod, one.volumes)]
 
 
 def simulate(  # noqa: PLR0913 - independent options, each with a default
@@ -196,3 +155,20 @@ def _published(specs: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
         if spec.pool.generation == newest[key]
         for device in spec.devices
     )
+
+
+def is_strict(arguments: argparse.Namespace) -> bool:
+    """Whether `--validate strict` is given. Programs of earlier releases build arguments without the flag."""
+    return vars(arguments).get("validate") == "strict"
+
+
+def world_of(loaded: Loaded, arguments: argparse.Namespace) -> World:
+    """Return the objects of the input, with the settings that the flags give."""
+    world = complete(
+        loaded, arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names, gpu=arguments.gpu
+    )
+    world = msgspec.structs.replace(world, topology_args=topology_args_of(arguments), eviction=eviction_of(arguments))
+    for name in ("reservation_seconds", "ready_seconds", "replacement_seconds", "close_attributes"):
+        if (value := vars(arguments).get(name)) is not None:
+            world = msgspec.structs.replace(world, **{name: value})
+    return strictly(world) if is_strict(arguments) else world

@@ -4,6 +4,7 @@ import argparse
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from datetime import UTC, datetime
 from enum import Enum, auto
 from functools import cached_property
 from pathlib import Path
@@ -13,7 +14,6 @@ from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.emulation.workload_controllers import Workload
 from dra_cli.manifests.load import SUFFIXES, load
-from dra_cli.reports.nodeclaim_progress import time_now
 from dra_cli.sources.scheduler_flags import topology_args_of
 from dra_cli.sources.shard_filter import ShardSight, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -254,3 +254,8 @@ def _of_files(arguments: argparse.Namespace) -> Snapshot:
     snapshot.now, snapshot.problems, snapshot.workloads = world.now, world.problems, world.workloads
     snapshot.add(world.objects)
     return snapshot
+
+
+def time_now() -> str:
+    """Return the time of day, RFC 3339."""
+    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")

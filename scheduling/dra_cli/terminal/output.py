@@ -9,6 +9,7 @@ from dra_cli.terminal.escaping import escaped, escaped_json
 from dra_cli.terminal.yaml_writing import write_yaml
 
 GAP = "   "
+SHOWN = 3
 
 
 class Table(msgspec.Struct, frozen=True, kw_only=True):
@@ -167,3 +168,9 @@ def _draw(blocks: Sequence[Block], stream: TextIO) -> None:
             # Brackets in a message are not markup.
             drawn.add_row(*[part for cell in row for part in ("", text.Text(cell))][1:])
         terminal.print(drawn)
+
+
+def some_of(names: Sequence[str]) -> str:
+    """Return the first few of a list, and how many more there are."""
+    more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
+    return ", ".join(names[:SHOWN]) + more

@@ -5,7 +5,7 @@ from functools import partial
 from itertools import groupby
 from typing import NamedTuple
 
-from dra_cli.commands.claims.run import claim_report
+from dra_cli.reports.claim_report import claim_report
 from dra_cli.reports.device_census import DeviceCounts, added_counts
 from dra_cli.reports.device_racks import NodeRack, natural_order, node_racks
 from dra_cli.reports.device_report import NETWORK, DevicesOfNode, device_report, node_devices

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from dra_cli.commands.claims.run import claim_report
+from dra_cli.reports.claim_report import claim_report
 from dra_cli.reports.device_census import DeviceEntry, claim_queue
 from dra_cli.reports.device_racks import NodeRack, node_racks
 from dra_cli.reports.device_report import claims_in, device_report, entries_in, is_reserved_by, node_devices

@@ -2,9 +2,9 @@
 
 from collections import Counter
 
-from dra_cli.commands.nodeclaims.run import concerns, fate_of, fate_rows, gate_of, progress_of
 from dra_cli.reports.host_tables import types_of
-from dra_cli.reports.nodeclaim_progress import DELETING, FAILED, PLANNED, phase_of
+from dra_cli.reports.nodeclaim_progress import DELETING, FAILED, PLANNED, concerns, gate_of, phase_of, progress_of
+from dra_cli.reports.nominated_pods import fate_of, fate_rows
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering
 from dra_cli.ui.queue_pages import queue_test

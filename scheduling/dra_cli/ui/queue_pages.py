@@ -6,14 +6,21 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import NamedTuple
 
-from dra_cli.commands.queues.device_hours import recorded_usage, summed_hours
-from dra_cli.commands.queues.run import AS_WRITTEN, UNSEEN_QUEUES
 from dra_cli.reports.device_report import device_report
+from dra_cli.reports.device_usage import recorded_usage, summed_hours
 from dra_cli.reports.job_summaries import PHASES, CauseTotal, JobSummaries, JobSummary, cause_totals, job_summaries
 from dra_cli.reports.jobs_of_model import jobs_of_model
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import bounded_places
-from dra_cli.reports.queue_states import QueueAmounts, QueueSummary, queue_loans, seen_queue_states, tree_lines
+from dra_cli.reports.queue_states import (
+    AS_WRITTEN,
+    UNSEEN_QUEUES,
+    QueueAmounts,
+    QueueSummary,
+    queue_loans,
+    seen_queue_states,
+    tree_lines,
+)
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering
 from dra_scheduling.model.crds.podgroups import LinePlace

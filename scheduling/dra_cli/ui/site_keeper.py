@@ -13,8 +13,8 @@ from functools import partial
 from http import HTTPStatus
 from typing import TypeVar
 
-from dra_cli.reports.nodeclaim_progress import time_now
 from dra_cli.sources.live_cluster import Change
+from dra_cli.sources.snapshots import time_now
 from dra_cli.ui.page_contract import PageError, PageRequest
 from dra_cli.ui.routes import ROUTES
 from dra_cli.ui.web_site import HtmlPage, PageNotice, WebSite

@@ -4,9 +4,9 @@ import argparse
 import re
 from collections.abc import Iterator
 
+from dra_cli.simulation.whatif.question_and_answer import PASTED, PodProspect, WhatIfAnswer, WhatIfQuestion
+from dra_cli.simulation.whatif.runner import WhatIfRunner, budget_for
 from dra_cli.simulation.whatif.sample_manifests import SAMPLES, sample_text
-from dra_cli.simulation.whatif.whatif_runner import WhatIfRunner, budget_for
-from dra_cli.simulation.whatif.whatif_values import PASTED, PodProspect, WhatIfAnswer, WhatIfQuestion
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.label_selectors import DNS_LABEL
 from dra_cli.terminal.output import counted

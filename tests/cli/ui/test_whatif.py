@@ -19,13 +19,13 @@ from dra_cli.__main__ import main
 from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import load_text
 from dra_cli.manifests.shipped_files import ROOT, WEB_VIEW_EXAMPLE
+from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.simulate import settings_of
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
 from dra_cli.simulation.whatif.manifest_effect import MOST_TRIES, answers
 from dra_cli.simulation.whatif.pasted_manifest import beside, pasted_objects
+from dra_cli.simulation.whatif.question_and_answer import PodProspect, WhatIfDepth, WhatIfQuestion
+from dra_cli.simulation.whatif.runner import BUSY, MOST_ASKERS, REPLACED, WORKER, WhatIfRunner
 from dra_cli.simulation.whatif.sample_manifests import SAMPLES, sample_text
-from dra_cli.simulation.whatif.whatif_runner import BUSY, MOST_ASKERS, REPLACED, WORKER, WhatIfRunner
-from dra_cli.simulation.whatif.whatif_values import PodProspect, WhatIfDepth, WhatIfQuestion
 from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.basics.features import DEFAULT_FEATURES
 from dra_scheduling.model.pods import Node

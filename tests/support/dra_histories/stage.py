@@ -5,9 +5,9 @@ from math import inf
 
 from msgspec.structs import replace
 
-from dra_cli.simulation.simulated_api import SimulatedApi
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
-from dra_cli.simulation.simulated_evictions import SimulatedEvictions
+from dra_cli.simulation.api_server import SimulatedApi
+from dra_cli.simulation.cluster import SimulatedCluster
+from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import FAULT
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler

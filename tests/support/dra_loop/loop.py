@@ -5,7 +5,7 @@
 
 from collections.abc import Iterable
 
-from dra_cli.simulation.simulated_api import SimulatedApi
+from dra_cli.simulation.api_server import SimulatedApi
 from dra_loop.bare_loop import BareLoop
 from dra_scheduling.cycle.events import NodeClaimWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.recording.file_format import header_line, read_header

@@ -10,8 +10,8 @@ from dra_cases.command import as_list, dra
 from dra_cases.invariants import SPARE_NODE, accounts, assert_consistent, quiet_cycles
 from dra_cases.recount import assert_charges
 from dra_cli.commands.simulate.json_output import result_of
+from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.simulate import simulation_of
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
 from dra_scenarios.scenario import Observed, Scenario, Step, amounts, devices_of
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import Decisions

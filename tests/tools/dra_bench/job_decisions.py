@@ -10,7 +10,7 @@ from dra_bench.report import Say, Table, is_chosen
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.shorthand import Json
 from dra_cases.victim_fleets import GPUS, full, impossible_gang, scattered, single_jobs, with_gangs
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS

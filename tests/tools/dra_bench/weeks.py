@@ -17,7 +17,7 @@ from dra_builders import manifests
 from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import Loaded, Manifest
 from dra_cli.simulation.job_replay.player import play
-from dra_cli.simulation.job_replay.replay_result import ReplayResult
+from dra_cli.simulation.job_replay.result import ReplayResult
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.wire import KubernetesObject

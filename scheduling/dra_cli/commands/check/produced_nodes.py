@@ -3,7 +3,8 @@
 from collections.abc import Iterator, Mapping
 
 from dra_cli.commands.check.findings import Remarks, warning
-from dra_cli.commands.instancetype.running_machines import (
+from dra_cli.emulation.loaded_manifests import World
+from dra_cli.reports.running_machines import (
     MEMORY,
     DriverItem,
     RunningMachine,
@@ -12,7 +13,6 @@ from dra_cli.commands.instancetype.running_machines import (
     is_near,
     name_differences,
 )
-from dra_cli.emulation.loaded_manifests import World
 from dra_cli.terminal.output import counted
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.requirements import ZONE_LABEL

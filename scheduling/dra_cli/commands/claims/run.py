@@ -1,18 +1,19 @@
 """`dra claims`: ResourceClaims with what they ask for, what they have and who uses them."""
 
+import argparse
 from collections.abc import Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import Any
 
-from dra_cli.commands.listings import Item, Listing
-from dra_cli.reports.device_census import results_of
+from dra_cli.commands.listings import Item, Listing, run_listing
+from dra_cli.reports.claim_report import ClaimReport, claim_report
 from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.sources.snapshots import Snapshot
-from dra_cli.terminal.kind_words import Named
+from dra_cli.sources.snapshots import ReadScope, Snapshot
+from dra_cli.terminal.kind_words import Named, means
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
-from dra_scheduling.model.claims import ALL_DEVICES, DeviceSubRequest, ExactDeviceRequest, ResourceClaim
-from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
 
 HEADERS = ("CLAIM", "STATE", "DEVICES", "CONSUMERS", "AGE", "CLASSES", "NODE")
@@ -20,50 +21,11 @@ REQUEST_HEADERS = ("CLAIM", "REQUEST", "CLASS", "COUNT", "SELECTORS", "DEVICES")
 SHOWN = 5
 
 
-class RequestReport(NamedTuple):
-    """One request or alternative of a claim, with the devices that it got."""
-
-    name: str
-    device_class: str
-    wanted: int | str
-    selectors: tuple[str, ...]
-    devices: tuple[DeviceID, ...]
-
-
-class ClaimReport(NamedTuple):
-    """What a claim asks for, what it has and who uses it. `consumers` are pairs of resource and name."""
-
-    key: ObjectKey
-    state: str
-    created: str
-    devices: tuple[DeviceID, ...]
-    consumers: tuple[tuple[str, str], ...]
-    nodes: tuple[str, ...]
-    requests: tuple[RequestReport, ...]
-
-
-def claim_report(claim: ResourceClaim) -> ClaimReport:
-    """Return the report of one claim."""
-    selector = claim.status.allocation.node_selector if claim.status.allocation else None
-    terms, results = selector.node_selector_terms if selector else (), results_of(claim)
-    requests = (
-        RequestReport(
-            name,
-            wanted.device_class_name,
-            ALL_DEVICES if wanted.mode == ALL_DEVICES else wanted.wanted,
-            tuple(one.cel.expression for one in wanted.selectors if one.cel is not None),
-            tuple(result.device_id for result in results if result.request == name),
-        )
-        for name, wanted in _requests(claim)
-    )
-    return ClaimReport(
-        key=claim.key,
-        state=_state(claim),
-        created=claim.metadata.creation_timestamp,
-        devices=tuple(result.device_id for result in results),
-        consumers=tuple((user.resource, user.name) for user in claim.status.reserved_for),
-        nodes=tuple(name for term in terms for field in term.match_fields for name in field.values),
-        requests=tuple(requests),
+def run_claims(arguments: argparse.Namespace) -> int:
+    """List claims with what they have and who uses them. Raises `UnusableInputError`."""
+    is_of_pod = means((arguments.name or "").rpartition("/")[0], "Pod")
+    return run_listing(
+        arguments, claim_listing, (ResourceClaim, Pod) if is_of_pod else (ResourceClaim,), scope=ReadScope.NAMESPACE
     )
 
 
@@ -127,22 +89,6 @@ def _item(claim: ClaimReport, *, is_detailed: bool) -> Item:
             for one in claim.requests
         ]
     return item
-
-
-def _state(claim: ResourceClaim) -> str:
-    if claim.metadata.is_deleting:
-        return "deleting"
-    if claim.status.allocation is None:
-        return "pending"
-    return "reserved" if claim.status.reserved_for else "allocated"
-
-
-def _requests(claim: ResourceClaim) -> Iterator[tuple[str, ExactDeviceRequest | DeviceSubRequest]]:
-    """Yield each request, or each of its alternatives, by the name that an allocation gives it."""
-    for request in claim.spec.devices.requests:
-        if request.exactly is not None:
-            yield request.name, request.exactly
-        yield from ((f"{request.name}/{one.name}", one) for one in request.first_available)
 
 
 def _row(claim: ClaimReport, item: Item, now: str) -> tuple[str, ...]:

@@ -1,9 +1,10 @@
 """`dra devices`: used and free devices by model and by node, and each device with who has it."""
 
+import argparse
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_cli.commands.listings import Item, Listing
+from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.reports.device_census import DRA, DeviceEntry, counts_of
 from dra_cli.reports.device_report import device_report
 from dra_cli.reports.fault_rows import fault_records, faults_table
@@ -12,6 +13,12 @@ from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 
 GROUPS = {"model": ("model", "driver"), "node": ("node", "model", "driver")}
 COUNTS = ("total", "used", "free")
@@ -38,6 +45,12 @@ class _Sums(NamedTuple):
     def table_with(self, entries: Iterable[DeviceEntry]) -> Table:
         touched = {_group_of(one, self.fields) for one in entries}
         return self.table(name for name in self.items if name in touched)
+
+
+def run_devices(arguments: argparse.Namespace) -> int:
+    """List devices with who has them, and their sums by model and node. Raises `UnusableInputError`."""
+    optional = (Node, Pod, DeviceTaintRule, DeviceClass, HoldSet, BindRequest)
+    return run_listing(arguments, device_listing, (ResourceClaim, ResourceSlice), optional)
 
 
 def device_listing(snapshot: Snapshot) -> Listing:

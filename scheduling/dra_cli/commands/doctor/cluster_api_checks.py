@@ -7,10 +7,11 @@ from http import HTTPStatus
 
 import msgspec
 
-from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.api.cluster_api_kinds import CORE_VERSION, ClonedKind, cloned_version, collection_in

@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator, Mapping
 
-from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation, is_ours
 from dra_cli.commands.install.run import documents_of
 from dra_cli.manifests.shipped_files import crd_files, owner_of
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import APPLY_CRDS, optional, unserved

@@ -5,10 +5,10 @@ from collections.abc import Iterator, Sequence
 from functools import reduce
 
 from dra_cli.commands.check.offer import OfferedDevices, programs_of
-from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
-from dra_cli.terminal.output import counted
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.features import Features
 from dra_scheduling.devices import INCOMPLETE, PoolIndex

@@ -1,11 +1,8 @@
 """What a check finds: a state of the cluster, and what to do about it."""
 
-from collections.abc import Sequence
 from enum import StrEnum
 
 import msgspec
-
-SHOWN = 3
 
 
 class Health(StrEnum):
@@ -25,9 +22,3 @@ class Diagnosis(msgspec.Struct, frozen=True):
     message: str
     remedy: str = ""
     details: tuple[str, ...] = ()
-
-
-def some_of(names: Sequence[str]) -> str:
-    """Return the first few of a list, and how many more there are."""
-    more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
-    return ", ".join(names[:SHOWN]) + more

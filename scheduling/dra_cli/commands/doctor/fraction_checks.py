@@ -1,9 +1,9 @@
 """The admission policies that give a claim to a pod that asks for a fraction of a GPU."""
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.install.fraction_policies import POLICY_NAME, scheduler_names_of
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_operator.settings import Role
 
 ROOT = "/apis/admissionregistration.k8s.io/v1"

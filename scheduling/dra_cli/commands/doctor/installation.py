@@ -6,7 +6,8 @@ from http import HTTPStatus
 
 import msgspec
 
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.manifests.shipped_files import PART_OF, PROJECT
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.settings import (
@@ -17,9 +18,6 @@ from dra_operator.settings import (
     SettingsError,
     unknown_variables,
 )
-
-PART_OF = "app.kubernetes.io/part-of"
-PROJECT = "dra-scheduler"
 
 
 class OperatorDeployment(msgspec.Struct, frozen=True, kw_only=True):

@@ -3,10 +3,11 @@
 import time
 from collections.abc import Iterator, Sequence
 
-from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.karpenter_settings import IGNORE_DRA, RunningKarpenter, running_karpenter
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_operator.settings import NodeClaimsMode, Role, Settings
 from dra_scheduling.basics.times import seconds_of

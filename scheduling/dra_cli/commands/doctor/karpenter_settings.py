@@ -4,9 +4,9 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
 from dra_cli.commands.doctor.installation import is_ours, variables_of
 from dra_cli.commands.doctor.leader_checks import live_holder
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_kube.api import Json
 
 KARPENTER_LEASE = "karpenter-leader-election"

@@ -5,8 +5,8 @@ import time
 from http import HTTPStatus
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
 from dra_cli.commands.doctor.installation import Installation
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import optional

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
 from dra_cli.commands.doctor.installation import Installation, OperatorDeployment
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_operator.settings import SETTINGS, Role
 from dra_scheduling import __version__
 

@@ -3,12 +3,12 @@
 import asyncio
 from collections.abc import Iterable, Sequence
 
-from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation, OperatorDeployment
 from dra_cli.commands.install.run import documents_of
-from dra_cli.commands.uninstall.run import INSTALLED
-from dra_cli.manifests.shipped_files import OPERATOR
+from dra_cli.manifests.shipped_files import INSTALLED, OPERATOR
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.terminal.output import some_of
 from dra_kube.resources import Resource
 from dra_operator.api.discovery import optional
 from dra_operator.api.permissions import Permission, denied, needed

@@ -3,8 +3,8 @@
 import re
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
 from dra_cli.commands.doctor.installation import Installation
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_operator.api.discovery import too_old
 from dra_operator.settings import Role
 from dra_scheduling.basics.features import ON_BY_DEFAULT, SWITCHABLE, WORKLOAD_CLAIMS

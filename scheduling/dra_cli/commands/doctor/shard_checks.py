@@ -3,11 +3,11 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeVar, get_args
 
-from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.leader_checks import leading_shards, live_holder
-from dra_cli.terminal.output import counted
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.terminal.output import counted, some_of
 from dra_operator.api.leader_election import lease_name
 from dra_operator.settings import Role
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, group_of

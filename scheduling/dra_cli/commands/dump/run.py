@@ -1,47 +1,20 @@
-"""The commands that look at a live cluster; none of them changes anything."""
+"""`dra dump`: prints the objects that the scheduler reads."""
 
 import argparse
 import json
 import sys
 
-from dra_cli.commands.claims.run import claim_listing
-from dra_cli.commands.devices.run import device_listing
-from dra_cli.commands.listings import DONE, run_listing
+from dra_cli.commands.command import DONE
 from dra_cli.manifests.load import DUMPED_AT
-from dra_cli.sources.snapshots import ReadScope, everything, objects_of, snapshots
-from dra_cli.terminal.kind_words import means
+from dra_cli.sources.snapshots import snapshots
 from dra_cli.terminal.problems import UnusableInputError
 from dra_cli.terminal.yaml_writing import write_yaml
 from dra_scheduling import __version__
-from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.crds.holds import HoldSet
-from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.metadata.format_versions import DUMP_VERSION, FORMAT_VERSION
-from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.wire import write
 
-__all__ = ["DONE", "Record", "everything", "objects_of", "run_claims", "run_devices", "run_dump"]
-
-Record = dict[str, str | list[str]]
-
 DUMPED_BY = "dra-scheduler.dev/dumped-by"
-
-
-def run_devices(arguments: argparse.Namespace) -> int:
-    """List devices with who has them, and their sums by model and node. Raises `UnusableInputError`."""
-    optional = (Node, Pod, DeviceTaintRule, DeviceClass, HoldSet, BindRequest)
-    return run_listing(arguments, device_listing, (ResourceClaim, ResourceSlice), optional)
-
-
-def run_claims(arguments: argparse.Namespace) -> int:
-    """List claims with what they have and who uses them. Raises `UnusableInputError`."""
-    is_of_pod = means((arguments.name or "").rpartition("/")[0], "Pod")
-    return run_listing(
-        arguments, claim_listing, (ResourceClaim, Pod) if is_of_pod else (ResourceClaim,), scope=ReadScope.NAMESPACE
-    )
 
 
 def run_dump(arguments: argparse.Namespace) -> int:

@@ -8,13 +8,13 @@ from msgspec.structs import replace
 from dra_cli.commands.explain.json_output import explanation_as_json
 from dra_cli.commands.explain.text_output import explanation_blocks
 from dra_cli.commands.listings import Item, Listing, run_listing
-from dra_cli.commands.queues.run import first_of
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.identity import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
 from dra_cli.reports.explain.position_rows import ignored_times, written_line_row
 from dra_cli.reports.explain.shared_cache import kept_findings
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
+from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.eviction_flags import eviction_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
 from dra_cli.sources.snapshots import ReadScope, Snapshot

@@ -3,20 +3,25 @@
 import argparse
 import sys
 from collections.abc import Callable, Container, Iterator, Sequence
-from typing import Any, NamedTuple
-
-import msgspec
-from msgspec.structs import replace
+from typing import NamedTuple
 
 from dra_cli.commands.listings import Listing, run_listing
-from dra_cli.commands.queues.run import first_of
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.emulation.loaded_manifests import ManifestSubject
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.fault_rows import faults_table
-from dra_cli.reports.gang_states import GangState, SubgroupState, as_seen, gang_states, state_of_pods
+from dra_cli.reports.gang_states import GangState, as_seen, gang_states, state_of_pods
+from dra_cli.reports.gang_tables import (
+    HEADERS,
+    SHOWN,
+    GangRecord,
+    gang_record,
+    gang_tables,
+    subgroup_table,
+)
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
+from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.output import Block, Table, chosen_format
@@ -24,18 +29,14 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
-from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
+from dra_scheduling.cycle.status.group_status import PENDING
 from dra_scheduling.cycle.status.queue_positions import LinePlaces
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
-DONE = 0
-SHOWN = 5
 UNDECIDED = f"{PENDING}: the scheduler has not decided yet. dra simulate shows whether the gang fits."
-GangRecord = dict[str, Any]
-HEADERS = ("GANG", "QUEUE", "PRIORITY", "MINIMUM", "PLACED", "PENDING", "TOPOLOGY", "STATUS")
 
 
 class _Listed(NamedTuple):
@@ -72,7 +73,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     def blocks_of(names: Sequence[str]) -> list[Block]:
         gangs = [found[name] for name in names if not found[name].first_pod]
         waiting = [found[name] for name in names if found[name].first_pod]
-        subgroups = (_subgroup_table(one.state) for one in gangs if arguments.name)
+        subgroups = (subgroup_table(one.state) for one in gangs if arguments.name)
         unnamed = (one.state for one in gangs if arguments.name or one.state.status not in {TAINTED, NOT_HEALTHY})
         faults = faults_table([each for one in unnamed for each in one.faults or ()])
         return [*_gang_tables(gangs, snapshot.now), faults, *subgroups, *_other_blocks(waiting, snapshot)]
@@ -138,53 +139,3 @@ def _selection(snapshot: Snapshot) -> Callable[[JobKey], bool]:
 def _more_cells(state: GangState, now: str) -> tuple[str, ...]:
     nodes = in_short(state.tree.nodes, SHOWN) if state.tree else ""
     return tuple(cell or "-" for cell in (age_text(state.created, now), state.owner, nodes))
-
-
-def gang_record(state: GangState) -> GangRecord:
-    """Return a job as JSON has it."""
-    return {
-        **state.key._asdict(),
-        **{name: getattr(state, name) for name in ("owner", "queue", "priority", "placed", "pending", "status")},
-        "message": state.message,
-        "tree": state.tree and _subgroup_record(state.tree),
-        **({} if state.faults is None else {"faults": list(state.faults)}),
-    }
-
-
-def _subgroup_record(group: SubgroupState) -> GangRecord:
-    lists = {"nodes": list(group.nodes), "subGroups": list(map(_subgroup_record, group.sub_groups))}
-    return {**msgspec.to_builtins(replace(group, sub_groups=())), **lists}
-
-
-def gang_tables(states: Sequence[GangState]) -> tuple[Table, Table]:
-    """Return the table of groups, and that of the reasons for which they wait."""
-    rows, reasons = [], []
-    for one in states:
-        name = f"{one.key.namespace}/{one.key.name}"
-        minimum, topology = (_minimum(one.tree), _topology(one.tree)) if one.tree else ("", "")
-        priority = "-" if one.priority is None else str(one.priority)
-        rows.append((name, one.queue, priority, minimum, str(one.placed), str(one.pending), topology, one.status))
-        if one.status not in {SCHEDULED, PENDING}:
-            reasons.append((name, one.message))
-    return Table(headers=HEADERS, rows=tuple(rows)), Table(headers=("GANG", "REASON"), rows=tuple(reasons))
-
-
-def _minimum(group: SubgroupState) -> str:
-    return f"{group.minimum} of {len(group.sub_groups)} subgroups" if group.sub_groups else str(group.minimum)
-
-
-def _topology(group: SubgroupState) -> str:
-    levels = {"required": group.required, "preferred": group.preferred}
-    return ", ".join(f"{level} {how}" for how, level in levels.items() if level)
-
-
-def _subgroup_table(state: GangState) -> Table:
-    rows = _subgroup_rows(state.tree, state.key.name, "") if state.tree else ()
-    return Table(headers=("GROUP", "MINIMUM", "PODS", "PLACED", "TOPOLOGY", "NODES"), rows=tuple(rows))
-
-
-def _subgroup_rows(group: SubgroupState, label: str, indent: str) -> Iterator[tuple[str, ...]]:
-    yield (label, _minimum(group), str(group.pods), str(group.placed), _topology(group), in_short(group.nodes, SHOWN))
-    for child in group.sub_groups:
-        branch, below = ("└─ ", "   ") if child is group.sub_groups[-1] else ("├─ ", "│  ")
-        yield from _subgroup_rows(child, indent + branch + child.name, indent + below)

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.commands.instancetype.running_machines import DriverItem
+from dra_cli.reports.running_machines import DriverItem
 from dra_scheduling.instancetypes.device_groups import INDEX, at_index
 from dra_scheduling.model.crds.instancetypes import (
     AttributeBinding,

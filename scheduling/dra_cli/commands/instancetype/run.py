@@ -7,10 +7,10 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from dra_cli.commands.command import DONE
 from dra_cli.commands.instancetype.derived_type import TypeWishes, derived_type
-from dra_cli.commands.instancetype.running_machines import MOST_NAMED, RunningMachine, type_differences
-from dra_cli.commands.listings import DONE
 from dra_cli.manifests.crd_schema import refused_by_schema
+from dra_cli.reports.running_machines import MOST_NAMED, RunningMachine, type_differences
 from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.escaping import escaped
 from dra_cli.terminal.kind_words import bare_name

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator, Sequence
 
-from dra_cli.commands.instancetype.running_machines import DriverItem, RunningMachine
+from dra_cli.reports.running_machines import DriverItem, RunningMachine
 from dra_scheduling.devices.attributes import AttributeKey, values_of
 from dra_scheduling.instancetypes.device_checks import qualified
 

@@ -2,56 +2,24 @@
 
 import argparse
 import sys
-from collections.abc import Callable, Iterable, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Sequence
 
-from dra_cli.commands.listings import DONE, Item, Listing, run_listing
+from dra_cli.commands.command import DONE
+from dra_cli.commands.listings import Item, Listing, run_listing
+from dra_cli.reports.device_usage import recorded_usage, summed_hours
 from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.csv_writing import write_csv
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
-from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageEntry, DeviceUsageStatus
+from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.crds.queues import Queue
 
-SECONDS_PER_HOUR = 3_600
 NO_RECORD = (
     "No device hours are recorded. The scheduler creates the DeviceUsage once a pod uses a device that counts for "
     "queues (DRA_GPU), if the CRD deviceusages.dra-scheduler.dev is installed."
 )
-
-
-class DeviceHours(NamedTuple):
-    """A sum of entries that agree in `names`, and the `devices` that they held last."""
-
-    names: tuple[str, ...]
-    hours: float
-    devices: float
-
-
-def recorded_usage(snapshot: Snapshot) -> DeviceUsageStatus:
-    """Return the scheduler's record, or those of all shards as one; an empty one if there is none."""
-    own = snapshot.shard and snapshot.shard.scope.shard.record_name
-    found = [one.status for one in snapshot.of(DeviceUsage) if own in {None, one.metadata.name}]
-    return DeviceUsageStatus(
-        since=min(filter(None, (one.since for one in found)), default=""),
-        until=max((one.until for one in found), default=""),
-        entries=tuple(entry for one in found for entry in one.entries),
-    )
-
-
-def summed_hours(entries: Iterable[DeviceUsageEntry], grouping: Sequence[str]) -> list[DeviceHours]:
-    """Return the sums by these fields of the entries, sorted."""
-    sums: dict[tuple[str, ...], tuple[float, float]] = {}
-    for one in entries:
-        names = tuple(getattr(one, field) for field in grouping)
-        seconds, devices = sums.get(names, (0.0, 0.0))
-        sums[names] = seconds + one.device_seconds, devices + one.devices
-    return [
-        DeviceHours(names, round(seconds / SECONDS_PER_HOUR, 6), round(devices, 6))
-        for names, (seconds, devices) in sorted(sums.items())
-    ]
 
 
 def run_usage(arguments: argparse.Namespace) -> int:

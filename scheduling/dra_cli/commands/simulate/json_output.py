@@ -1,11 +1,9 @@
 """A simulation as the JSON object that scripts read: all keys always there, lists sorted."""
 
-from collections.abc import Iterable
-
-from dra_cli.commands.queues.run import queue_report
+from dra_cli.commands.explain.json_output import reasons_in_plain_values
 from dra_cli.reports.eviction_rows import eviction_record
-from dra_cli.simulation.simulate import Simulation
-from dra_scheduling.basics.reasons import FoldedReason
+from dra_cli.reports.queue_tables import queue_report
+from dra_cli.reports.simulation_result import Simulation
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS, bind_request
 from dra_scheduling.state.assignments import Nominated
 from dra_scheduling.wire import write
@@ -43,8 +41,3 @@ def _nomination(one: Nominated) -> dict[str, str]:
     found = {"pod": str(one.pod.key), "nodeClaim": one.node_claim} | ({"node": one.node} if one.node else {})
     has_promise = any(item.reason == WAITING_FOR_VICTIMS for item in one.reasons)
     return found | ({"message": one.message} if has_promise else {})
-
-
-def reasons_in_plain_values(reasons: Iterable[FoldedReason]) -> list[dict[str, object]]:
-    """Return reasons as JSON has them."""
-    return [{"reason": item.reason, "message": item.message, "nodes": item.nodes} for item in reasons]

@@ -1,115 +1,29 @@
-"""`dra simulate`: from its flags to the simulation, and what of that is written where."""
+"""`dra simulate`: what is read, and with which code it ends.
+
+Files are read before the scheduler is imported, which takes longer than to refuse one that is past a limit.
+"""
 
 import argparse
-import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
 
-import msgspec
-
-from dra_cli.commands.explain.json_output import explanation_as_json
-from dra_cli.commands.explain.text_output import explanation_blocks
-from dra_cli.commands.file_commands import is_strict
-from dra_cli.commands.simulate.json_output import result_of
-from dra_cli.commands.simulate.text_output import simulation_blocks
-from dra_cli.emulation.ignored_input import ignored_blocks, mention_ignored
-from dra_cli.emulation.loaded_manifests import World, complete, strictly
-from dra_cli.manifests.identity import pod_called
-from dra_cli.manifests.load import Loaded
-from dra_cli.reports.device_census import plugin_totals
-from dra_cli.reports.explain.explain_pod import Listener
-from dra_cli.reports.fault_rows import fault_records
-from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, simulate
-from dra_cli.simulation.trace import Trace
-from dra_cli.simulation.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
-from dra_cli.sources.eviction_flags import eviction_of, simulated_seconds
-from dra_cli.sources.scheduler_flags import topology_args_of
-from dra_cli.sources.shard_filter import mention_shards, shards_among
-from dra_cli.terminal.output import emit
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.shards import SHARD_LABEL
+from dra_cli.commands.command import DONE, SAYS_NO
+from dra_cli.manifests.load import load
+from dra_cli.terminal.problems import UnusableInputError, each_once
 
 
-def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
-    """Print what the scheduler does, and return whether a pod stays pending or a node cannot go.
+def run_simulate(arguments: argparse.Namespace) -> int:
+    """Play the scheduler on the input and print what it does.
 
     Raises `UnusableInputError` where some of the input cannot be used, once the rest has been scheduled without it.
     """
-    world = world_of(loaded, arguments)
-    if world.problems and not world.objects:
-        raise UnusableInputError(*world.problems)
-    listener = _listener(world, arguments.explain, arguments.namespace)
-    with _trace(arguments.trace) as trace:
-        watchers = [watcher for watcher in (listener, trace) if watcher is not None]
-        whose = Whose.EVERYBODYS if arguments.all_pods else Whose.OURS
-        nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
-        simulation = simulate(
-            world, whose, watchers, arguments.features, nodes, arguments.profile, seconds=simulated_seconds(arguments)
-        )
-    result = result_of(simulation)
-    blocks = [*simulation_blocks(simulation), *ignored_blocks(world, simulation.cluster)]
-    total, used = plugin_totals(simulation.cluster)
-    if total:
-        result["devicePluginGPUs"] = {"total": total, "allocated": used}
-    if volumes := simulation.volumes:
-        result["volumes"] = msgspec.to_builtins(volumes)
-    if gangs := simulation.gangs:
-        result["podGroups"] = gangs
-    if faults := fault_records(simulation.cluster):
-        result["faults"] = faults
-    if simulation.choices:
-        result["victimSearches"] = msgspec.to_builtins(simulation.choices)
-    is_stuck = bool(simulation.pending)
-    if arguments.without_node:
-        before = cluster_of(world, whose, arguments.features, arguments.profile)
-        found = what_if(before, arguments.without_node, world.now)
-        result["withoutNodes"] = what_if_in_plain_values(found)
-        blocks += what_if_blocks(found, before)
-        is_stuck |= not found.is_possible
-    if listener is not None:
-        explanation = listener.in_the_end(simulation)
-        result["explanation"] = explanation_as_json(explanation)
-        blocks += explanation_blocks(explanation)
-    emit(result, blocks, arguments.output, sys.stdout)
-    if world.problems:
-        raise UnusableInputError(*world.problems)
-    mention_ignored(world)
-    mention_shards(shards_among(world.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
-    return is_stuck
+    loaded = load(arguments.paths)
+    if loaded.problems and not loaded.manifests:
+        raise UnusableInputError(*each_once(loaded.problems))
+    if vars(arguments).get("jobs") is None:
+        from dra_cli.commands.simulate.manifest_run import print_simulation  # noqa: PLC0415  see above
 
+        is_stuck = print_simulation(loaded, arguments)
+    else:
+        from dra_cli.commands.simulate.job_replay.run import print_replay  # noqa: PLC0415  see above
 
-def world_of(loaded: Loaded, arguments: argparse.Namespace) -> World:
-    """Return the objects of the input, with the settings that the flags give."""
-    world = complete(
-        loaded, arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names, gpu=arguments.gpu
-    )
-    world = msgspec.structs.replace(world, topology_args=topology_args_of(arguments), eviction=eviction_of(arguments))
-    for name in ("reservation_seconds", "ready_seconds", "replacement_seconds", "close_attributes"):
-        if (value := vars(arguments).get(name)) is not None:
-            world = msgspec.structs.replace(world, **{name: value})
-    return strictly(world) if is_strict(arguments) else world
-
-
-def _listener(world: World, name: str | None, namespace: str) -> Listener | None:
-    if name is None:
-        return None
-    try:
-        return Listener(pod_called(name, world.of(Pod), namespace, "--explain"), world.eviction)
-    except UnusableInputError as error:
-        # The pod may be missing because it cannot be read.
-        raise UnusableInputError(*world.problems, *error.problems) from error
-
-
-@contextmanager
-def _trace(file: str | None) -> Iterator[Trace | None]:
-    if file is None:
-        yield None
-        return
-    try:
-        with Path(file).open("w", encoding="utf-8", errors="backslashreplace") as stream:
-            yield Trace(stream)
-    except OSError as error:
-        message = f"expected a file that can be written: {error.strerror}"
-        raise UnusableInputError(InputProblem("--trace", file, "-", message)) from error
+        is_stuck = print_replay(loaded, arguments)
+    return SAYS_NO if arguments.fail_on_pending and is_stuck else DONE

@@ -1,26 +1,19 @@
 """Simulations and stories as tables for people."""
 
 from collections import defaultdict
-from collections.abc import Iterator
 
-from dra_cli.commands.check.findings import findings_blocks as findings_blocks  # noqa: PLC0414  exported
-from dra_cli.commands.gangs.run import gang_tables
-from dra_cli.commands.queues.run import first_of, queue_report
+from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.reports.device_census import plugin_totals
 from dra_cli.reports.eviction_rows import evictions_table, spared_table
 from dra_cli.reports.fault_rows import fault_records, faults_table
+from dra_cli.reports.gang_tables import gang_tables
 from dra_cli.reports.host_tables import claims_table
+from dra_cli.reports.queue_tables import first_of, queue_report
+from dra_cli.reports.simulation_result import Simulation, devices_text
 from dra_cli.reports.volume_claims import volumes_table
-from dra_cli.simulation.simulate import Simulation
-from dra_cli.simulation.simulated_provider import Catalogue
 from dra_cli.terminal.output import Block, Table, counted
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.state.node_state import charge_of
 
 
 def simulation_blocks(simulation: Simulation) -> list[Block]:
@@ -62,34 +55,3 @@ def _pending_rows(simulation: Simulation) -> tuple[tuple[str, str], ...]:
     for one in simulation.pending:
         pods[simulation.cluster.jobs.job_of(one.pod).key, one.message].append(one.pod)
     return tuple((first_of(some), message) for (_, message), some in pods.items())
-
-
-def _allocation_text(allocation: AllocationResult) -> str:
-    """Return the devices of an allocation, those of one pool together: `driver/pool/device,device`.
-
-    Every request takes at least one device, so that an allocation without any is of a claim without requests.
-    """
-    pools: defaultdict[str, list[str]] = defaultdict(list)
-    for result in allocation.devices.results:
-        pools[str(result.device_id.pool_key)].append(result.device)
-    return " ".join(f"{pool}/{','.join(devices)}" for pool, devices in pools.items()) or "(no requests)"
-
-
-def devices_text(assignment: Assignment, cluster: Cluster) -> str:
-    """Return the devices that a pod gets, by claim or extended resource."""
-    return "  ".join(_devices(assignment, cluster))
-
-
-def _devices(assignment: Assignment, cluster: Cluster) -> Iterator[str]:
-    for claim in assignment.claims:
-        yield f"{claim.name}={_allocation_text(claim.allocation)}"
-    extended = assignment.extended
-    if extended is not None:
-        names = sorted({mapping.resource_name for mapping in extended.container_mappings})
-        yield f"{','.join(names)}={_allocation_text(extended.allocation)}"
-    node = cluster.nodes.get(assignment.node)
-    if node is not None:
-        amounts = charge_of(assignment.pod).amounts
-        yield from (
-            f"{name}={amounts[name]}" for name in sorted(node.offered & amounts.keys()) if is_explicit_name(name)
-        )

@@ -8,12 +8,11 @@ from functools import partial
 
 import yaml
 
-from dra_cli.commands.doctor.diagnoses import some_of
-from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
-from dra_cli.commands.doctor.installation import PART_OF, PROJECT
 from dra_cli.commands.install.run import KubectlDumper
-from dra_cli.manifests.shipped_files import owner_of
+from dra_cli.manifests.shipped_files import DEFINITION, INSTALLED, PART_OF, PROJECT, owner_of
+from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.terminal.output import some_of
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
@@ -21,27 +20,6 @@ from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 
-DEFINITION = "CustomResourceDefinition"
-INSTALLED = (
-    ("apps/v1", "Deployment", "deployments"),
-    ("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
-    ("v1", "Service", "services"),
-    ("v1", "ServiceAccount", "serviceaccounts"),
-    ("rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),
-    ("rbac.authorization.k8s.io/v1", "Role", "roles"),
-    ("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "clusterrolebindings"),
-    ("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles"),
-    ("flowcontrol.apiserver.k8s.io/v1", "FlowSchema", "flowschemas"),
-    ("scheduling.k8s.io/v1", "PriorityClass", "priorityclasses"),
-    ("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings"),
-    ("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy", "mutatingadmissionpolicies"),
-    ("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings"),
-    ("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies"),
-    ("resource.k8s.io/v1", "ResourceClaimTemplate", "resourceclaimtemplates"),
-    ("apiextensions.k8s.io/v1", DEFINITION, "customresourcedefinitions"),
-    ("v1", "Namespace", "namespaces"),
-)
-"""The kinds of `dra install` and of the kustomizations, and the operator's templates, in the order of deletion."""
 COLLECTED = frozenset({"foregroundDeletion", "orphan"})
 """The finalizers that the garbage collector removes."""
 READS = RetryPolicy(attempts=20, backoff=Backoff(0.1, 1.0))

@@ -6,7 +6,6 @@ from itertools import islice
 
 import msgspec
 
-from dra_cli.commands.queues.run import QueueReport, queue_report
 from dra_cli.reports.explain.domain_rows import TermDomains, term_domains
 from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.hold_rows import HoldRow, hold_rows
@@ -19,8 +18,9 @@ from dra_cli.reports.explain.score_rows import ScoreGroup, score_groups
 from dra_cli.reports.explain.shared_cache import KeptFindings
 from dra_cli.reports.explain.tried_remedies import single_changes
 from dra_cli.reports.host_views import ProvisioningExplanation, explain_provisioning
+from dra_cli.reports.queue_tables import QueueReport, queue_report
+from dra_cli.reports.simulation_result import Simulation
 from dra_cli.reports.volume_claims import VolumeRow, volume_rows
-from dra_cli.simulation.simulate import Simulation
 from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster, pod_refusals

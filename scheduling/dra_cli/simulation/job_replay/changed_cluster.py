@@ -8,10 +8,10 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from dra_cli.commands.simulate.job_flags import AmountChange
 from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.manifests.identity import with_uid
 from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.simulation.job_replay.options import AmountChange
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError

@@ -9,10 +9,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
+from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.played_jobs import PlayedJobs
-from dra_cli.simulation.job_replay.replay_options import ReplayOptions
-from dra_cli.simulation.simulated_api import SimulatedApi
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.features import DEVICE_TAINTS
 from dra_scheduling.basics.times import time_of

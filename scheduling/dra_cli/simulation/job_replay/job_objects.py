@@ -5,9 +5,9 @@ from math import ceil
 
 from dra_cli.emulation.claim_controller import ClaimMaker
 from dra_cli.manifests.identity import owned_by, with_uid
+from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.job_replay.job_shapes import JobShapes, PodSize
 from dra_cli.simulation.job_tables.rows import JobRow
-from dra_cli.simulation.simulated_api import SimulatedApi
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.model.base import ObjectMeta

@@ -6,7 +6,7 @@ from math import ceil
 from typing import NamedTuple
 
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
-from dra_cli.simulation.job_replay.replay_options import ReplayOptions
+from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted

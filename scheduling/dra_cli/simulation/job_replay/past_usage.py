@@ -4,7 +4,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from dra_cli.simulation.simulated_api import SimulatedApi
+from dra_cli.simulation.api_server import SimulatedApi
 from dra_scheduling.model.crds.queues import QueueUsageStatus
 from dra_scheduling.queues.usage_decay import UsageMeter
 

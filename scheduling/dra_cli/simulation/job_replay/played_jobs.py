@@ -9,13 +9,13 @@ from math import inf
 
 from msgspec.structs import replace
 
+from dra_cli.reports.eviction_rows import PodEviction
+from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.job_replay.job_objects import NAMESPACE, JobObjects, job_name
 from dra_cli.simulation.job_replay.job_shapes import JobShapes, PodSize
-from dra_cli.simulation.job_replay.replay_options import ReplayOptions
-from dra_cli.simulation.job_replay.replay_result import GpuFailure, JobEviction, JobOutcome, run_seconds
+from dra_cli.simulation.job_replay.options import ReplayOptions
+from dra_cli.simulation.job_replay.result import GpuFailure, JobEviction, JobOutcome, run_seconds
 from dra_cli.simulation.job_tables.rows import JobRow
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
-from dra_cli.simulation.simulated_evictions import PodEviction
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION

@@ -7,17 +7,17 @@ from time import process_time
 from msgspec.structs import replace
 
 from dra_cli.emulation.admission import time_after
+from dra_cli.simulation.cluster import SimulatedCluster, Watcher
 from dra_cli.simulation.job_replay.gpu_failures import GpuFailures
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
 from dra_cli.simulation.job_replay.job_shapes import JobShapes
+from dra_cli.simulation.job_replay.options import DEFAULT_OPTIONS, ReplayOptions
 from dra_cli.simulation.job_replay.past_usage import PastUsage
 from dra_cli.simulation.job_replay.played_jobs import PlayedJobs
-from dra_cli.simulation.job_replay.replay_options import DEFAULT_OPTIONS, ReplayOptions
-from dra_cli.simulation.job_replay.replay_result import LoopCost, ReplayResult
+from dra_cli.simulation.job_replay.result import LoopCost, ReplayResult
 from dra_cli.simulation.job_replay.use_meter import UseMeter
 from dra_cli.simulation.job_tables.rows import JobRow
-from dra_cli.simulation.simulated_cluster import SimulatedCluster, Watcher
-from dra_cli.simulation.simulated_nodes import SimulatedNodes
+from dra_cli.simulation.node_life_cycle import SimulatedNodes
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.decisions import Decisions

@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import NamedTuple
 
+from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply, gpus_in, whole_gpus
+from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.played_jobs import PlayedJobs
-from dra_cli.simulation.job_replay.replay_options import ReplayOptions
-from dra_cli.simulation.job_replay.replay_result import GpuUse, NodeUse, UsePoint
-from dra_cli.simulation.simulated_api import SimulatedApi
+from dra_cli.simulation.job_replay.result import GpuUse, NodeUse, UsePoint
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure
 from dra_scheduling.devices.indexed_slice import Reach

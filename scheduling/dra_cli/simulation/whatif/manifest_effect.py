@@ -6,15 +6,14 @@ from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from dra_cli.commands.simulate.run import world_of
-from dra_cli.commands.simulate.text_output import devices_text
 from dra_cli.emulation.ignored_input import ignored_parts
+from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.emulation.loaded_manifests import World, subject_of
 from dra_cli.manifests.load import Loaded
 from dra_cli.reports.host_tables import claims_table
-from dra_cli.simulation.simulate import simulate
-from dra_cli.simulation.simulated_provider import Catalogue
-from dra_cli.simulation.whatif.whatif_values import (
+from dra_cli.reports.simulation_result import devices_text
+from dra_cli.simulation.simulate import simulate, world_of
+from dra_cli.simulation.whatif.question_and_answer import (
     PASTED,
     OtherPod,
     PastedPods,

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, complete, subject_of
 from dra_cli.manifests.identity import Names
 from dra_cli.manifests.load import Loaded, load_text
-from dra_cli.simulation.whatif.whatif_values import PASTED, WhatIfQuestion
+from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfQuestion
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim

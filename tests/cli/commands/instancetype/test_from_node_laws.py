@@ -8,7 +8,7 @@ from dra_builders.running_nodes import GPUS, NICS, ROOT, running_node
 from dra_cases.command import as_list, dra
 from dra_cli.commands.instancetype.derived_type import TypeWishes, derived_type
 from dra_cli.commands.instancetype.folded_devices import folded_devices
-from dra_cli.commands.instancetype.running_machines import DriverItem, RunningMachine
+from dra_cli.reports.running_machines import DriverItem, RunningMachine
 from dra_operating.supply import node_pool
 from dra_scheduling.instancetypes.device_groups import pools_of
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCounterConsumption, ResourceSlice

@@ -6,8 +6,8 @@ from html.parser import HTMLParser
 import pytest
 
 from dra_bench.weeks import Week, objects_of
-from dra_cli.commands.simulate.html_page import require_page, write_page
-from dra_cli.commands.simulate.job_text import replay_blocks
+from dra_cli.commands.simulate.job_replay.html_page import require_page, write_page
+from dra_cli.commands.simulate.job_replay.text_output import replay_blocks
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_tables.rows import JobRow, JobTable
 from dra_cli.terminal.problems import UnusableInputError
@@ -92,7 +92,7 @@ def test_a_replay_in_which_nothing_runs_has_one_plot_and_always_the_same(tmp_pat
 
 
 def test_without_matplotlib_the_extra_is_named_before_the_run(monkeypatch, tmp_path):
-    monkeypatch.delitem(sys.modules, "dra_cli.commands.simulate.html_plots", raising=False)
+    monkeypatch.delitem(sys.modules, "dra_cli.commands.simulate.job_replay.html_plots", raising=False)
     monkeypatch.setitem(sys.modules, "matplotlib.style", None)
 
     with pytest.raises(UnusableInputError, match=r"need matplotlib .* dra-scheduler\[report\]"):

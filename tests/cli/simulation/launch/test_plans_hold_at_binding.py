@@ -9,8 +9,9 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.random_demands import SEEDS, ZONES, random_supply, random_world
 from dra_cases.turns import NOW
-from dra_cli.simulation.simulated_cluster import HORIZON_SECONDS, SimulatedCluster
-from dra_cli.simulation.simulated_provider import Arrival, Catalogue, Provider
+from dra_cli.emulation.instance_catalogue import Catalogue
+from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster
+from dra_cli.simulation.provider import Arrival, Provider
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL

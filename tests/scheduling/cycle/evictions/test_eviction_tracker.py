@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import gpu_resource, objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.crds.bindrequests import BindRequest

@@ -14,9 +14,10 @@ from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.simulate.json_output import result_of
 from dra_cli.emulation.gang_controllers import add_workload
+from dra_cli.emulation.instance_catalogue import Catalogue
+from dra_cli.simulation.cluster import SimulatedCluster
+from dra_cli.simulation.provider import Provider
 from dra_cli.simulation.simulate import simulation_of
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
-from dra_cli.simulation.simulated_provider import Catalogue, Provider
 from dra_scenarios.offline import _observed
 from dra_scenarios.scenario import Scenario, Step, differences
 from dra_scheduling.basics.times import time_of

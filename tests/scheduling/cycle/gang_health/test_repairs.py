@@ -8,7 +8,7 @@ from dra_builders.shorthand import merged
 from dra_builders.worlds import claim_template
 from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
-from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.crds.podgroups import PodGroup

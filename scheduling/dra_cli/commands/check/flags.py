@@ -1,0 +1,33 @@
+"""Help and flags of `dra check`."""
+
+import argparse
+
+from dra_cli.commands.command import Command
+from dra_cli.commands.shared_flags import add_input, settle_paths
+from dra_cli.sources.scheduler_flags import (
+    add_gates,
+    add_gpu,
+    add_scheduler_names,
+)
+
+
+def _add_check(check: argparse.ArgumentParser) -> None:
+    add_input(check)
+    add_gates(check)
+    add_gpu(check)
+    add_scheduler_names(check)
+
+
+CHECK = Command(
+    name="check",
+    summary="find errors and likely mistakes in manifests",
+    description="Finds errors and likely mistakes in DRA objects, storage, pods, NodePools, Queues and PodGroups.",
+    examples=(
+        ("a folder, with everything in it", "dra check -f my-cluster/"),
+        ("a new job, against what the cluster offers", "dra dump | dra check - new-job.yaml -o json"),
+    ),
+    notes="exit codes: 0 no error found (warnings do not count); 1 an error found; 2 input cannot be used",
+    run="dra_cli.commands.check.run:run_check",
+    add_arguments=_add_check,
+    settle=settle_paths,
+)

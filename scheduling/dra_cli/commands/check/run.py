@@ -1,0 +1,49 @@
+"""`dra check`: what is read, and with which code it ends.
+
+Files are read before the scheduler is imported, which takes longer than to refuse one that is past a limit.
+"""
+
+import argparse
+import sys
+from collections.abc import Sequence
+
+import msgspec
+
+from dra_cli.commands.check.findings import Finding, Severity, findings_blocks
+from dra_cli.commands.command import DONE, SAYS_NO
+from dra_cli.manifests.load import load
+from dra_cli.terminal.output import Block, emit
+from dra_cli.terminal.problems import InputProblem, UnusableInputError, each_once
+
+
+def run_check(arguments: argparse.Namespace) -> int:
+    """Print what is wrong or suspicious in the input. Raises `UnusableInputError` where some of it cannot be read."""
+    loaded = load(arguments.paths)
+    if loaded.problems and not loaded.manifests:
+        problems = each_once(loaded.problems)
+        warnings = {Finding.of_problem(one, Severity.WARNING) for one in loaded.warnings}
+        _print(sorted({*map(Finding.of_problem, problems), *warnings}), problems, arguments.output)
+    from dra_cli.commands.check.everything import check  # noqa: PLC0415  see above
+    from dra_cli.emulation.ignored_input import left_out_blocks, mention_ignored  # noqa: PLC0415
+    from dra_cli.emulation.loaded_manifests import Kept, complete, strictly  # noqa: PLC0415
+    from dra_cli.simulation.simulate import is_strict  # noqa: PLC0415
+
+    world = complete(
+        loaded, arguments.namespace, kept=Kept.EVERYTHING, scheduler_names=arguments.scheduler_names, gpu=arguments.gpu
+    )
+    world = strictly(world) if is_strict(arguments) else world
+    findings = check(world, arguments.features)
+    _print(findings, world.problems, arguments.output, () if world.problems else left_out_blocks(world))
+    mention_ignored(msgspec.structs.replace(world, warnings=()))
+    return SAYS_NO if any(finding.severity is Severity.ERROR for finding in findings) else DONE
+
+
+def _print(
+    findings: Sequence[Finding], problems: Sequence[InputProblem], wanted: str | None, notes: Sequence[Block] = ()
+) -> None:
+    """Print the findings, and raise `UnusableInputError` if there are problems."""
+    # Problems are on standard error anyway, and nobody wants to read them twice.
+    blocks = findings_blocks(findings, set(map(Finding.of_problem, problems)))
+    emit([msgspec.to_builtins(finding) for finding in findings], [*blocks, *notes], wanted, sys.stdout)
+    if problems:
+        raise UnusableInputError(*problems)

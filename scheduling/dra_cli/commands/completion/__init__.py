@@ -1,1 +1,0 @@
-"""`dra completion`: completion in a shell."""

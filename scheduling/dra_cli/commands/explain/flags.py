@@ -1,0 +1,61 @@
+"""Help and flags of `dra explain`."""
+
+import argparse
+
+from dra_cli.commands.command import READ_ONLY, Command
+from dra_cli.commands.shared_flags import add_view, settle_view
+from dra_cli.sources.eviction_flags import add_eviction_flags
+from dra_cli.sources.scheduler_flags import (
+    add_gpu,
+    add_scheduler_names,
+    add_scoring,
+    add_shard,
+    add_topology_args,
+)
+
+
+def _add_explain(explain: argparse.ArgumentParser) -> None:
+    explain.add_argument(
+        "words",
+        metavar="TYPE NAME",
+        nargs="*",
+        help="also as TYPE/NAME. TYPE is pod, podgroup or the kind of a workload, such as job, deployment or jobset; "
+        "NAME may be NAMESPACE/NAME",
+    )
+    add_view(explain, "the namespace to look in (default: that of the context)", "pods")
+    add_gpu(explain)
+    add_eviction_flags(explain)
+    add_scoring(explain)
+    add_scheduler_names(explain)
+    add_shard(explain)
+    add_topology_args(explain)
+
+
+def _settle_explain(arguments: argparse.Namespace) -> None:
+    settle_view(arguments)
+    match arguments.words:
+        case [kind, name] if "/" not in kind:
+            arguments.what, arguments.name = kind, name
+        case [word]:
+            arguments.what, _, arguments.name = word.partition("/")
+        case _:
+            arguments.what = arguments.name = ""
+    if not (arguments.what and (arguments.name or arguments.selector.terms)):
+        raise ValueError("expected TYPE NAME, TYPE/NAME or pods -l SELECTOR, such as pod/trainer-0 or job trainer")
+
+
+EXPLAIN = Command(
+    name="explain",
+    summary="explain why a pod or a workload waits, node by node",
+    description="Asks every node about a pod, and shows each reason against it and the nearest miss. For a workload\n"
+    "it lists the pods by state and explains the first one that waits.",
+    examples=(
+        ("one pod", "dra explain pod/new-job-0"),
+        ("a Job, without knowing the names of its pods", "dra explain job new-job -n default"),
+        ("pods by their labels, in a dump", "dra explain pods -l job-name=new-job -f cluster.yaml"),
+    ),
+    notes=READ_ONLY,
+    run="dra_cli.commands.explain.run:run_explain",
+    add_arguments=_add_explain,
+    settle=_settle_explain,
+)

@@ -1,0 +1,110 @@
+"""Help and flags of `dra install`."""
+
+import argparse
+import re
+
+from dra_cli.commands.command import Command
+from dra_cli.commands.install.fraction_policies import FRACTIONS
+from dra_cli.commands.shared_flags import add_namespace
+from dra_cli.manifests.shipped_files import OTHER_OWNERS, samples
+
+IMAGE = re.compile(r"[\w][\w.:/@-]*", re.ASCII)
+NAMESPACE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+
+
+def _add_install(install: argparse.ArgumentParser) -> None:
+    part = install.add_mutually_exclusive_group()
+    part.add_argument("--crds", action="store_true", help="only the CustomResourceDefinitions")
+    part.add_argument("--no-crds", action="store_true", help="only the operator")
+    part.add_argument(
+        "--sample",
+        dest="samples",
+        metavar="NAME",
+        choices=samples(),
+        action="append",
+        default=[],
+        help="only this sample (may be repeated): %(choices)s",
+    )
+    install.add_argument(
+        "--without",
+        choices=(*OTHER_OWNERS, FRACTIONS),
+        action="append",
+        default=[],
+        help="leave out the CRDs that this program has installed, or the admission policies for fractions of GPUs, "
+        "which need Kubernetes 1.36 (may be repeated)",
+    )
+    install.add_argument("--image", help="the operator's image; without a tag, this version is its tag")
+    install.add_argument(
+        "--set",
+        dest="settings",
+        metavar="DRA_NAME=VALUE",
+        type=_setting,
+        action="append",
+        default=[],
+        help="a setting for all roles, as in dra-operator --help (may be repeated)",
+    )
+    install.add_argument(
+        "--shard",
+        dest="shards",
+        metavar="NAME",
+        type=_shard,
+        action="append",
+        default=[],
+        help="add a scheduler for the nodes, queues and pods with this value of kai.scheduler/node-pool "
+        "(may be repeated)",
+    )
+    add_namespace(install, "an existing namespace for the operator (default: dra-scheduler-system, which is included)")
+
+
+def _setting(text: str) -> tuple[str, str]:
+    name, equals, value = text.partition("=")
+    if not equals or not name.startswith("DRA_"):
+        raise argparse.ArgumentTypeError(f"expected DRA_NAME=VALUE, got {text!r}")
+    return name, value
+
+
+def _shard(text: str) -> str:
+    from dra_cli.commands.install.shard_objects import RESERVED_SHARDS  # noqa: PLC0415
+    from dra_scheduling.model.shards import SHARD_NAME  # noqa: PLC0415  help and completion do not wait for the model
+
+    if not re.fullmatch(SHARD_NAME, text) or text in RESERVED_SHARDS:
+        expected = f"at most 40 small letters, digits and dashes, other than {' and '.join(RESERVED_SHARDS)}"
+        raise argparse.ArgumentTypeError(f"expected {expected}, got {text!r}")
+    return text
+
+
+def _settle_install(arguments: argparse.Namespace) -> None:
+    arguments.shards = list(dict.fromkeys(arguments.shards))
+    if (arguments.crds or arguments.samples) and arguments.shards:
+        raise ValueError("--shard applies to the operator, which --crds and --sample leave out")
+    if (arguments.crds or arguments.samples) and (arguments.image or arguments.settings):
+        raise ValueError("--image and --set apply to the operator, which --crds and --sample leave out")
+    if arguments.image is not None and not IMAGE.fullmatch(arguments.image):
+        raise ValueError(f"--image: expected REPOSITORY[:TAG], got {arguments.image!r}")
+    if arguments.samples and arguments.namespace is not None:
+        raise ValueError("--namespace is the operator's: for a sample, give it to kubectl")
+    settle_namespace(arguments)
+
+
+def settle_namespace(arguments: argparse.Namespace) -> None:
+    """Raise `ValueError` unless `-n` is the name of a namespace."""
+    if arguments.namespace is not None and not NAMESPACE.fullmatch(arguments.namespace):
+        raise ValueError(f"--namespace: expected the name of a namespace, got {arguments.namespace!r}")
+
+
+INSTALL = Command(
+    name="install",
+    summary="print the manifests that install the scheduler",
+    description="Prints the CRDs and the operator of this release, for kubectl. It does not contact a cluster.",
+    examples=(
+        ("everything", "dra install --image registry.example.com/dra-scheduler | kubectl apply -f -"),
+        ("enough for dra-operator outside the cluster", "dra install --crds | kubectl apply -f -"),
+        ("beside Karpenter", "dra install --without karpenter --set DRA_NODECLAIMS=gate | kubectl apply -f -"),
+        ("a first GPU pod", "dra install --sample device-class --sample extended-resource | kubectl apply -f -"),
+        ("remove the operator, and keep Queues and NodeClaims", "dra install --no-crds | kubectl delete -f -"),
+    ),
+    notes="The Helm chart has more options: replicas, resources, monitoring, tenants.",
+    run="dra_cli.commands.install.run:run_install",
+    add_arguments=_add_install,
+    settle=_settle_install,
+)

@@ -1,0 +1,140 @@
+"""`dra simulate --jobs`: from its flags to the runs, and what of them is written where."""
+
+import argparse
+import gc
+import sys
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from dra_cli.commands.simulate.job_replay.flags import AS_GIVEN
+from dra_cli.commands.simulate.job_replay.html_page import require_page, write_page
+from dra_cli.commands.simulate.job_replay.json_output import replay_json
+from dra_cli.commands.simulate.job_replay.progress_bar import progress_bar
+from dra_cli.commands.simulate.job_replay.text_output import replay_blocks
+from dra_cli.emulation.ignored_input import mention_ignored
+from dra_cli.emulation.loaded_manifests import World
+from dra_cli.manifests.load import Loaded, load
+from dra_cli.simulation.job_replay.changed_cluster import (
+    overlaid,
+    with_nodes,
+    with_terms,
+    without_nodes,
+    without_workloads,
+)
+from dra_cli.simulation.job_replay.options import DEFAULT_OPTIONS, ReplayOptions
+from dra_cli.simulation.job_replay.player import JobReplay
+from dra_cli.simulation.job_replay.result import ReplayResult, run_seconds
+from dra_cli.simulation.job_tables.read_table import read_job_table
+from dra_cli.simulation.job_tables.rows import JobTable
+from dra_cli.simulation.simulate import settings_of, world_of
+from dra_cli.terminal.escaping import EscapingStream
+from dra_cli.terminal.output import counted, emit
+from dra_cli.terminal.problems import UnusableInputError
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.extended_resources.resource_names import is_explicit_name
+from dra_scheduling.model.crds.queues import Queue, QueueUsage
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.termination import is_tied_to_node
+from dra_scheduling.wire import KubernetesObject
+
+
+def print_replay(loaded: Loaded, arguments: argparse.Namespace) -> bool:
+    """Print what comes of the jobs in each run, and return whether a job could not finish in one.
+
+    Raises `UnusableInputError` before anything is played, if any input of any run cannot be used.
+    """
+    if arguments.report is not None:
+        require_page(arguments.report)
+    table = read_job_table(
+        arguments.jobs, date_order=arguments.date_order or "", decimal=arguments.decimal or "", gpu=arguments.gpu
+    )
+    notes = dict.fromkeys(f"{table.file}: {note}" for note in table.notes)
+    replays = [(name, _replay(loaded, table, run, name, notes)) for name, run in arguments.runs]
+    sys.stderr.writelines(f"note: {note}\n" for note in notes)
+    # Unlike other commands, this one runs for long enough to need its garbage collected.
+    gc.enable()
+    runs: list[tuple[str, ReplayResult]] = []
+    while replays:
+        name, replay = replays.pop(0)
+        runs.append(
+            (name, _played(replay, f"{name} ({len(runs) + 1}/{len(arguments.runs)})" if arguments.compare else ""))
+        )
+    blocks = replay_blocks(runs)
+    emit(replay_json(runs), blocks, arguments.output, sys.stdout)
+    if arguments.report is not None:
+        write_page(arguments.report, table, runs, blocks)
+    return any(result.unfinished for _, result in runs)
+
+
+def _played(replay: JobReplay, name: str) -> ReplayResult:
+    terminal = sys.stderr.unescaped if isinstance(sys.stderr, EscapingStream) else sys.stderr
+    try:
+        with progress_bar(name, terminal) as watch:
+            return replay.run(watch)
+    except KeyboardInterrupt:
+        sys.stderr.write(f"interrupted after {replay.finished} of {counted(len(replay.rows), 'job')}: no result\n")
+        raise
+
+
+def _replay(loaded: Loaded, table: JobTable, run: argparse.Namespace, name: str, notes: dict[str, None]) -> JobReplay:
+    is_first = name == AS_GIVEN
+    world = world_of(overlaid(loaded, load(run.overlays), run.namespace), run)
+    if world.problems:
+        raise UnusableInputError(*world.problems)
+    if is_first or run.overlays:
+        mention_ignored(world)
+    rows = (
+        replace(row, time_limit=None, duration=run_seconds(row)) if run.no_time_limits else row for row in table.rows
+    )
+    try:
+        objects = _objects(world, run)
+        settings = settings_of(world, run.features, run.profile)
+        replay = JobReplay(rows, objects, settings, _options(run, world), file=table.file)
+    except UnusableInputError as error:
+        of_run = "" if is_first else f" (in the run {name!r})"
+        raise UnusableInputError(*(one._replace(message=one.message + of_run) for one in error.problems)) from error
+    notes.update(dict.fromkeys(_notes(world, run, replay)))
+    return replay
+
+
+def _objects(world: World, run: argparse.Namespace) -> list[KubernetesObject]:
+    objects = list(world.objects)
+    for change in run.nodes:
+        objects = with_nodes(objects, change)
+    objects = without_nodes(objects, run.without_node)
+    for field in ("quota", "limit"):
+        for change in getattr(run, field):
+            objects = with_terms(objects, field, change)
+    objects = without_workloads(objects, keeps_running=run.keep_pods)
+    return [one for one in objects if not (run.no_queues and isinstance(one, Queue | QueueUsage))]
+
+
+def _options(run: argparse.Namespace, world: World) -> ReplayOptions:
+    return ReplayOptions(
+        checkpoint_seconds=DEFAULT_OPTIONS.checkpoint_seconds if run.checkpoint is None else run.checkpoint,
+        annotates_checkpoints=run.annotate_checkpoints,
+        launch_seconds=DEFAULT_OPTIONS.launch_seconds if run.launch_time is None else run.launch_time,
+        disruption_seconds=run.disruption_interval or DEFAULT_OPTIONS.disruption_seconds,
+        gpus_per_pod=run.gpus_per_pod or 0,
+        device_classes=tuple(run.device_class),
+        node_price=run.node_price,
+        failure_rate=run.failure_rate or 0.0,
+        failure_seed=run.failure_seed or 0,
+        mend_seconds=run.mend_time or DEFAULT_OPTIONS.mend_seconds,
+        hang_seconds=DEFAULT_OPTIONS.hang_seconds if run.hang_time is None else run.hang_time,
+        now=seconds_of(world.now),
+    )
+
+
+def _notes(world: World, run: argparse.Namespace, replay: JobReplay) -> Iterator[str]:
+    """Yield what has no effect on the result, although somebody may expect one."""
+    running = [pod for pod in world.of(Pod) if pod.spec.node_name and not (pod.is_finished or is_tied_to_node(pod))]
+    if running and not run.keep_pods:
+        yield f"the replay starts without the {counted(len(running), 'running pod')} of the files: see --keep-pods"
+    if run.failure_rate and any(map(is_explicit_name, replay.shapes.classes.values())):
+        yield "only GPUs in ResourceSlices fail: those of a device plugin cannot be tainted"
+    if not run.failure_rate and (run.failure_seed, run.mend_time, run.hang_time) != (None, None, None):
+        yield "no GPU fails in a run without --failure-rate"
+    for name in replay.shapes.uncharged:
+        yield f"the queues' quotas do not count the GPUs of {name}: add --gpu {name}"

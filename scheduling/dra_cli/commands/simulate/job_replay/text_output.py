@@ -1,0 +1,115 @@
+"""The results of replays as tables for people, side by side."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+
+from dra_cli.simulation.job_replay.result import JobOutcome, ReplayResult, WaitTimes
+from dra_cli.terminal.output import Block, Table, counted
+
+Runs = Sequence[tuple[str, ReplayResult]]
+"""The name and the result of each run."""
+HOUR = 3_600
+UNITS = ((72 * HOUR, 24 * HOUR, "{:.1f}d"), (HOUR - 30, HOUR, "{:.1f}h"), (59.5, 60, "{:.0f}m"), (0, 1, "{:.0f}s"))
+"""From how many seconds on a unit is used, its length, and its format."""
+SHOWN_UNFINISHED = 10
+
+
+def replay_blocks(runs: Runs) -> list[Block]:
+    """Return the figures, the waits, and the jobs that could not finish."""
+    return [
+        *figure_tables(runs),
+        *(block for name, one in runs for block in _unfinished(name if runs[1:] else "", one)),
+    ]
+
+
+def figure_tables(runs: Runs) -> list[Table]:
+    """Return the figures with a column for each run, and the waits by size and by queue with a row for each."""
+    columns = [dict(_figures(result)) for _, result in runs]
+    rows = ((name, *(one[name] or "-" for one in columns)) for name in columns[0] if any(one[name] for one in columns))
+    return [
+        Table(headers=("FIGURE", *([name for name, _ in runs] if runs[1:] else ["VALUE"])), rows=tuple(rows)),
+        _waits("GPUS OF JOB", runs, lambda one: {**one.waits_by_size, "all jobs": one.waits}),
+        _waits("QUEUE", runs, lambda one: one.waits_by_queue),
+    ]
+
+
+def span_text(seconds: float) -> str:
+    """Return a length of time in its largest handy unit: `40s`, `12m`, `3.5h`, `6.1d`."""
+    return next(form.format(seconds / unit) for least, unit, form in UNITS if seconds >= least)
+
+
+def _figures(result: ReplayResult) -> Iterator[tuple[str, str]]:
+    """Yield each figure by name. One that is empty in all runs is not shown."""
+    gpus, nodes, waits, jobs = result.gpus, result.nodes, result.waits, result.jobs
+    timed_out, in_vain = sum(one.is_timed_out for one in jobs), sum(one.is_in_vain for one in result.evictions)
+    changes = nodes.launched or nodes.removed
+    yield "jobs finished", f"{waits.jobs:,} of {len(jobs):,}"
+    yield "ended by their time limit", f"{timed_out:,}" if timed_out else ""
+    yield "first arrival to last end", span_text(result.seconds)
+    yield "nodes", f"{nodes.first:,} at first, {nodes.most:,} at most" if changes else f"{nodes.most:,}"
+    yield "nodes launched, removed", f"{nodes.launched:,}, {nodes.removed:,}" if changes else ""
+    yield "GPUs", f"{gpus.most_gpus:,}{' at most' if changes else ''}"
+    yield "use", _percent(gpus.overall)
+    yield "use while a job waits", "" if gpus.while_waiting is None else _percent(gpus.while_waiting)
+    yield "stranded GPU hours", _hours(gpus.stranded, gpus.present)
+    yield "mean wait", span_text(waits.mean)
+    yield "longest wait", span_text(waits.longest)
+    yield "evictions", f"{len(result.evictions):,}" + (f" ({in_vain:,} in vain)" if result.evictions else "")
+    yield "lost GPU hours", _hours(result.lost, result.work)
+    yield "interrupted GPU hours", _hours(result.interrupted, result.work)
+    yield from ((name, text if result.failures else "") for name, text in _failure_figures(result))
+    yield "node hours", f"{nodes.seconds / HOUR:,.0f}"
+    unpriced = f" + {nodes.unpriced_seconds / HOUR:,.0f} hours without a price" if nodes.unpriced_seconds else ""
+    yield "node cost", "unknown (see --node-price)" if nodes.cost is None else f"{nodes.cost:,.2f}{unpriced}"
+
+
+def _failure_figures(result: ReplayResult) -> Iterator[tuple[str, str]]:
+    costs = result.failure_costs
+    yield "GPU failures", f"{len(result.failures):,} ({costs.stops:,} stopped a job)"
+    yield "gangs repaired in place", f"{costs.in_place:,} of {costs.of_gangs:,}" if costs.of_gangs else ""
+    yield "mean outage", span_text(costs.mean_outage) if costs.outage else ""
+    yield "GPU hours of outages", _hours(costs.outage, result.work)
+    yield "GPU hours idle after failures", _hours(costs.idle, result.work)
+    yield "GPU hours lost to failures", _hours(costs.lost, result.work)
+
+
+def _percent(part: float) -> str:
+    return f"{100 * part:.1f}%"
+
+
+def _hours(seconds: float, whole: float) -> str:
+    return f"{seconds / HOUR:,.1f}" + (f" ({_percent(seconds / whole)})" if seconds and whole else "")
+
+
+def _waits(header: str, runs: Runs, of: Callable[[ReplayResult], Mapping[str, WaitTimes]]) -> Table:
+    found = [((name,) if runs[1:] else (), of(result)) for name, result in runs]
+    groups = dict.fromkeys(group for _, waits in found for group in waits)
+    rows = ((group, *name, *_wait_cells(waits[group])) for group in groups for name, waits in found if group in waits)
+    headers = (header, *(("RUN",) if runs[1:] else ()), "FINISHED", "MEAN WAIT", "MEDIAN", "P99", "LONGEST")
+    return Table(headers=headers, rows=tuple(rows))
+
+
+def _wait_cells(waits: WaitTimes) -> Iterator[str]:
+    yield f"{waits.jobs:,}"
+    yield from (span_text(one) if waits.jobs else "-" for one in (waits.mean, waits.p50, waits.p99, waits.longest))
+
+
+def _unfinished(run: str, result: ReplayResult) -> Iterator[Block]:
+    """Yield the jobs that could not finish; those that ask for the same share a row."""
+    equal: dict[tuple[object, ...], list[JobOutcome]] = {}
+    for one in result.unfinished:
+        equal.setdefault((one.queue, one.gpus, one.reason.replace(one.row.name, "")), []).append(one)
+    rows = [
+        (
+            job.row.name + (f" (+{len(others)})" if others else ""),
+            job.row.place,
+            job.queue,
+            str(job.gpus),
+            job.reason if job.start is None else f"evicted, and then: {job.reason}",
+        )
+        for job, *others in equal.values()
+    ]
+    if rows:
+        more = f"; the first {SHOWN_UNFINISHED} kinds are shown (-o json has all)" if rows[SHOWN_UNFINISHED:] else ""
+        jobs = counted(len(result.unfinished), "job")
+        yield f"{f'{run}: ' if run else ''}{jobs} could not finish (not counted as waiting){more}"
+        yield Table(headers=("JOB", "AT", "QUEUE", "GPUS", "WHY"), rows=tuple(rows[:SHOWN_UNFINISHED]), style="yellow")

@@ -1,0 +1,128 @@
+"""`dra ui`: serves the view until it is interrupted."""
+
+import argparse
+import asyncio
+import gc
+import ipaddress
+import logging
+import os
+import signal
+import socket
+import sys
+import threading
+import webbrowser
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+from aiohttp import web
+from aiohttp.http_exceptions import HttpProcessingError
+
+from dra_cli.commands.command import DONE
+from dra_cli.sources.lasting_watches import EnduringCluster
+from dra_cli.sources.snapshots import Snapshot, snapshots
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.ui.cluster_feed import ClusterFeed
+from dra_cli.ui.page_contract import PageRequest
+from dra_cli.ui.page_urls import PageUrls
+from dra_cli.ui.request_guard import LOOPBACK, RequestGuard
+from dra_cli.ui.site_keeper import SiteKeeper
+from dra_cli.ui.source_notices import file_notices
+from dra_cli.ui.web_server import WebServer
+from dra_cli.ui.web_site import WebSite
+
+YOUNG_OBJECTS = 50_000
+"""Garbage is looked for after so many new objects. With Python's 700, that takes half of the time of the first list."""
+
+
+def run_ui(arguments: argparse.Namespace) -> int:
+    """Serve the view, and print its address. Raises `UnusableInputError`."""
+    with ExitStack() as stack:
+        listener = stack.enter_context(_listener(arguments.address or LOOPBACK, arguments.port))
+        name = _name_of(listener, arguments.address)
+        guard = RequestGuard(name if arguments.address else None)
+        if arguments.paths:
+            keeper = _of_files(arguments, guard.root)
+        else:
+            live = EnduringCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
+            stack.callback(live.close)
+            snapshot = Snapshot(arguments, "cluster", live.namespace)
+            keeper = SiteKeeper(WebSite(snapshot, guard.root, live.context or live.server, is_live=True))
+            ClusterFeed(live, keeper).start()
+        gc.set_threshold(YOUNG_OBJECTS)
+        gc.enable()
+        first = PageUrls(guard.root, PageRequest(""))("overview", namespace=arguments.namespace)
+        url = f"http://{f'[{name}]' if ':' in name else name}:{listener.getsockname()[1]}{first}"
+        asyncio.run(_serve(keeper, guard, listener, url, arguments))
+    return DONE
+
+
+def _listener(address: str, port: int) -> socket.socket:
+    try:
+        return socket.create_server((address, port), family=socket.AF_INET6 if ":" in address else socket.AF_INET)
+    except (OSError, TypeError) as error:
+        reason = (isinstance(error, OSError) and error.strerror) or str(error)
+        message = f"expected an address of this machine and a free port: {reason.partition(' (while')[0]}"
+        raise UnusableInputError(InputProblem("ui", f"{address} port {port}", "", message)) from None
+
+
+def _name_of(listener: socket.socket, address: str | None) -> str:
+    """Return what others call the place that is listened on."""
+    is_everywhere = ipaddress.ip_address(listener.getsockname()[0]).is_unspecified
+    return socket.gethostname() if is_everywhere else address or LOOPBACK
+
+
+def _of_files(arguments: argparse.Namespace, root: str) -> SiteKeeper:
+    snapshot = next(snapshots(arguments))
+    if snapshot.problems and not snapshot.objects:
+        raise UnusableInputError(*snapshot.problems)
+    sys.stderr.writelines(f"passed over: {problem}\n" for problem in snapshot.problems)
+    names = ["standard input" if path == "-" else Path(path).name or path for path in arguments.paths]
+    if arguments.example:
+        names[0] = "example"
+    site = WebSite(snapshot, root, ", ".join(names))
+    site.notices = file_notices(snapshot)
+    keeper = SiteKeeper(site)
+    keeper.apply(())
+    return keeper
+
+
+async def _serve(
+    keeper: SiteKeeper, guard: RequestGuard, listener: socket.socket, url: str, arguments: argparse.Namespace
+) -> None:
+    server = WebServer(keeper, guard)
+    logging.getLogger("aiohttp.server").addFilter(_is_our_fault)
+    runner = web.ServerRunner(
+        web.Server(server.handle, access_log=None, handler_cancellation=True), shutdown_timeout=0.2
+    )
+    await runner.setup()
+    ended = asyncio.Event()
+    with suppress(NotImplementedError):  # Windows
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, ended.set)
+    try:
+        await web.SockSite(runner, listener).start()
+        _announce(url, arguments)
+        await ended.wait()
+    finally:
+        await server.close()
+        await runner.cleanup()
+
+
+def _is_our_fault(record: logging.LogRecord) -> bool:
+    """Whether the terminal should hear of it: what is no HTTP has had its answer."""
+    return not (record.exc_info and isinstance(record.exc_info[1], HttpProcessingError | ConnectionError))
+
+
+def _announce(url: str, arguments: argparse.Namespace) -> None:
+    sys.stdout.write(f"{url}\n")
+    sys.stdout.flush()
+    if arguments.address:
+        sys.stderr.write(
+            f"warning: exposed on {arguments.address} without encryption. Whoever has the address, or reads the "
+            "network, sees all nodes, devices, queues and jobs that you may read.\n"
+        )
+    if sys.stderr.isatty() or sys.stdout.isatty():
+        sys.stderr.write("The view is read-only. Ctrl-C ends it.\n")
+    # Without a screen, Python would start a text browser in this terminal.
+    has_screen = sys.platform != "linux" or any(map(os.environ.get, ("BROWSER", "DISPLAY", "WAYLAND_DISPLAY")))
+    if has_screen and not arguments.no_browser:
+        threading.Thread(target=webbrowser.open, args=(url,), daemon=True).start()

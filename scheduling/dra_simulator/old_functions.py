@@ -1,0 +1,51 @@
+"""What earlier releases had and the command line no longer uses. Only the table of moved names leads here."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TextIO
+
+import msgspec
+
+from dra_cli.commands.check.findings import Remarks, error
+from dra_cli.emulation.pod_templates import WorkloadPodTemplate
+from dra_cli.manifests.api_validation.request_fields import selector_faults
+from dra_cli.manifests.unknown_fields import schema_faults
+from dra_cli.reports.gang_states import GangState, gang_states
+from dra_cli.reports.gang_tables import GangRecord, gang_record, gang_tables
+from dra_cli.terminal.output import Block, show
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.slices import DeviceSelector
+from dra_scheduling.wire import WireFault
+
+
+def fields_that_do_not_exist(
+    raw: Mapping[str, object], templates: Iterable[WorkloadPodTemplate] = ()
+) -> tuple[WireFault, ...]:
+    """Return the unknown fields of `schema_faults`."""
+    return tuple(schema_faults(raw, templates).unknown)
+
+
+Record = dict[str, str | list[str]]
+
+
+def compile_remarks(selectors: Sequence[DeviceSelector], path: str) -> Remarks:
+    """Yield an error for each selector that does not compile or costs too much."""
+    return (error(*fault) for fault in selector_faults(selectors, path))
+
+
+def draw(blocks: Sequence[Block], stream: TextIO) -> None:
+    """Write the blocks as `show` does."""
+    show(blocks, stream)
+
+
+def gang_records(cluster: Cluster, waiting: Mapping[ObjectKey, PodCondition]) -> list[GangRecord]:
+    """Return `gang_states` as JSON has them."""
+    return [gang_record(one) for one in gang_states(cluster, waiting)]
+
+
+def gang_blocks(records: Sequence[GangRecord]) -> list[Block]:
+    """Return `gang_tables` of such records."""
+    keyed = (one | {"key": JobKey(one["namespace"], one["name"], one["kind"]), "faults": None} for one in records)
+    return list(gang_tables([msgspec.convert(one, GangState) for one in keyed]))
