@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.allocator import DEFAULT_BUDGET
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -13,6 +13,7 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, n
 from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch, allocate_gang
 from dra_scheduling.cycle.nodes.nomination_messages import tied_to_plan
 from dra_scheduling.cycle.pending.job_order import in_job_order
+from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindGang, BindRequest, BindRequestSpec
@@ -27,8 +28,6 @@ from dra_scheduling.state.assignments import (
     Unschedulable,
 )
 
-POD_STEPS = 5 * DEFAULT_BUDGET
-"""Search steps for one pod over all nodes; a node that looks like one that was searched costs none."""
 NewBudget = Callable[[], SearchBudget]
 """Called when a pod's turn comes."""
 RELEASED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.VOLUMES
@@ -172,3 +171,6 @@ def _decide_nominated(
         return waiting(pod, Refusal(reason=WAITING_FOR_VICTIMS, message=message, wake=outcome.wake | RELEASED)), steps
     cluster.forget(pod.metadata.uid)
     return outcome, steps
+
+
+keep_old_names(__name__)

@@ -13,7 +13,6 @@ from dra_scheduling.cycle.attempts.mix_learning import MixState
 from dra_scheduling.cycle.background.searches import BackgroundState
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
 from dra_scheduling.cycle.evictions.faulty_devices import FaultState
-from dra_scheduling.cycle.evictions.search_pauses import PausedSearch
 from dra_scheduling.cycle.gang_health.gang_moves import GangMoveState
 from dra_scheduling.cycle.gang_health.held_replacements import DEFAULT_SECONDS, ReplacementsState
 from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
@@ -29,6 +28,7 @@ from dra_scheduling.cycle.nodes.provisioner import ProvisionState
 from dra_scheduling.cycle.pending.pending_pods import PendingState
 from dra_scheduling.cycle.pending.share_changes import Shares
 from dra_scheduling.cycle.pending.victim_changes import VictimChangeState
+from dra_scheduling.cycle.search_policy import PausedSearch
 from dra_scheduling.devices.ledger import Charge, Cooldown, Holder
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES

@@ -10,22 +10,19 @@ from typing import cast
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.deadline import IsLate, never
-from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
+from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
-from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
+from dra_scheduling.cycle.allocate import allocate_job, other_members
 from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.background.attempt_search import (
+    BackgroundAttempts,
     ForegroundSearch,
-    current_result,
-    search_in_full,
-    would_overtake,
 )
 from dra_scheduling.cycle.background.plan_search import find_plan
-from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError, search_key
+from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
 from dra_scheduling.cycle.evictions.preempt import Preemption
@@ -40,9 +37,9 @@ from dra_scheduling.cycle.pending.equivalence import kind_of
 from dra_scheduling.cycle.pending.job_order import JobOrder, in_job_order
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
-from dra_scheduling.cycle.pending.scheduling_queue import RETRY_INTERVAL
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.search_policy import CALL_PART, attempt_budget, foreground_deadline
 from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.gangs.lost_places import has_grown
@@ -57,9 +54,6 @@ from dra_scheduling.victims.settings import Prefer
 
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
-MOST_ROUNDS = 10
-CALL_PART = 0.4
-"""After this part of the patience, a call of `decide` begins no further turn."""
 
 
 class JobAttempts:
@@ -89,6 +83,7 @@ class JobAttempts:
         self._lent = NOTHING_LENT
         """By pod UID, the held places of the job that has its turn."""
         self._preemption, self._promises = preemption, preemption.promises
+        self._background = BackgroundAttempts(cluster, pods.queue, searches, deadlines, self, self._promises.retries)
         self._releases = GroupReleases(cluster, forced, self._promises)
         self._both = None if provisioner is None else NodesAndVictims(cluster, provisioner, preemption, reporter)
 
@@ -106,9 +101,9 @@ class JobAttempts:
                     for pod in self._pods.queue.take_waiting((one.pod.metadata.uid,))
                 }
         else:
-            yield from self._last_turns(provisioner, found, now)
+            yield from self._last_attempts(provisioner, found, now)
         if searches.patience is not None:
-            find = partial(find_plan, searches, self._deadlines.start(searches.patience))
+            find = partial(find_plan, searches, foreground_deadline(self._deadlines, searches.patience))
         if self._both is not None:
             self._both.postpone(now)
         outcomes = found.values()
@@ -138,17 +133,16 @@ class JobAttempts:
         conditions = (*of_nodes.conditions, *plans.conditions)
         return self._completed(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
 
-    def _last_turns(self, provisioner: Provisioner, found: dict[str, Outcome], now: float) -> Iterator[int]:
+    def _last_attempts(self, provisioner: Provisioner, found: dict[str, Outcome], now: float) -> Iterator[int]:
         """Yield the steps of trying the pods of a plan on the nodes. Once that takes long, their last refusals hold."""
-        patience = self._searches.patience
-        known = {} if patience is None else provisioner.gathered
-        is_long = never if patience is None else self._deadlines.start(patience)
+        known = {} if self._searches.patience is None else provisioner.gathered
+        is_long = foreground_deadline(self._deadlines, self._searches.patience)
         for pod in in_job_order(self.cluster, self._pods.queue.take_waiting(provisioner.take(now)), found):
             uid = pod.metadata.uid
             if uid in self.refused:
                 found.setdefault(uid, self.refused[uid])
             elif uid not in found and not (uid in known and is_long()):
-                yield self._take_turn(pod, found, now, may_defer=uid not in known)
+                yield self._attempt(pod, found, now, may_defer=uid not in known)
             if uid not in found and uid in known and self._pods.queue.state_of(uid) is EntryState.TAKEN:
                 found[uid] = replace(known[uid], pod=pod)
 
@@ -162,13 +156,13 @@ class JobAttempts:
             self._pods.queue.wake(self.cluster.holds.take_freed(), now)
         self._equal.wake(now)
         outcomes: dict[str, Outcome] = {}
-        queue, patience, spent = self._pods.queue, self._searches.patience, 0
-        is_over = never if patience is None else self._deadlines.start(patience * CALL_PART)
+        queue, spent = self._pods.queue, 0
+        is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
         admitted = queue.admit_limited(now)
         with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
                 if pod.metadata.uid not in outcomes and not self._equal.passes_over(pod):
-                    spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
+                    spent += max(self._attempt(pod, outcomes, now), LEAST_STEPS)
                     self._equal.follow_holds(now)
                     admitted += self._count_attempt(pod, outcomes.get(pod.metadata.uid), now)
                 if is_over():
@@ -199,20 +193,20 @@ class JobAttempts:
     def _completed(self, decisions: Decisions) -> Decisions:
         return self._promises.added_to(self._releases.added_to(decisions))
 
-    def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_defer: bool = True) -> int:
+    def _attempt(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_defer: bool = True) -> int:
         """Add the outcomes of the pod's turn by UID, none after a defect or if it is put off; return its steps."""
         self._reservations.before_attempt(pod, now)
         self._reporter.allocating(pod)
-        budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
+        budget = attempt_budget(self._deadlines)
         try:
             others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
             pods = (pod, *others)
             if self.cluster.holds:
                 with lent_to(self.cluster, pods) as self._lent, self._passing(pods):
-                    found, steps = self._in_time(pods, budget, now, may_defer=may_defer)
+                    found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
             else:
                 self._lent = NOTHING_LENT
-                found, steps = self._in_time(pods, budget, now, may_defer=may_defer)
+                found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
             self._equal.after_attempt(pod, found, now)
         except TooLongError:
             self._pods.queue.suspend([one for one in pods if may_defer and one.metadata.uid not in outcomes], now)
@@ -247,78 +241,25 @@ class JobAttempts:
         has_place = self._promises.held_by(pods) or any(cluster.nodes_made_for(pods[0]))
         return cluster.reservations.waived() if is_owed or has_place else nullcontext()
 
-    def _in_time(
-        self, pods: Sequence[Pod], budget: SearchBudget, now: float, *, may_defer: bool
-    ) -> tuple[Sequence[Outcome], int]:
-        """Return what `_decide` does. Raises `TooLongError` if the job is to wait for a search in the background."""
-        searches, cluster = self._searches, self.cluster
-        if searches.patience is None:
-            return self._decide(pods, budget, now, None)
-        own = searches.by_key.get(key := search_key(cluster, pods))
-        is_long = self._deadlines.start(searches.patience * searches.part_for(key, pods))
-        if searches.by_key and self._has_to_wait(key, pods, replace(budget, is_late=is_long)):
-            searches.keep_behind(pods if own is None else ())
-            raise TooLongError
-        try:
-            if own is None:
-                return self._decide(pods, budget, now, ForegroundSearch(is_long, is_hard=searches.has_twins(pods)))
-            if own.has_ended and may_defer:
-                return self._take_over(key, pods, budget, now, is_long)
-        except TooLongError:
-            pass
-        if may_defer:
-            self._defer(key, pods, now)
-        raise TooLongError
+    def has_place(self, pods: Sequence[Pod]) -> bool:
+        """Whether a place is held or promised for the job of this attempt, or a node was made for it."""
+        return bool(self._lent or self._promises.held_by(pods) or any(self.cluster.nodes_made_for(pods[0])))
 
-    def _take_over(
-        self, key: str, pods: Sequence[Pod], budget: SearchBudget, now: float, is_long: IsLate
-    ) -> tuple[Sequence[Outcome], int]:
-        """Return what `_decide` does for a job whose search in the background has ended."""
-        own = self._searches.by_key[key]
-        search = ForegroundSearch(is_long, current_result(self.cluster, own, self._tried(pods), self._hints))
-        try:
-            found, steps = self._decide(pods, budget, now, search)
-            missed = own.missed if search.has_used_finding else ClusterEvent.NOTHING
-        except TooLongError:
-            if not own.is_last:
-                raise
-            (found, steps), missed = self._decide(pods, budget, now, None), ClusterEvent.NOTHING
-        refused = [one for one in found if isinstance(one, Refused)]
-        self._searches.end(key, is_in_vain=bool(refused))
-        if any(one.wake & missed for one in refused):
-            self._promises.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
-        return found, steps
-
-    def _has_to_wait(self, key: str, pods: Sequence[Pod], budget: SearchBudget) -> bool:
-        if self._searches.is_blocked(key, pods[0]):
-            return True
-        has_place = self._lent or self._promises.held_by(pods) or any(self.cluster.nodes_made_for(pods[0]))
-        if has_place or key in self._searches.by_key or self._is_repair(pods[0]):
-            return False
-        return would_overtake(self.cluster, self._pods.queue, self._searches, pods[0], budget)
-
-    def _tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
+    def tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
         """Return the pods for which places are sought: of a job with promises, those that may use them."""
         has_promises = self._promises.held_by(pods)
         return self._promises.in_promised_subgroups(next_step(self.cluster, pods)) if has_promises else pods
 
-    def _defer(self, key: str, pods: Sequence[Pod], now: float) -> None:
-        """Hand the searches of the job's turn to the background."""
-        entry = self._pods.queue.entry(pods[0])
-        # A snapshot forgets on which nodes a pod's last search gave up, so the next one has to get past these again.
-        rounds = 1 if entry is None or pods[1:] else min(1 + entry.overruns, MOST_ROUNDS)
-        budget = SearchBudget(steps=POD_STEPS * rounds, is_late=self._deadlines.start(SECONDS_PER_POD * rounds))
+    def victims_ahead(
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, refused: Sequence[Refused]
+    ) -> FoundVictims | None:
+        """Return the victims that `decide` would find, None if it would not search. Nothing is promised."""
+        may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
+        if not may_search or self._fits_soon(refused, budget, TO_THE_END):
+            return None
+        return self._preemption.look_ahead(refused, now, budget.is_late)
 
-        def victims_for(refused: Sequence[Refused]) -> FoundVictims | None:
-            may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
-            if not may_search or self._fits_soon(refused, budget, TO_THE_END):
-                return None
-            return self._preemption.look_ahead(refused, now, budget.is_late)
-
-        search = partial(search_in_full, self.cluster, self._tried(pods), budget, self._hints, victims_for)
-        self._searches.defer(key, pods, search)
-
-    def _decide(
+    def decide(
         self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: ForegroundSearch | None
     ) -> tuple[Sequence[Outcome], int]:
         """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
@@ -329,7 +270,7 @@ class JobAttempts:
                 return waiting, 0
             held = promises.valid(promises.held_by(pods), now)
         tried = promises.in_promised_subgroups(pods) if held else pods
-        found, steps = allocate_job(self.cluster, tried, budget, self._hints, search or TO_THE_END)
+        found, steps = allocate_job(self.cluster, tried, budget, self.hints, search or TO_THE_END)
         if held:
             found = promises.after_attempt(held, pods, found, now)
         if not found or isinstance(found[0], Assignment):
@@ -370,9 +311,10 @@ class JobAttempts:
             return False
         with cluster.statement() as trial:
             cluster.holds.lift(holds)
-            return bool(search.place_job(cluster, trial, [one.pod for one in refused], budget, self._hints).assignments)
+            return bool(search.place_job(cluster, trial, [one.pod for one in refused], budget, self.hints).assignments)
 
-    def _hints(self, pod: Pod) -> NodeHints:
+    def hints(self, pod: Pod) -> NodeHints:
+        """Return the nodes that the pod tries first, last or alone."""
         only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
         held, failed = self._lent.get(pod.metadata.uid), self._pods.failed_nodes.get(pod.metadata.uid, ())
         return NodeHints(nominated=() if held is None else (held.node,), failed=failed, only=only)
@@ -402,19 +344,15 @@ class JobAttempts:
             self._reservations.note(outcome, now)
             self._note_repair(outcome)
 
-    def _is_repair(self, pod: Pod) -> bool:
-        entry = self._pods.queue.entry(pod)
-        return entry is not None and entry.job_turn is not None and entry.job_turn.is_repair
-
     def _is_new_blockage(self, outcome: Outcome | None) -> bool:
         """Whether a repair has just been refused. Its gang may move, before later jobs take the room for that."""
-        if not isinstance(outcome, Unschedulable) or not self._is_repair(outcome.pod):
+        if not isinstance(outcome, Unschedulable) or not self._pods.queue.is_repair(outcome.pod):
             return False
         return self.cluster.jobs.job_of(outcome.pod).key not in self.cluster.repairs.blocked
 
     def _note_repair(self, outcome: Outcome | Nominated) -> None:
         repairs = self.cluster.repairs
-        if self._is_repair(outcome.pod) or (repairs.blocked and isinstance(outcome, Assignment)):
+        if self._pods.queue.is_repair(outcome.pod) or (repairs.blocked and isinstance(outcome, Assignment)):
             key = self.cluster.jobs.job_of(outcome.pod).key
             repairs.set_blocked(key, is_blocked=isinstance(outcome, Unschedulable) and self._is_final(outcome))
 

@@ -14,10 +14,10 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
-from dra_scheduling.cycle.allocate import POD_STEPS
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.pending.queue_state import QueueEntry
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
+from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass

@@ -2,7 +2,10 @@
 
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
+from dataclasses import dataclass
+from functools import partial
 from itertools import islice
+from typing import Protocol
 
 from msgspec.structs import replace
 
@@ -24,10 +27,12 @@ from dra_scheduling.cycle.background.result_checks import (
     places_in,
     refusals_of,
 )
-from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError
+from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError, search_key
 from dra_scheduling.cycle.order import REPAIR_PRIORITY
-from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, SchedulingQueue
+from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, RETRY_INTERVAL, SchedulingQueue
+from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline, foreground_part
 from dra_scheduling.cycle.search_results import BackgroundResult, FoundVictims
+from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.system_pods import is_system_pod
@@ -41,6 +46,8 @@ from dra_scheduling.victims.settings import EvictionSettings
 MOST_GUARDS = 8
 """Of the jobs that wait for the background, so many keep others from their room."""
 MAY_FIT_NOW = FREES_ROOM | ClusterEvent.SLICES
+Decided = tuple[Sequence[Outcome], int]
+"""The outcomes of an attempt, and its steps."""
 
 
 class ForegroundSearch(PlaceSearch):
@@ -122,6 +129,94 @@ class ForegroundSearch(PlaceSearch):
             raise TooLongError
         self.has_used_finding = True
         return JobPlacement(refusals=refusals_of(self._finding.refusals, pods))
+
+
+class Attempts(Protocol):
+    """What the background asks of `JobAttempts`, about the job whose attempt it is."""
+
+    def decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: ForegroundSearch | None) -> Decided:
+        """Return the job's outcomes and the steps. Without a `search` it takes as long as the budget allows."""
+
+    def victims_ahead(
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, refused: Sequence[Refused]
+    ) -> FoundVictims | None:
+        """Return the victims that `decide` would find."""
+
+    def tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
+        """Return the pods for which places are sought."""
+
+    def has_place(self, pods: Sequence[Pod]) -> bool:
+        """Whether room is set aside for the job."""
+
+    def hints(self, pod: Pod) -> NodeHints:
+        """Return the nodes that the pod tries first, last or alone."""
+
+
+@dataclass(slots=True)
+class BackgroundAttempts:
+    """Runs attempts within the foreground time limit, defers the others, and takes their results over."""
+
+    cluster: Cluster
+    queue: SchedulingQueue
+    searches: BackgroundSearches
+    deadlines: SearchDeadlines
+    attempts: Attempts
+    retries: dict[str, float]
+    """By pod UID, when a refused job is to have another attempt."""
+
+    def decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float, *, may_defer: bool) -> Decided:
+        """Return a job's outcomes and the steps. Raises `TooLongError` if it is to wait for the background."""
+        searches, decide = self.searches, self.attempts.decide
+        if searches.patience is None:
+            return decide(pods, budget, now, None)
+        own = searches.by_key.get(key := search_key(self.cluster, pods))
+        is_long = foreground_deadline(self.deadlines, searches.patience, foreground_part(key, pods, searches.by_key))
+        if searches.by_key and self._has_to_wait(key, pods, replace(budget, is_late=is_long)):
+            searches.keep_behind(pods if own is None else ())
+            raise TooLongError
+        try:
+            if own is None:
+                return decide(pods, budget, now, ForegroundSearch(is_long, is_hard=searches.has_twins(pods)))
+            if own.has_ended and may_defer:
+                return self._take_over(key, pods, budget, now, is_long)
+        except TooLongError:
+            pass
+        if may_defer:
+            self._defer(key, pods, now)
+        raise TooLongError
+
+    def _take_over(self, key: str, pods: Sequence[Pod], budget: SearchBudget, now: float, is_long: IsLate) -> Decided:
+        """Decide about a job whose search in the background has ended."""
+        own, attempts = self.searches.by_key[key], self.attempts
+        search = ForegroundSearch(is_long, current_result(self.cluster, own, attempts.tried(pods), attempts.hints))
+        try:
+            found, steps = attempts.decide(pods, budget, now, search)
+            missed = own.missed if search.has_used_finding else ClusterEvent.NOTHING
+        except TooLongError:
+            if not own.is_last:
+                raise
+            (found, steps), missed = attempts.decide(pods, budget, now, None), ClusterEvent.NOTHING
+        refused = [one for one in found if isinstance(one, Refused)]
+        self.searches.end(key, is_in_vain=bool(refused))
+        if any(one.wake & missed for one in refused):
+            self.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
+        return found, steps
+
+    def _has_to_wait(self, key: str, pods: Sequence[Pod], budget: SearchBudget) -> bool:
+        if self.searches.is_blocked(key, pods[0]):
+            return True
+        if self.attempts.has_place(pods) or key in self.searches.by_key or self.queue.is_repair(pods[0]):
+            return False
+        return would_overtake(self.cluster, self.queue, self.searches, pods[0], budget)
+
+    def _defer(self, key: str, pods: Sequence[Pod], now: float) -> None:
+        """Hand the searches of the job's attempt to the background."""
+        entry, attempts = self.queue.entry(pods[0]), self.attempts
+        # A snapshot forgets on which nodes a pod's last search gave up, so the next one has to get past these again.
+        budget = attempt_budget(self.deadlines, 0 if entry is None or pods[1:] else entry.overruns)
+        victims_for = partial(attempts.victims_ahead, pods, budget, now)
+        search = partial(search_in_full, self.cluster, attempts.tried(pods), budget, attempts.hints, victims_for)
+        self.searches.defer(key, pods, search)
 
 
 def search_in_full(

@@ -6,7 +6,6 @@ started again on a snapshot, while the loop goes on. There is one such search at
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
-from itertools import islice
 from typing import Protocol
 
 import msgspec
@@ -14,12 +13,12 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.order import REPAIR_PRIORITY
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.cycle.search_policy import MOST_ATTEMPTS, TWINS, foreground_part, is_hard_gang
 from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.fit.reserved_nodes import ShareRank
 from dra_scheduling.model.base import Value
@@ -27,13 +26,7 @@ from dra_scheduling.model.pods import Pod
 
 PLAN = "plan"
 """The key of the search for new nodes. Those of jobs are `search_key`."""
-MOST_ATTEMPTS = 2
-"""After so many stale findings the loop searches by itself, so that every search ends."""
 MOST_REMEMBERED = 1_000
-LINE_PART = 0.25
-"""Of the patience, for a gang while other searches are long: hard gangs come in numbers."""
-TWINS = 3
-"""So many equal gangs in a row were not slow because of cold caches alone."""
 
 
 class TooLongError(Exception):
@@ -181,25 +174,23 @@ class BackgroundSearches(LoopPart):
 
     def part_for(self, key: str, pods: Sequence[Pod]) -> float:
         """Return the part of the patience that a turn of these pods gets."""
-        return LINE_PART if pods[1:] and self.by_key and key not in self.by_key else 1.0
+        return foreground_part(key, pods, self.by_key)
 
     def has_twins(self, pods: Sequence[Pod]) -> bool:
         """Whether the last searches in line are for gangs like this one, so that its victims would take long, too."""
         if len(self.by_key) < TWINS or not pods[1:]:
             return False
-        last = (self._queue.pods_of(one.uids) for one in islice(reversed(self.by_key.values()), TWINS))
-        shape = self._shape(pods)
-        return all(len(others) == len(pods) and self._shape(others) == shape for others in last)
+        deferred = (self._queue.pods_of(one.uids) for one in reversed(self.by_key.values()))
+        return is_hard_gang(self._cluster, pods, deferred)
 
     def defer(self, key: str, pods: Sequence[Pod], search: Callable[[], BackgroundResult]) -> None:
         """Let the search go on in the background, at once unless another job's does."""
         before, cluster = self.by_key.get(key), self._cluster
         job, entry = cluster.jobs.job_of(pods[0]), self._queue.entry(pods[0])
-        is_repair = entry is not None and entry.job_turn is not None and entry.job_turn.is_repair
         self._running.pop(key, None)
         own = self.by_key[key] = LongSearch(
             uids=tuple(pod.metadata.uid for pod in pods),
-            priority=job.priority + is_repair * REPAIR_PRIORITY,
+            priority=job.priority + self._queue.is_repair(pods[0]) * REPAIR_PRIORITY,
             queue=job.queue,
             tenant="" if entry is None else entry.tenant,
             rank=cluster.reservations.rank_of(job, pods[0]),
@@ -233,10 +224,6 @@ class BackgroundSearches(LoopPart):
                 del self._in_vain[next(iter(self._in_vain))]
         behind, self._behind = self._behind, {}
         self._queue.resume(behind)
-
-    def _shape(self, pods: Sequence[Pod]) -> tuple[str, int, object]:
-        job = self._cluster.jobs.job_of(pods[0])
-        return job.queue, job.priority, present_class(self._cluster, pods[-1])
 
     def _is_ready(self, one: LongSearch) -> bool:
         return any(self._queue.state_of(uid) is EntryState.READY for uid in one.uids)

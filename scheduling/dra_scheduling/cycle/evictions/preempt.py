@@ -14,9 +14,9 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
 from dra_scheduling.cycle.evictions.promised_jobs import SHOWN_VICTIMS, PromisedJobs
-from dra_scheduling.cycle.evictions.search_pauses import PausedSearch, SearchPauses
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
+from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
 from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts

@@ -13,12 +13,13 @@ from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudge
 from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import place_hold
-from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED
+from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.holds.held_moves import GANG_MOVE, is_moving, needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.gangs.lost_places import former_of, has_grown, is_alive, standing_in
 from dra_scheduling.gangs.relocation import NewPlace, Relocation, find_relocation

@@ -11,13 +11,13 @@ from itertools import groupby
 from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import POD_STEPS
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.preempt import MAY_EVICT, Preemption
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.gangs.lost_places import former_of, is_alive, is_doomed
 from dra_scheduling.gangs.spare_places import SpareTrial, spare_trial

@@ -24,6 +24,7 @@ from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import COOLDOWN, ReservationTerms
@@ -40,11 +41,7 @@ STALL_SECONDS = 12 * 3_600.0
 """If none of the awaited pods ends for so long, or for as long as the job had waited before, they count as staying."""
 RELEASE_SECONDS = 120.0
 """For so long a review waits for the devices of a pod that has ended."""
-REVIEW_STEPS = 20_000
-"""A review that has taken more goes on later."""
 JOB_STEPS = 100
-STEPS_A_SECOND, BURST_SECONDS = 10_000, 5.0
-"""Reviews get about a tenth of the time at most."""
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
 _FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
 
@@ -215,7 +212,7 @@ class Reservations(LoopPart):
             self._due = 0.0
         if is_complete:
             self._end(self._jobs.keys() - current.kept)
-        self._busy_until = max(self._busy_until, now - BURST_SECONDS) + current.steps / STEPS_A_SECOND
+        self._busy_until = next_review(self._busy_until, now, current.steps)
 
     def _adopt(self, now: float) -> None:
         """Take over the reservations of an earlier leader, whose jobs have waited long enough already."""

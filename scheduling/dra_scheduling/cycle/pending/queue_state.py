@@ -8,6 +8,7 @@ import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cycle.order import JobSortKey, SortKey, sort_key_of
+from dra_scheduling.cycle.search_policy import FloodTerms
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -108,16 +109,6 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     def turn(self) -> SortKey:
         """Its place among those that are ready."""
         return sort_key_of(self.pod, self.place if self.is_nominated else None, self.arrived)
-
-
-class FloodTerms(msgspec.Struct, kw_only=True):
-    """Of a tenant with very many pods: by how many its `dear` turns lead, and the `kinds` of pods placed last."""
-
-    dear: int = 0
-    floods: bool = False
-    kinds: tuple[str, ...] = ()
-    least_priority: int | None = None
-    """Of its pods that entered the order in the last call."""
 
 
 class RateLimitState(Value, frozen=True, kw_only=True):

@@ -131,6 +131,11 @@ class SchedulingQueue:
         """Return what is known of a pod."""
         return self._entries.get(pod.metadata.uid)
 
+    def is_repair(self, pod: Pod) -> bool:
+        """Whether the pod was last sorted in as the replacement for a lost member of a running gang."""
+        entry = self._entries.get(pod.metadata.uid)
+        return entry is not None and entry.job_turn is not None and entry.job_turn.is_repair
+
     def state_of(self, uid: str) -> EntryState | None:
         """Return where a pod is, None if it is not in the queue."""
         entry = self._entries.get(uid)

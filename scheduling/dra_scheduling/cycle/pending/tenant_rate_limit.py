@@ -1,7 +1,7 @@
-"""Keeps a tenant with very many pods that are dear to decide from holding up the pods of other tenants.
+"""Keeps a tenant with very many pods that are costly to decide from holding up the pods of other tenants.
 
-A turn is dear if its pod is refused, or differs from all recent ones. The ready pods of a tenant that floods wait here,
-outside of the order of the loop, and enter it a few at a time.
+The ready pods of a tenant that floods wait here, outside of the order of the loop, and enter it a batch at a time.
+`search_policy` says when a tenant floods, and how large batches and pauses are.
 """
 
 import heapq
@@ -12,19 +12,10 @@ from math import inf
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.cycle import search_policy as policy
 from dra_scheduling.cycle.order import SortKey
-from dra_scheduling.cycle.pending.queue_state import FloodTerms, QueueEntry, RateLimitState
-
-CROWD, SMALL_CROWD = 500, 50
-"""A tenant with fewer pending pods never floods; the second counts once its turns have filled a call of `decide`."""
-COSTLY_ATTEMPTS = 16
-"""It floods once it has had so many more dear turns than others, and until it has made up for them."""
-KNOWN_KINDS = 64
-BATCH, SMALL_BATCH = 16, 2
-"""The pods of one call of `decide`: if it has the call to itself, and if other pods are ready."""
-SHARED_SECONDS = 5.0
-"""For so long after a pod of another tenant became ready, floods take only a part of the time."""
-PAUSE_FACTOR, LONGEST_PAUSE = 4.0, 1.0
+from dra_scheduling.cycle.pending.queue_state import QueueEntry, RateLimitState
+from dra_scheduling.cycle.search_policy import FloodTerms
 
 
 class _Flood(msgspec.Struct):
@@ -71,11 +62,11 @@ class TenantRateLimiter:
 
     def is_crowded(self, tenant: str) -> bool:
         """Whether the turns of the tenant are to be passed to `after_attempt`."""
-        return tenant in self._crowds or (self._pods.get(tenant, 0) >= CROWD and bool(tenant))
+        return tenant in self._crowds or (self._pods.get(tenant, 0) >= policy.CROWD and bool(tenant))
 
     def note_overrun(self, tenant: str) -> None:
         """Take note that a call of `decide` ran out of time in a turn of the tenant."""
-        if tenant and self._pods.get(tenant, 0) >= SMALL_CROWD:
+        if tenant and self._pods.get(tenant, 0) >= policy.SMALL_CROWD:
             self._crowds.setdefault(tenant, _Flood(FloodTerms()))
 
     def floods(self, tenant: str) -> bool:
@@ -85,13 +76,7 @@ class TenantRateLimiter:
     def after_attempt(self, tenant: str, placed_kind: str | None) -> bool:
         """Count a turn that placed a pod of that kind, or none; return whether it was dear."""
         terms = (self._crowds.get(tenant) or self._crowds.setdefault(tenant, _Flood(FloodTerms()))).terms
-        is_dear = placed_kind not in terms.kinds
-        if is_dear and placed_kind is not None:
-            terms.kinds = (*terms.kinds[1 - KNOWN_KINDS :], placed_kind)
-        is_crowd = self._pods.get(tenant, 0) >= SMALL_CROWD
-        terms.dear = min(terms.dear + 1, COSTLY_ATTEMPTS) if is_dear and is_crowd else max(terms.dear - 1, 0)
-        terms.floods = terms.dear == COSTLY_ATTEMPTS or (terms.floods and terms.dear > 0)
-        return is_dear
+        return terms.count(placed_kind, self._pods.get(tenant, 0))
 
     def outranks_others(self, entry: QueueEntry, now: float) -> bool:
         """Whether a pod with a lower priority may get room first: a recent one of another tenant, or one of its own."""
@@ -104,14 +89,14 @@ class TenantRateLimiter:
         if self._crowds and not self.floods(entry.tenant):
             is_new = now >= self._shared_until
             self._least_priority = entry.priority if is_new else min(entry.priority, self._least_priority)
-            self._shared_until = now + SHARED_SECONDS
+            self._shared_until = now + policy.SHARED_SECONDS
 
     def add(self, entry: QueueEntry) -> None:
         """Take in a pod that has entered the state `PACED`."""
         crowd = self._crowds[entry.tenant]
         crowd.paced[entry.uid] = entry
         heapq.heappush(crowd.line, (-entry.priority, entry.turn, entry.ticket, entry.uid))
-        if len(crowd.line) > BATCH + 2 * len(crowd.paced):
+        if len(crowd.line) > policy.BATCH + 2 * len(crowd.paced):
             crowd.line = sorted(one for one in crowd.line if _is_current(crowd, one[2], one[3]))
 
     def remove(self, entry: QueueEntry) -> None:
@@ -147,14 +132,14 @@ class TenantRateLimiter:
         """
         is_shared = now < self._shared_until
         if self._began is not None:
-            pause = min(PAUSE_FACTOR * (now - self._began), LONGEST_PAUSE) if is_shared else 0.0
+            pause = policy.flood_pause(now - self._began) if is_shared else 0.0
             self._began, self._due = None, min(self._due, now + pause)
         if now < self._due:
             return
         for tenant, crowd in self._crowds.items():
-            size = SMALL_BATCH if is_shared and are_others_ready and len(crowd.paced) > BATCH else BATCH
+            size = policy.flood_batch(len(crowd.paced), has_rivals=is_shared and are_others_ready)
             for number in range(min(size, len(crowd.paced))):
-                self._began, self._due = now, now + LONGEST_PAUSE * (1 + PAUSE_FACTOR)
+                self._began, self._due = now, now + policy.LONGEST_PAUSE * (1 + policy.PAUSE_FACTOR)
                 first = self.first(tenant) if number < size // 2 else None
                 entry, least = first or next(iter(crowd.paced.values())), crowd.terms.least_priority
                 crowd.terms.least_priority = (

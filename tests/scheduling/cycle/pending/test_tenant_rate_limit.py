@@ -7,7 +7,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.pending.tenant_rate_limit import BATCH, COSTLY_ATTEMPTS, CROWD, SMALL_BATCH
+from dra_scheduling.cycle.search_policy import BATCH, COSTLY_ATTEMPTS, CROWD, SMALL_BATCH
 from dra_scheduling.model.pods import Pod
 
 PODS = CROWD + 20

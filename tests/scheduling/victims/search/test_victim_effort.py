@@ -10,8 +10,8 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_fleets import full, impossible_gang, scattered, single_jobs, with_gangs
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.cycle import search_policy
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.cycle.attempts import job_attempts as job_turns
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
@@ -94,7 +94,7 @@ def hard_gang(small: int, supply: Json) -> VictimWorld:
 def test_a_gang_whose_placement_runs_out_of_steps_evicts_what_it_needs(
     small: int, victims: int, supply: Json, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(job_turns, "POD_STEPS", 100)
+    monkeypatch.setattr(search_policy, "POD_STEPS", 100)
     world = hard_gang(small, supply)
     world.run()
     world.run(2 if supply else 0)
@@ -104,7 +104,7 @@ def test_a_gang_whose_placement_runs_out_of_steps_evicts_what_it_needs(
 
 
 def test_a_gang_whose_placement_runs_out_of_steps_gets_a_node_before_victims(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(job_turns, "POD_STEPS", 100)
+    monkeypatch.setattr(search_policy, "POD_STEPS", 100)
     world = hard_gang(4, {"pools": {"default": {}}, "types": {"large": {"cpu": 64}}})
     claims = []
     for _ in range(15):

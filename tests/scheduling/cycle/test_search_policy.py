@@ -5,7 +5,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.evictions import search_pauses
+from dra_scheduling.cycle import search_policy
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings
@@ -32,7 +32,7 @@ class CountingWorld(VictimWorld):
 
 @pytest.fixture(autouse=True)
 def _slow_searches(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(search_pauses, "STEPS_PER_SECOND", STEPS_PER_SECOND)
+    monkeypatch.setattr(search_policy, "STEPS_PER_SECOND", STEPS_PER_SECOND)
 
 
 def different(count: int, pod: Json, millicores: int = 100) -> Json:

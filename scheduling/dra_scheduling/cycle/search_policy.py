@@ -1,0 +1,226 @@
+"""May this job search now, and for how long? One thread decides about all pods, so no job or tenant may keep it busy.
+
+Four limits apply, each to its own kind of work:
+
+- Each attempt has a budget of steps and seconds. One that exceeds the foreground time limit goes on in the background.
+- A search for victims that finds none pauses. The more jobs pause, the shorter their searches and the longer their
+  pauses, so that all of them together take about a fifth of the time.
+- A tenant with very many pods that are costly to decide is rate limited. It gets attempts in small batches, with a
+  pause after each while other tenants have pods.
+- Reviews of reservations take about a tenth of the time, after a short burst.
+
+The callers keep their own queues and states, and ask here for the limits.
+"""
+
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from itertools import islice
+from math import inf
+
+from msgspec import Struct, field
+from msgspec.structs import replace
+
+from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.allocation.allocator import DEFAULT_BUDGET
+from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cycle.timers import SearchDeadlines
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.actions import SearchAttempt, SearchResult
+from dra_scheduling.victims.preemptor import Preemptor
+
+# One attempt
+POD_STEPS = 5 * DEFAULT_BUDGET
+"""Search steps for one pod over all nodes; a node that looks like one that was searched costs none."""
+MOST_ROUNDS = 10
+"""The budgets that a search in the background gets at most."""
+CALL_PART = 0.4
+"""After this part of the foreground time limit, a call of `decide` begins no further attempt."""
+GANG_PART = 0.25
+"""A gang gets this part of the foreground time limit while other searches are long: hard gangs come in numbers."""
+TWINS = 3
+"""So many equal gangs in a row were not slow because of cold caches alone."""
+MOST_ATTEMPTS = 2
+"""After so many stale results from the background the loop searches by itself, so that every search ends."""
+
+# Searches for victims
+STEPS_PER_SECOND = 20_000
+"""What the repeated searches of all jobs may take together."""
+SHORTEST_PAUSE_SECONDS = 1.0
+
+# Tenants
+CROWD, SMALL_CROWD = 500, 50
+"""A tenant with fewer pending pods never floods; the second counts once its attempts have filled a call of `decide`."""
+COSTLY_ATTEMPTS = 16
+"""It floods once it has had so many more costly attempts than cheap ones, and until it has made up for them."""
+KNOWN_KINDS = 64
+BATCH, SMALL_BATCH = 16, 2
+"""The pods of one call of `decide`: if it has the call to itself, and if other pods are ready."""
+SHARED_SECONDS = 5.0
+"""For so long after a pod of another tenant became ready, floods take only a part of the time."""
+PAUSE_FACTOR, LONGEST_PAUSE = 4.0, 1.0
+
+# Reviews of reservations
+REVIEW_STEPS = 20_000
+"""A review that has wasted more on jobs that cannot reserve goes on later."""
+REVIEW_STEPS_PER_SECOND, BURST_SECONDS = 10_000, 5.0
+
+
+def attempt_budget(deadlines: SearchDeadlines, overruns: int = 0) -> SearchBudget:
+    """Return the steps and the time of an attempt that begins now, and as much again for each of its `overruns`."""
+    rounds = min(1 + overruns, MOST_ROUNDS) if overruns else 1
+    return SearchBudget(steps=POD_STEPS * rounds, is_late=deadlines.start(SECONDS_PER_POD * rounds))
+
+
+def foreground_deadline(deadlines: SearchDeadlines, limit: float | None, part: float = 1.0) -> IsLate:
+    """Return the deadline for a part of the foreground time limit, from now on. Without a limit it never passes."""
+    return never if limit is None else deadlines.start(limit * part)
+
+
+def foreground_part(key: str, pods: Sequence[Pod], long_searches: Collection[str]) -> float:
+    """Return the part of the foreground time limit that the search with this key gets."""
+    return GANG_PART if pods[1:] and long_searches and key not in long_searches else 1.0
+
+
+def is_hard_gang(cluster: Cluster, pods: Sequence[Pod], deferred: Iterable[Sequence[Pod]]) -> bool:
+    """Whether the jobs `deferred` last, the latest first, are gangs like this one: its victims would take long, too."""
+
+    def shape(members: Sequence[Pod]) -> object:
+        job = cluster.jobs.job_of(members[0])
+        return job.queue, job.priority, present_class(cluster, members[-1])
+
+    own = shape(pods)
+    return all(len(others) == len(pods) and shape(others) == own for others in islice(deferred, TWINS))
+
+
+class PausedSearch(Value, frozen=True, kw_only=True):
+    """A search for victims that pauses: its message, when it may run again, and the domains that it has `searched`."""
+
+    message: str
+    until: float
+    searched: dict[str, int] = field(default_factory=dict)
+    searcher: str = ""
+    restart_at: float | None = None
+    """When domains that were searched may have victims: a protection ends, or the cluster has changed."""
+    is_enforced: bool = True
+    """False for a short pause, which only counts towards the pauses of other jobs."""
+
+    @property
+    def retry_at(self) -> float:
+        """When the job has another attempt even if nothing happens."""
+        return self.until if self.searched else self.restart_at or inf
+
+
+class SearchPauses:
+    """The last unsuccessful search for victims of each job, by `Preemptor.uid`. Equal jobs share one."""
+
+    next_turn = OldAttribute("next_attempt")
+
+    def __init__(self, state: Mapping[str, PausedSearch]) -> None:
+        self._by_job = dict(state)
+        self._recent, self._looked_at = set(state), -inf
+        """The jobs whose pauses were not over at the last check, and when that was."""
+        # No part of the state: a signature holds pod classes, which are forgotten when a recording begins.
+        self._by_signature: dict[Hashable, PausedSearch] = {}
+
+    @property
+    def state(self) -> dict[str, PausedSearch]:
+        """The state from which another one can be made."""
+        return dict(self._by_job)
+
+    @property
+    def unfinished(self) -> set[str]:
+        """The jobs whose searches have domains left."""
+        return {uid for uid, one in self._by_job.items() if one.searched}
+
+    def forget(self, uid: str) -> None:
+        """Forget a job that has found victims, is bound or is gone."""
+        self._by_job.pop(uid, None)
+        self._recent.discard(uid)
+
+    def is_paused(self, preemptor: Preemptor, now: float) -> bool:
+        """Whether the job's own last search keeps it from another."""
+        own = self._by_job.get(preemptor.uid)
+        return own is not None and own.is_enforced and now < own.until
+
+    def last_result(self, preemptor: Preemptor, now: float) -> SearchResult | None:
+        """Return the result that stands during a pause; None if it may search."""
+        if self.is_paused(preemptor, now):
+            own = self._by_job[preemptor.uid]
+            # Whatever has woken it is looked at after the pause.
+            self._by_job[preemptor.uid] = replace(own, restart_at=own.until)
+            return SearchResult(message=own.message, retry_at=own.until)
+        shared = self._by_signature.get(preemptor.signature) if self._by_signature else None
+        if shared is None or shared.until <= now or shared.searcher not in self._by_job:
+            return None
+        # The searcher may have been woken since, by a change that this job came too late for.
+        shared = self._by_job[preemptor.uid] = replace(shared, restart_at=self._by_job[shared.searcher].restart_at)
+        self._recent.add(preemptor.uid)
+        return SearchResult(message=shared.message, retry_at=shared.retry_at)
+
+    def next_attempt(self, preemptor: Preemptor, now: float) -> SearchAttempt:
+        """Return where the job's search goes on, and with how many others it shares the steps."""
+        own = self._by_job.get(preemptor.uid)
+        jobs = self._recent if now >= self._looked_at else self._by_job
+        self._recent, self._looked_at = {uid for uid in jobs if now < self._by_job[uid].until}, now
+        others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid}
+        return SearchAttempt(searched={} if own is None else own.searched, jobs=1 + len(others))
+
+    def pause(self, preemptor: Preemptor, turn: SearchAttempt, result: SearchResult, now: float) -> SearchResult:
+        """Start the pause after a search without victims. Return the result, with the time of the next attempt."""
+        seconds = turn.jobs * result.steps / STEPS_PER_SECOND
+        earlier = self._by_job[preemptor.uid].restart_at if turn.searched else None
+        restart_at = min(result.retry_at, earlier or inf)
+        paused = self._by_job[preemptor.uid] = PausedSearch(
+            message=result.message,
+            until=now + seconds,
+            searched=result.searched,
+            searcher=preemptor.uid,
+            restart_at=restart_at if restart_at < inf else None,
+            is_enforced=bool(result.searched) or seconds >= SHORTEST_PAUSE_SECONDS,
+        )
+        self._recent.add(preemptor.uid)
+        if paused.is_enforced:
+            for signature in [key for key, one in self._by_signature.items() if one.until <= now]:
+                del self._by_signature[signature]
+            self._by_signature[preemptor.signature] = paused
+        return replace(result, retry_at=paused.retry_at)
+
+
+class FloodTerms(Struct, kw_only=True):
+    """The record of a tenant with very many pods. An attempt is costly if its pod is refused, or is of a new kind."""
+
+    dear: int = 0
+    """By how many its costly attempts lead."""
+    floods: bool = False
+    kinds: tuple[str, ...] = ()
+    """Of the pods that were placed last."""
+    least_priority: int | None = None
+    """Of its pods that entered the order in the last call."""
+
+    def count(self, placed_kind: str | None, pending: int) -> bool:
+        """Count an attempt that placed a pod of that kind, or none; return whether it was costly."""
+        is_costly = placed_kind not in self.kinds
+        if is_costly and placed_kind is not None:
+            self.kinds = (*self.kinds[1 - KNOWN_KINDS :], placed_kind)
+        is_counted = is_costly and pending >= SMALL_CROWD
+        self.dear = min(self.dear + 1, COSTLY_ATTEMPTS) if is_counted else max(self.dear - 1, 0)
+        self.floods = self.dear == COSTLY_ATTEMPTS or (self.floods and self.dear > 0)
+        return is_costly
+
+
+def flood_batch(waiting: int, *, has_rivals: bool) -> int:
+    """Return how many pods a flooding tenant may bring into one call of `decide`."""
+    return SMALL_BATCH if has_rivals and waiting > BATCH else BATCH
+
+
+def flood_pause(took: float) -> float:
+    """Return the pause of floods after a call that `took` so many seconds, while other tenants have pods."""
+    return min(PAUSE_FACTOR * took, LONGEST_PAUSE)
+
+
+def next_review(earliest: float, now: float, steps: int) -> float:
+    """Return from when on reservations may be reviewed again, after a review that was allowed from `earliest` on."""
+    return max(earliest, now - BURST_SECONDS) + steps / REVIEW_STEPS_PER_SECOND
