@@ -21,7 +21,7 @@ BOUNDED = {
     "PodClassCache._pod_classes",
     "PodClassCache._variants",
     "PoolOnNode._contents",
-    "PoolOnNode._likenesses",
+    "PoolOnNode._signatures",
     "PoolOnNode._selected",
     "PoolOnNode._verdicts",
     "PoolShares._matches",

@@ -17,7 +17,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims import NodeSlices, shut_by
+from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     CONSOLIDATABLE,
     DEVICES_AS_PROMISED,
@@ -171,7 +171,7 @@ def _missing(claim: NodeClaim, node: Node | None, expanded: Expanded | None, sli
     if claim.metadata.is_deleting or _holds(claim, INITIALIZED):
         return ()
     drivers = gate_drivers(claim, expanded)
-    return (one for one in drivers if node is None or shut_by((one,), node.name, slices) is not None)
+    return (one for one in drivers if node is None or gate_reason((one,), node.name, slices) is not None)
 
 
 def _holds(claim: NodeClaim, kind: str) -> bool:

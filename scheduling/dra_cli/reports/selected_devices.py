@@ -8,7 +8,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.selections import SelectorText, selection, wish
+from dra_scheduling.devices.selections import SelectorText, device_criteria, selection
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod, claim_keys
 from kube_cel import CompileError
@@ -35,6 +35,6 @@ def extended_selectors(cluster: Cluster, pod: Pod) -> dict[str, Selectors | None
 def selected_devices(selectors: Selectors, pools: Iterable[PoolOnNode]) -> Iterator[DeviceID]:
     """Yield the devices of these pools that the selectors select; none if they do not compile."""
     with suppress(CompileError):
-        criteria = wish(selection(selectors))
+        criteria = device_criteria(selection(selectors))
         for pool in pools:
             yield from (DeviceID(*pool.key, pool.device(one).name) for one in members(pool.verdict(criteria).matching))

@@ -31,7 +31,7 @@ from dra_scheduling.model.pods import (
 )
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
-from dra_scheduling.nodeclaims import NodeSlices, shut_by
+from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.provisioning.hosts.host_labels import with_aliases
@@ -138,7 +138,7 @@ class Provider:
         if csi_node is not None and node.name not in self._cluster.volumes.on_nodes.drivers:
             yield with_uid(csi_node)
         known = self._slices
-        late = {driver for driver in expanded.drivers if shut_by((driver,), node.name, known) is not None}
+        late = {driver for driver in expanded.drivers if gate_reason((driver,), node.name, known) is not None}
         seen = [one for driver in late for pool in known.pools(node.name, driver) for one in pool]
         generation = 1 + max((one.spec.pool.generation for one in seen), default=0)
         for resource_slice in expanded.slices_for_node(node.name, node_uid=node.metadata.uid, generation=generation):

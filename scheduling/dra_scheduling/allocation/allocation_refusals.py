@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.validation import subject
 from dra_scheduling.allocation.partitionable_devices import Overdraft
@@ -37,17 +38,17 @@ def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
         message=f"{subject_of([ask])}: no device matches",
         asides=asides_of([ask]),
         wake=ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.NODE,
-        details=details_of(ask.alternative.wish, board),
+        details=details_of(ask.alternative.criteria, board),
     )
 
 
 def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchSpace) -> Refusal:
     """The requests together want more devices than there are free ones for them."""
     verb, tail = ("needs", "") if len(asks) == 1 else ("need", " together")
-    wish = asks[0].alternative.wish
-    if not board.verdict(wish).matching:
+    criteria = asks[0].alternative.criteria
+    if not board.verdict(criteria).matching:
         return no_match(asks[0], board)
-    exhausted, full = (0, 0) if asks[0].alternative.is_admin else _exhausted(wish, board)
+    exhausted, full = (0, 0) if asks[0].alternative.is_admin else _exhausted(criteria, board)
     lacking = [f"{devices(exhausted, 'matching')} out of shared counters"] if exhausted else []
     if full:
         lacking.append(f"{devices(full, 'matching')} without room for another share")
@@ -58,7 +59,7 @@ def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchS
         wake=ANY_DEVICE_CHANGE,
         found=found,
         found_text="at most {found} free",
-        details=(*lacking, *details_of(wish, board)),
+        details=(*lacking, *details_of(criteria, board)),
     )
 
 
@@ -81,11 +82,11 @@ def not_all_supported(ask: FlatRequest, board: SearchSpace) -> Refusal:
         message=f"{subject_of([ask])}: wants all matching devices, and some of them cannot be handed out",
         asides=asides_of([ask]),
         wake=ClusterEvent.SLICES | ClusterEvent.CLASSES,
-        details=details_of(ask.alternative.wish, board),
+        details=details_of(ask.alternative.criteria, board),
     )
 
 
-def pool_in_doubt(ask: FlatRequest, pools: Sequence[PoolOnNode]) -> Refusal:
+def pool_not_usable(ask: FlatRequest, pools: Sequence[PoolOnNode]) -> Refusal:
     """A request for all devices cannot know all of them, because a pool that could serve it is not usable."""
     return Refusal(
         reason=POOL_BROKEN,
@@ -280,19 +281,19 @@ def problem_of(pool: PoolOnNode) -> str:
     return f"pool {pool.key}: {problem.text}" if problem is not None else f"pool {pool.key}"
 
 
-def _exhausted(wish: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
+def _exhausted(criteria: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
     """Return how many usable devices lack counters, and how many shareable ones lack room for what is asked for."""
     exhausted = full = 0
     for _, pool, free_devices in board.pools:
-        usable = pool.verdict(wish).usable
+        usable = pool.verdict(criteria).usable
         exhausted += (usable & free_devices.exhausted).bit_count()
-        full += (usable & free_devices.free & pool.shareable & ~pool.available_for(wish, free_devices)).bit_count()
+        full += (usable & free_devices.free & pool.shareable & ~pool.available_for(criteria, free_devices)).bit_count()
     return exhausted, full
 
 
-def _left_out(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
+def _left_out(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     counts: dict[str, int] = {}
-    verdict = board.verdict(wish)
+    verdict = board.verdict(criteria)
     for pool, part in board.parts(verdict.matching & ~verdict.usable):
         for name, count in pool.needing(part).items():
             counts[name] = counts.get(name, 0) + count
@@ -305,10 +306,10 @@ def _left_out(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
     return told
 
 
-def _failures(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
+def _failures(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     counts: dict[tuple[str, str], int] = {}
-    selection = wish.selection
-    for pool, part in board.parts(board.verdict(wish).failed):
+    selection = criteria.selection
+    for pool, part in board.parts(board.verdict(criteria).failed):
         for index, error in pool.failures(selection, part):
             key = (selection.origins[index], error)
             counts[key] = counts.get(key, 0) + 1
@@ -316,16 +317,21 @@ def _failures(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
     return [f"{origin} failed on {devices(count)}: {error}" for (origin, error), count in shown]
 
 
-def _incompatible(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
+def _incompatible(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     """Return how many devices do not go with what is in use of their counter set."""
-    count = sum((pool.verdict(wish).usable & free_devices.apart).bit_count() for _, pool, free_devices in board.pools)
+    count = sum(
+        (pool.verdict(criteria).usable & free_devices.apart).bit_count() for _, pool, free_devices in board.pools
+    )
     return [f"{devices(count, 'matching')} left out for compatibility groups of devices in use"] if count else []
 
 
-def _uncountable(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
+def _uncountable(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     """Return the pools whose counters nobody can know."""
     return [
         f"pool {pool.key} hands out nothing that draws from counters: {free_devices.closed}"
         for _, pool, free_devices in board.pools
-        if free_devices.closed and pool.verdict(wish).usable & pool.profile.consumers
+        if free_devices.closed and pool.verdict(criteria).usable & pool.profile.consumers
     ][:SHOWN]
+
+
+keep_old_names(__name__)

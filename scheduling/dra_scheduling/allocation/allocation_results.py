@@ -76,7 +76,7 @@ def _result(alternative: Alternative, pool: PoolOnNode, number: int) -> DeviceRe
         pool=pool.key.pool,
         device=device.name,
         admin_access=alternative.is_admin,
-        tolerations=alternative.wish.tolerations,
+        tolerations=alternative.criteria.tolerations,
         binding_conditions=device.binding_conditions,
         binding_failure_conditions=device.binding_failure_conditions,
         share_id="" if is_share else None,
@@ -87,7 +87,7 @@ def _result(alternative: Alternative, pool: PoolOnNode, number: int) -> DeviceRe
 
 def _consumed(alternative: Alternative, pool: PoolOnNode, number: int) -> Iterator[tuple[str, Quantity]]:
     """Yield what a share takes of each capacity, under the names that the device publishes."""
-    amounts = dict(pool.portions(alternative.wish)[number])
+    amounts = dict(pool.portions(alternative.criteria)[number])
     for name, capacity in pool.device(number).capacity.items():
         yield name, Quantity(amounts[full_name(name, pool.key.driver)], capacity.value.family)
 

@@ -136,7 +136,7 @@ def fulfil(
 def _of_node(query: ClaimQuery, answer: Given, node: NodePlace, pools: PoolIndex) -> Given:
     """Return the answer with what only this node's slices tell: nodes whose devices look the same share an answer."""
     if isinstance(answer, Impossible):
-        refusal = with_missing_slices(answer.refusal, query.wishes, node, pools)
+        refusal = with_missing_slices(answer.refusal, query.all_criteria, node, pools)
         if refusal is not answer.refusal:
             return msgspec.structs.replace(answer, refusal=refusal)
     return answer

@@ -9,17 +9,21 @@ from dra_scheduling.devices.selections import DeviceCriteria
 
 
 class RemainingCapacity:
-    """What is left of the capacities of all shareable devices, and what each wish would take of them."""
+    """What is left of the capacities of all shareable devices, and what each request would take of them."""
 
     __slots__ = ("_history", "_left", "_portions", "_state", "_states", "_uses", "fitting", "shareable", "touched")
 
     def __init__(self, board: SearchSpace, wishes: Iterable[DeviceCriteria]) -> None:
         self.shareable = board.shareable
         self._left = {number: dict(left) for number, left in board.rooms().items()}
-        self._portions: dict[DeviceCriteria, dict[int, Amounts]] = {wish: board.portions(wish) for wish in wishes}
+        self._portions: dict[DeviceCriteria, dict[int, Amounts]] = {
+            criteria: board.portions(criteria) for criteria in wishes
+        }
         self.fitting: dict[DeviceCriteria, int] = {}
-        for wish, portions in self._portions.items():
-            self.fitting[wish] = sum(1 << number for number, amounts in portions.items() if self._fits(number, amounts))
+        for criteria, portions in self._portions.items():
+            self.fitting[criteria] = sum(
+                1 << number for number, amounts in portions.items() if self._fits(number, amounts)
+            )
         self._uses: dict[int, int] = {}
         self._history: list[tuple[DeviceCriteria, int]] = []
         self.touched = 0
@@ -28,14 +32,14 @@ class RemainingCapacity:
 
     @property
     def state(self) -> int:
-        """What is left of the touched devices, as a number: every wish is asked for it at every step."""
+        """What is left of the touched devices, as a number: it is asked for at every step."""
         if self._state is None:
             left = tuple((number, *self._left[number].values()) for number in sorted(self._uses))
             self._state = self._states.setdefault(left, len(self._states))
         return self._state
 
     def distinctions(self) -> tuple[int, ...]:
-        """Return the sets of devices that have the same room and would give the same to every wish."""
+        """Return the sets of devices that have the same room and would give the same to every request."""
         kinds: dict[Hashable, int] = {}
         for number, left in self._left.items():
             given = tuple(portions.get(number) for portions in self._portions.values())
@@ -53,23 +57,23 @@ class RemainingCapacity:
 
     def rewind(self) -> None:
         """Undo the last `take`."""
-        wish, number = self._history.pop()
+        criteria, number = self._history.pop()
         self._uses[number] -= 1
         if not self._uses[number]:
             del self._uses[number]
             self.touched ^= 1 << number
-        self._change(number, self._portions[wish][number], 1)
+        self._change(number, self._portions[criteria][number], 1)
 
     def _change(self, number: int, amounts: Amounts, sign: int) -> None:
         self._state = None
         left = self._left[number]
         for name, amount in amounts:
             left[name] += sign * amount
-        for wish, portions in self._portions.items():
+        for criteria, portions in self._portions.items():
             if number in portions:
                 bit = 1 << number
                 fits = self._fits(number, portions[number])
-                self.fitting[wish] = self.fitting[wish] | bit if fits else self.fitting[wish] & ~bit
+                self.fitting[criteria] = self.fitting[criteria] | bit if fits else self.fitting[criteria] & ~bit
 
     def _fits(self, number: int, amounts: Amounts) -> bool:
         left: Mapping[str, int] = self._left[number]
@@ -77,20 +81,20 @@ class RemainingCapacity:
 
 
 class ShareRule:
-    """One wish's part in the rooms: a shareable device is allowed while there is room for what the wish takes of it."""
+    """A constraint for one request: a shareable device is allowed while it has room for the request's share."""
 
-    __slots__ = ("_history", "_rooms", "_wish", "distinctions")
+    __slots__ = ("_criteria", "_history", "_rooms", "distinctions")
 
     def __init__(self, rooms: RemainingCapacity, wish: DeviceCriteria) -> None:
         self._rooms = rooms
-        self._wish = wish
+        self._criteria = wish
         self._history: list[int] = []
         self.distinctions = rooms.distinctions()
 
     @property
     def allowed(self) -> int:
         """Devices that are not shareable, and those with room."""
-        return ~self._rooms.shareable | self._rooms.fitting[self._wish]
+        return ~self._rooms.shareable | self._rooms.fitting[self._criteria]
 
     @property
     def touched(self) -> int:
@@ -107,7 +111,7 @@ class ShareRule:
         shared = device & self._rooms.shareable
         self._history.append(shared)
         if shared:
-            self._rooms.take(self._wish, shared)
+            self._rooms.take(self._criteria, shared)
 
     def rewind(self) -> None:
         """Undo the last `take`."""
@@ -116,12 +120,12 @@ class ShareRule:
 
 
 def share_rules(board: SearchSpace, wishes: Mapping[DeviceCriteria, int]) -> dict[DeviceCriteria, ShareRule]:
-    """Return a rule for each wish that may take shareable devices; `wishes` maps each to its candidates."""
-    concerned = [wish for wish, candidates in wishes.items() if candidates & board.shareable]
+    """Return a rule for each of the criteria that may take shareable devices; `wishes` maps each to its candidates."""
+    concerned = [criteria for criteria, candidates in wishes.items() if candidates & board.shareable]
     if not concerned:
         return {}
     rooms = RemainingCapacity(board, concerned)
-    return {wish: ShareRule(rooms, wish) for wish in concerned}
+    return {criteria: ShareRule(rooms, criteria) for criteria in concerned}
 
 
 def capacity_shortage(
@@ -137,8 +141,8 @@ def capacity_shortage(
             left[name] = left.get(name, 0) + max(amount, 0)
     for capacity, total in left.items():
         members, taken = [], 0
-        for index, (demand, wish) in enumerate(zip(demands, wishes, strict=True)):
-            least = 0 if demand.is_admin else _least(demand, board.portions(wish), capacity)
+        for index, (demand, criteria) in enumerate(zip(demands, wishes, strict=True)):
+            least = 0 if demand.is_admin else _least(demand, board.portions(criteria), capacity)
             if least:
                 members.append(index)
                 taken += least

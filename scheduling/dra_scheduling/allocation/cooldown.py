@@ -43,9 +43,9 @@ def avoid_cooldown(
 
 def _equivalent(query: ClaimQuery, board: SearchSpace, number: int) -> int:
     bit, equivalent = 1 << number, -1
-    wishes = (board.available(wish) for wish in query.wishes)
+    all_criteria = (board.available(criteria) for criteria in query.all_criteria)
     groups = (mask for source in query.attributes for mask in board.groups(source).values())
-    for side in chain(wishes, groups):
+    for side in chain(all_criteria, groups):
         equivalent &= side if side & bit else ~side
     return equivalent
 

@@ -14,7 +14,7 @@ from dra_scheduling.allocation.allocation_refusals import (
     too_few_values,
     with_unread_lists,
 )
-from dra_scheduling.allocation.claims.flat_requests import FlatRequest, WishKey
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestKey
 from dra_scheduling.allocation.claims.requests import ConstraintKind, ConstraintRule
 from dra_scheduling.allocation.solver.backtracking import NORMAL, Demand
 from dra_scheduling.allocation.solver.constraints import (
@@ -31,7 +31,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices.attributes import AttributeSource, values_of
 from dra_scheduling.devices.bits import members
 
-BundleKey = tuple[str, frozenset[tuple[WishKey, int]]]
+BundleKey = tuple[str, frozenset[tuple[RequestKey, int]]]
 
 
 Need = Callable[[FlatRequest, int], int]

@@ -4,12 +4,13 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.solver.backtracking import Demand
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices.ledger import CounterKey
 
 
-class Drawer(msgspec.Struct, frozen=True, kw_only=True):
+class CounterConsumers(msgspec.Struct, frozen=True, kw_only=True):
     """Devices that draw the same: `amounts` by the number of the counter on the board."""
 
     devices: int
@@ -25,7 +26,7 @@ class CounterSheet(msgspec.Struct, frozen=True, kw_only=True):
 
     keys: tuple[tuple[int, CounterKey], ...]
     left: tuple[int, ...]
-    drawers: tuple[Drawer, ...]
+    drawers: tuple[CounterConsumers, ...]
     users: tuple[tuple[tuple[int, int], ...], ...]
     companies: tuple[tuple[int, ...], ...] = ()
 
@@ -42,7 +43,7 @@ def sheet_of(board: SearchSpace) -> CounterSheet:
     """Return the counters that devices of the board draw from; devices that have drawn already draw no more."""
     keys: list[tuple[int, CounterKey]] = []
     left: list[int] = []
-    drawers: list[Drawer] = []
+    drawers: list[CounterConsumers] = []
     companies: list[tuple[int, ...]] = []
     for number, (offset, pool, free_devices) in enumerate(board.pools):
         profile = pool.profile
@@ -53,7 +54,7 @@ def sheet_of(board: SearchSpace) -> CounterSheet:
             devices = (spending.devices & ~free_devices.charged) << offset
             if devices:
                 amounts = tuple((place[key], amount) for key, amount in spending.charge)
-                drawers.append(Drawer(devices=devices, amounts=amounts))
+                drawers.append(CounterConsumers(devices=devices, amounts=amounts))
         companies += [tuple(mask << offset for mask in groups) for groups in free_devices.allies if len(groups) > 1]
     users: list[dict[int, int]] = [{} for _ in keys]
     for drawer in drawers:
@@ -82,7 +83,7 @@ class CounterRule:
         self._shareable = shareable
         self._blocked = [self._too_much(index) for index in range(len(self._left))]
         self._uses: dict[int, int] = {}
-        self._history: list[tuple[int, Drawer | None]] = []
+        self._history: list[tuple[int, CounterConsumers | None]] = []
         self.distinctions = (*(drawer.devices for drawer in sheet.drawers), shareable)
 
     @property
@@ -121,7 +122,7 @@ class CounterRule:
         if drawer is not None:
             self._change(drawer, 1)
 
-    def _change(self, drawer: Drawer, sign: int) -> None:
+    def _change(self, drawer: CounterConsumers, sign: int) -> None:
         for index, amount in drawer.amounts:
             self._left[index] += sign * amount
             self._blocked[index] = self._too_much(index)
@@ -263,3 +264,6 @@ def _fitting(devices: int, sheet: CounterSheet, index: int) -> int:
         if affordable < here:
             break
     return count
+
+
+keep_old_names(__name__)

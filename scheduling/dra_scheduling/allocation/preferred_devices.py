@@ -77,7 +77,7 @@ class _Preference:
         self._asks = [query.asks[place][position] for place, position in enumerate(choice)]
         self._chooser = DeviceChooser(use.layout, use.unused, use.tiers)
         self._drawing = union((pool.profile.consumers | pool.profile.sharers) << at for at, pool, _ in board.pools)
-        self._sides = [board.available(ask.alternative.wish) for ask in self._asks]
+        self._sides = [board.available(ask.alternative.criteria) for ask in self._asks]
         sources = dict.fromkeys(source for ask in self._asks for source in ask.sources)
         self._sides += (mask for source in sources for mask in board.groups(source).values())
 

@@ -40,7 +40,7 @@ from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.match_attribute import AttributeConflict, Need
 from dra_scheduling.allocation.partitionable_devices import sheet_of
 from dra_scheduling.allocation.solver.alternatives_tried import AlternativesTried
-from dra_scheduling.allocation.solver.attempt import AttemptState, FailedAttempt, Spent, attempt
+from dra_scheduling.allocation.solver.attempt import AttemptState, BudgetSpent, FailedAttempt, attempt
 from dra_scheduling.allocation.solver.backtracking import Found
 from dra_scheduling.allocation.solver.device_masks import candidates_of
 from dra_scheduling.allocation.solver.relaxation import Relaxation
@@ -261,7 +261,7 @@ class _Choice:
         limit = min(left, self._limit())
         result = attempt(trial, limit, watcher)
         self._steps += result.steps
-        if isinstance(result, Spent):
+        if isinstance(result, BudgetSpent):
             return self._exhausted() if limit == left or self._is_late() else None
         if isinstance(result, FailedAttempt):
             places = tuple(frame.asks[index].place for index in result.conflict.members)

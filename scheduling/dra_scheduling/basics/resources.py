@@ -17,7 +17,7 @@ BINARY_UNITS = ("", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei")
 class Resources(msgspec.Struct, frozen=True):
     """What a pod takes of a node, in base units: cpu in thousandths, everything else in whole units.
 
-    Only amounts above zero are held, so that equal wishes are equal values whatever zeros they were written with.
+    Only amounts above zero are held, so that equal requests are equal values whatever zeros they were written with.
     """
 
     amounts: dict[str, int] = {}

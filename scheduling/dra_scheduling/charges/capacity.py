@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import NamedTuple
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.charges.barriers import OPEN, NodeBarrier, add_under, barrier_of, has_capacity
@@ -17,7 +18,7 @@ from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.devices.ledger import Charge
 from dra_scheduling.devices.partitionable_devices import charge_of
-from dra_scheduling.devices.selections import DeviceCriteria, selection, wish
+from dra_scheduling.devices.selections import DeviceCriteria, device_criteria, selection
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import Device
@@ -57,7 +58,7 @@ class Capacity:
         """Those of `all_views` that have shareable devices."""
         self.shareable_changes = 0
         self._measure, self._nodes = measure, nodes
-        self._wishes = {resource: tuple(wishes_of(resource, classes)) for resource in measure.resources}
+        self._all_criteria = {resource: tuple(criteria_of(resource, classes)) for resource in measure.resources}
         self._touched = set(nodes)
         self._by_node: dict[str, _NodeCapacity] = {}
         # Counted in two steps, so that a pool which thousands of nodes reach is walked once.
@@ -99,7 +100,7 @@ class Capacity:
         if state is None or not has_capacity(state.node):
             return None
         own, pools = self._measure.of_requests(state.allocatable.items()), self.pools.on_node(state.place)
-        views = tuple((one, view) for one in self._wishes if one.name not in own for view in pools)
+        views = tuple((one, view) for one in self._all_criteria if one.name not in own for view in pools)
         return _NodeCapacity(own, views, barrier_of(state.node))
 
     def _count(self, node: _NodeCapacity, step: int) -> None:
@@ -143,7 +144,7 @@ class Capacity:
 
     def _cards_of(self, resource: DeviceResource, view: PoolOnNode) -> Iterator[_Card]:
         partitions: dict[str, Charge] = {}
-        for device in devices_for(self._wishes[resource], view):
+        for device in devices_for(self._all_criteria[resource], view):
             if drawn := drawn_from_cards(resource, device):
                 yield from (_Card(resource.name, view.key, counter_set=key[0]) for key, _ in drawn)
             elif device.consumes_counters:
@@ -168,11 +169,11 @@ def _side_by_side(partitions: Mapping[str, Charge], view: PoolOnNode) -> Iterato
 
 
 def devices_for(wishes: Iterable[DeviceCriteria], view: PoolOnNode) -> Iterator[Device]:
-    """Yield the usable devices of each wish."""
+    """Yield the usable devices of each of the criteria."""
     return (view.device(number) for criteria in wishes for number in members(view.verdict(criteria).usable))
 
 
-def wishes_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceCriteria]:
+def criteria_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceCriteria]:
     """Yield what the resource's classes select."""
     offered = (one.spec.extended_resource_name for one in classes.classes.values()) if resource.resource_names else ()
     names = extended_names_of(resource).union(filter(resource.lists, offered))
@@ -180,4 +181,7 @@ def wishes_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceC
     for device_class in serving.values():
         # An invalid class has no devices; the pods that use it are told why.
         with suppress(CompileError):
-            yield wish(selection(tuple(class_selector_texts(device_class))))
+            yield device_criteria(selection(tuple(class_selector_texts(device_class))))
+
+
+keep_old_names(__name__)

@@ -117,7 +117,7 @@ class Estimator:
             expected = least if least == most else self._estimate(resource, asked) or (count or 1) * ONE_DEVICE
             may_be_share = resource.capacity and not resource.has_fractions and self.shares.has_shareable
             if may_be_share and (alternative := self._parsed(asked)):
-                each = self.shares.of(resource, alternative.wish)
+                each = self.shares.of(resource, alternative.criteria)
                 least, expected = (count or 1) * each.least, count * each.expected or expected
             parts.append(ChargeRange({resource.name: least}, {resource.name: expected}, {resource.name: most}))
         return ChargeRange.of_all(parts)
@@ -127,7 +127,7 @@ class Estimator:
         alternative = self._parsed(asked)
         if alternative is None:
             return 0
-        key = resource.name, alternative.wish, alternative.wanted
+        key = resource.name, alternative.criteria, alternative.wanted
         if key not in self._estimates:
             if len(self._estimates) >= MOST_ESTIMATES:
                 self.forget()
@@ -144,10 +144,10 @@ class Estimator:
 
     def _by_pool(self, resource: DeviceResource, alternative: Alternative) -> Iterator[int]:
         for view in self._capacity.views(resource):
-            portions, driver = view.portions(alternative.wish), view.key.driver
+            portions, driver = view.portions(alternative.criteria), view.key.driver
             each = [
                 fraction_of(resource, view.device(number), driver, dict(portions.get(number, ())), view.pool.totals)
-                for number in members(view.verdict(alternative.wish).usable)
+                for number in members(view.verdict(alternative.criteria).usable)
             ]
             if each:
                 yield sum(each) if alternative.wants_all else alternative.wanted * min(each)

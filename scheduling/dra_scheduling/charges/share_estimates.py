@@ -66,22 +66,22 @@ class ShareEstimates:
         self.has_shareable, self._has_forgotten = bool(self._capacity.shareable or self._planned), False
         return before != (self._known, self.has_shareable, self._has_forgotten)
 
-    def _estimate(self, resource: DeviceResource, wish: DeviceCriteria) -> ShareEstimate:
-        published = min(self._published(resource, wish), default=0)
-        planned = min(self._of_instance_types(resource, wish), default=ONE_DEVICE)
+    def _estimate(self, resource: DeviceResource, criteria: DeviceCriteria) -> ShareEstimate:
+        published = min(self._published(resource, criteria), default=0)
+        planned = min(self._of_instance_types(resource, criteria), default=ONE_DEVICE)
         return ShareEstimate(min(published or planned, planned), published or planned)
 
-    def _published(self, resource: DeviceResource, wish: DeviceCriteria) -> Iterator[int]:
+    def _published(self, resource: DeviceResource, criteria: DeviceCriteria) -> Iterator[int]:
         seen = set()
         for own, view in self._capacity.shareable:
-            usable = view.verdict(wish).usable & view.shareable if own is resource else 0
+            usable = view.verdict(criteria).usable & view.shareable if own is resource else 0
             if usable and (look := (view.sizes, usable)) not in seen:
                 seen.add(look)
-                portions = view.portions(wish)
+                portions = view.portions(criteria)
                 for number in members(usable):
                     yield fraction_of(resource, view.device(number), view.key.driver, dict(portions[number]), {})
 
-    def _of_instance_types(self, resource: DeviceResource, wish: DeviceCriteria) -> Iterator[int]:
+    def _of_instance_types(self, resource: DeviceResource, criteria: DeviceCriteria) -> Iterator[int]:
         for driver, device in self._planned:
-            if wish.selection.may_select(driver) and (taken := portion(device, driver, wish.capacity)):
+            if criteria.selection.may_select(driver) and (taken := portion(device, driver, criteria.capacity)):
                 yield fraction_of(resource, device, driver, dict(taken), {})

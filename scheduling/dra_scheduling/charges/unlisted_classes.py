@@ -5,7 +5,7 @@ They are reported and not charged: what a class selects can change, and the char
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from dra_scheduling.charges.capacity import ResourceView, devices_for, wishes_of
+from dra_scheduling.charges.capacity import ResourceView, criteria_of, devices_for
 from dra_scheduling.charges.device_measure import extended_names_of
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -36,6 +36,6 @@ def unlisted_classes(views: Iterable[ResourceView], classes: ClassIndex) -> dict
 
 
 def _hardware(resource: DeviceResource, pool: PoolOnNode, classes: ClassIndex) -> Iterator[tuple[str, str]]:
-    for device in devices_for(wishes_of(resource, classes), pool):
+    for device in devices_for(criteria_of(resource, classes), pool):
         yield "device", device.name
         yield from (("counters", one.counter_set) for one in device.consumes_counters)

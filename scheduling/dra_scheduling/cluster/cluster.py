@@ -87,7 +87,7 @@ DEFAULT_SCHEDULER_NAMES = frozenset({DEFAULT_SCHEDULER_NAME})
 Offer = Namespace | PodDisruptionBudget | ResourceSlice | DeviceTaintRule | DeviceClass | SelectingObject
 
 
-class _Keeper(NamedTuple):
+class _Handlers(NamedTuple):
     """How the objects of one kind are taken in and forgotten."""
 
     apply: Callable[[Any], ClusterEvent]
@@ -184,11 +184,11 @@ class Cluster:
         self.jobs.raised.reached = self.reached_minimums
         self.repairs = Repairs(self.jobs, self.holds, self.reached_minimums)
         self.features = features
-        self._keepers = cache(self._keeper_of)
+        self._handlers = cache(self._handlers_of)
 
     def apply(self, value: KubernetesObject) -> ClusterEvent:
         """Add an object or take over its new state; return what kind of pending pods this could help."""
-        change = self._keepers(type(value)).apply(value)
+        change = self._handlers(type(value)).apply(value)
         is_charged = self.queues.revision or type(value) is ResourceSlice
         return change | self.charges.observed(type(value), value) if is_charged else change
 
@@ -197,22 +197,22 @@ class Cluster:
         if kind is Pod:
             # Its claims stay charged to its queue until they are deallocated.
             self.charges.book()
-        return self._keepers(kind).remove(key) | self.charges.observed(kind)
+        return self._handlers(kind).remove(key) | self.charges.observed(kind)
 
-    def _keeper_of(self, kind: type[Any]) -> _Keeper:
+    def _handlers_of(self, kind: type[Any]) -> _Handlers:
         """Return the first row of the table that has the kind."""
-        table: dict[type | UnionType, _Keeper] = {
-            Pod: _Keeper(self._apply_pod, self._remove_pod),
+        table: dict[type | UnionType, _Handlers] = {
+            Pod: _Handlers(self._apply_pod, self._remove_pod),
             ResourceClaim: _set_by(self._set_claim),
-            BindRequest: _Keeper(self.placements.apply_bind_request, self.placements.remove_bind_request),
-            Node: _Keeper(lambda node: self._apply_node(self._served.seen(node)), self._remove_node),
-            Namespace: _Keeper(self._apply_namespace, self._remove_namespace),
-            ResourceSlice: _Keeper(self._apply_slice, self._remove_slice),
-            DeviceTaintRule: _Keeper(self._apply_rule, self._remove_rule),
-            DeviceClass: _Keeper(self._apply_class, self._remove_class),
+            BindRequest: _Handlers(self.placements.apply_bind_request, self.placements.remove_bind_request),
+            Node: _Handlers(lambda node: self._apply_node(self._served.seen(node)), self._remove_node),
+            Namespace: _Handlers(self._apply_namespace, self._remove_namespace),
+            ResourceSlice: _Handlers(self._apply_slice, self._remove_slice),
+            DeviceTaintRule: _Handlers(self._apply_rule, self._remove_rule),
+            DeviceClass: _Handlers(self._apply_class, self._remove_class),
             PodDisruptionBudget: _set_by(self._set_budget),
             EvictionRecord: _set_by(self._set_eviction_record),
-            Queue | QueueUsage: _Keeper(
+            Queue | QueueUsage: _Handlers(
                 lambda value: self._queues_set(self.queues.apply(value)),
                 lambda key: self._queues_set(self.queues.remove(kind, key.name)),
             ),
@@ -220,13 +220,13 @@ class Cluster:
             HoldSet: _set_by(self.stored_holds.set_object),
             StorageObject: _set_by(partial(self.volumes.set_object, kind)),
             SelectingObject: _set_by(partial(self._set_selecting, kind)),
-            JobObject: _Keeper(self.jobs.apply, partial(self.jobs.remove, kind)),
+            JobObject: _Handlers(self.jobs.apply, partial(self.jobs.remove, kind)),
             NodeClaim: _set_by(self._set_nodeclaim),
-            NodePool | InstanceType | DaemonSet | ResourceClaimTemplate: _Keeper(
+            NodePool | InstanceType | DaemonSet | ResourceClaimTemplate: _Handlers(
                 self.inventory.apply, partial(self.inventory.remove, kind)
             ),
         }
-        return next(keeper for kinds, keeper in table.items() if issubclass(kind, kinds))
+        return next(handlers for kinds, handlers in table.items() if issubclass(kind, kinds))
 
     def node_of(self, claim: NodeClaim) -> NodeState | None:
         """Return the node that a NodeClaim has become, which is there before the NodeClaim names it."""
@@ -470,9 +470,9 @@ class Cluster:
         return ClusterEvent.NOTHING if is_same else ClusterEvent.CLASSES | self._look_again(EVERY_NODE)
 
 
-def _set_by(setter: Callable[[ObjectKey, Any], ClusterEvent]) -> _Keeper:
+def _set_by(setter: Callable[[ObjectKey, Any], ClusterEvent]) -> _Handlers:
     """Return the row for a function that takes a key and the object, or None for one that is gone."""
-    return _Keeper(lambda value: setter(key_of(value), value), lambda key: setter(key, None))
+    return _Handlers(lambda value: setter(key_of(value), value), lambda key: setter(key, None))
 
 
 def in_scheduling_order(pods: Iterable[Pod]) -> tuple[Pod, ...]:

@@ -98,7 +98,7 @@ def mix_of(cluster: Cluster, pods: Sequence[Pod]) -> tuple[PodMix, int]:
             taken[name] = asker.requests.get(name) * ONE
         for expressions, (asked, users) in _selected(asker):
             if shares := next(iter(matching.get(expressions, ())), None):
-                amount = shares.taken(asked.wish, asked.wanted, shares.own) // users
+                amount = shares.taken(asked.criteria, asked.wanted, shares.own) // users
                 taken[shares.pool.key.driver] += amount
                 demand[expressions] += amount * asker.pods
         for source, amount in (+taken).items():
@@ -153,11 +153,13 @@ def _expressions(spec: ResourceClaimSpec) -> set[str]:
 
 
 def _counts(asked: Alternative) -> bool:
-    return not asked.is_admin and sum(program.cost for program in asked.wish.selection.programs) <= MOST_COST
+    return not asked.is_admin and sum(program.cost for program in asked.criteria.selection.programs) <= MOST_COST
 
 
 def _selected(asker: _Asker) -> Iterator[tuple[Expressions, tuple[Alternative, int]]]:
-    return ((tuple([program.source for program in one[0].wish.selection.programs]), one) for one in asker.alternatives)
+    return (
+        (tuple([program.source for program in one[0].criteria.selection.programs]), one) for one in asker.alternatives
+    )
 
 
 def _sought(

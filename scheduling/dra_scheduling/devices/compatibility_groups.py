@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.slices import Device
 
 NO_GROUP = ""
@@ -38,7 +39,7 @@ def common_groups(devices: Iterable[Memberships]) -> dict[str, frozenset[str]]:
     return common
 
 
-class Company(msgspec.Struct, frozen=True):
+class CounterSetMembers(msgspec.Struct, frozen=True):
     """The devices (as bits) that draw from one counter set, by compatibility group."""
 
     counter_set: str
@@ -58,7 +59,7 @@ class Company(msgspec.Struct, frozen=True):
         return tuple(members for group, members in self.groups if allowed is None or group in allowed)
 
 
-def companies_of(devices: Iterable[tuple[int, Memberships]]) -> tuple[Company, ...]:
+def companies_of(devices: Iterable[tuple[int, Memberships]]) -> tuple[CounterSetMembers, ...]:
     """Return the companies of devices given as bits, by counter set."""
     found: dict[str, dict[str, int]] = {}
     for bit, memberships in devices:
@@ -66,10 +67,10 @@ def companies_of(devices: Iterable[tuple[int, Memberships]]) -> tuple[Company, .
             members = found.setdefault(counter_set, {})
             for group in groups:
                 members[group] = members.get(group, 0) | bit
-    return tuple(Company(name, tuple(sorted(members.items()))) for name, members in sorted(found.items()))
+    return tuple(CounterSetMembers(name, tuple(sorted(members.items()))) for name, members in sorted(found.items()))
 
 
-def apart(companies: Sequence[Company], left: Sequence[tuple[int, ...]]) -> int:
+def apart(companies: Sequence[CounterSetMembers], left: Sequence[tuple[int, ...]]) -> int:
     """Return the devices that do not go with those in use."""
     mask = 0
     for company, groups in zip(companies, left, strict=True):
@@ -78,3 +79,6 @@ def apart(companies: Sequence[Company], left: Sequence[tuple[int, ...]]) -> int:
             outside &= ~members
         mask |= outside
     return mask
+
+
+keep_old_names(__name__)

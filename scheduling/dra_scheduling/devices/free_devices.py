@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 import msgspec
 
-from dra_scheduling.devices.compatibility_groups import Company
+from dra_scheduling.devices.compatibility_groups import CounterSetMembers
 from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.devices.ledger import Charge, CounterKey
 from dra_scheduling.devices.partitionable_devices import CounterState
@@ -25,7 +25,7 @@ class AvailabilitySignature:
 
     __slots__ = ("companies", "consumers", "keys", "sharers", "spendings")
 
-    def __init__(self, spendings: tuple[Spending, ...], companies: tuple[Company, ...] = ()) -> None:
+    def __init__(self, spendings: tuple[Spending, ...], companies: tuple[CounterSetMembers, ...] = ()) -> None:
         self.spendings = spendings
         self.companies = companies
         self.keys = tuple(sorted({key for spending in spendings for key, _ in spending.charge}))

@@ -12,7 +12,7 @@ from dra_deprecated.old_members import warn
 from dra_scheduling.basics.features import DEFAULT_FEATURES, LIST_ATTRIBUTES, Features
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
 from dra_scheduling.devices.bits import mask_among, members
-from dra_scheduling.devices.compatibility_groups import Company, Memberships, apart, companies_of
+from dra_scheduling.devices.compatibility_groups import CounterSetMembers, Memberships, apart, companies_of
 from dra_scheduling.devices.consumable_capacity import Amounts, room_left
 from dra_scheduling.devices.device_sizes import Sizes, portions_of, sizes_of, too_small, whole_rooms
 from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
@@ -74,7 +74,7 @@ class PoolState(Protocol):
 
 
 @lru_cache(maxsize=4096)
-def _profile(spendings: tuple[Spending, ...], companies: tuple[Company, ...]) -> AvailabilitySignature:
+def _profile(spendings: tuple[Spending, ...], companies: tuple[CounterSetMembers, ...]) -> AvailabilitySignature:
     return AvailabilitySignature(spendings, companies)
 
 
@@ -95,9 +95,9 @@ class PoolOnNode(OldNodePool):
         "_features",
         "_free_devices",
         "_groups",
-        "_likenesses",
         "_offsets",
         "_selected",
+        "_signatures",
         "_sizes",
         "_stamp",
         "_verdicts",
@@ -148,7 +148,7 @@ class PoolOnNode(OldNodePool):
         self._sizes: Sizes | None = None
         self._groups: dict[AttributeSource, dict[AttributeKey, int]] = {}
         self._contents: dict[InterestedClaims, tuple[FreeDevices, PoolContent]] = {}
-        self._likenesses: dict[InterestedClaims, tuple[FreeDevices, PoolSignature]] = {}
+        self._signatures: dict[InterestedClaims, tuple[FreeDevices, PoolSignature]] = {}
         self._offsets = [slice_view.offset for slice_view in slice_views]
         self._stamp = self._version = object()
         self._free_devices = FreeDevices(free=0)
@@ -162,15 +162,15 @@ class PoolOnNode(OldNodePool):
         return self._sizes
 
     def knows(self, wish: DeviceCriteria) -> bool:
-        """Whether it is known what the wish means of the devices."""
+        """Whether it is known what the criteria select of the devices."""
         return wish in self._verdicts
 
     def knows_all(self, wishes: frozenset[DeviceCriteria]) -> bool:
-        """Whether that is known of all these wishes."""
+        """Whether that is known of all these criteria."""
         return self._verdicts.keys() >= wishes
 
     def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
-        """Return what the wish means of the devices, whoever has them."""
+        """Return what the criteria select of the devices, whoever has them."""
         found = self._verdicts.get(wish)
         if found is None:
             _bound(self._verdicts)
@@ -220,11 +220,11 @@ class PoolOnNode(OldNodePool):
         )
 
     def roomy_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
-        """Return the shareable devices that have room for what the wish takes of them."""
+        """Return the shareable devices that have room for what the criteria take of them."""
         return free_devices.with_room_for(self.portions(wish)) if self.shareable else 0
 
     def available_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
-        """Return the devices that the wish could be given now."""
+        """Return the devices that the criteria could be given now."""
         usable = self.verdict(wish).usable & free_devices.free
         if self.shareable:
             usable &= ~self.shareable | self.roomy_for(wish, free_devices)
@@ -247,25 +247,25 @@ class PoolOnNode(OldNodePool):
         return mask
 
     def portions(self, wish: DeviceCriteria) -> dict[int, Amounts]:
-        """Return what the wish takes of each matching shareable device, by bit number."""
+        """Return what the criteria take of each matching shareable device, by bit number."""
         among = self.shareable and self.verdict(wish).matching & self.shareable
         return portions_of(self.sizes, wish.capacity, among) if among else {}
 
     def cached_signature(self, asking: InterestedClaims, ledger: Ledger) -> PoolSignature | None:
         """Return the signature if it was asked for before and nothing was taken or freed since."""
-        known = self._likenesses.get(asking)
+        known = self._signatures.get(asking)
         return known[1] if known is not None and known[0] is self.free_devices(ledger) else None
 
     def signature(self, asking: InterestedClaims, ledger: Ledger) -> PoolSignature:
         """Return what a search for this sees here, whatever the devices and their values are called."""
         free_devices = self.free_devices(ledger)
-        known = self._likenesses.get(asking)
+        known = self._signatures.get(asking)
         if known is not None and known[0] is free_devices:
             return known[1]
-        if len(self._likenesses) >= MAX_KEPT_CONTENTS:
-            self._likenesses.clear()
+        if len(self._signatures) >= MAX_KEPT_CONTENTS:
+            self._signatures.clear()
         found = signature_of(self, asking, free_devices)
-        self._likenesses[asking] = (free_devices, found)
+        self._signatures[asking] = (free_devices, found)
         return found
 
     def content_with(self, asking: InterestedClaims, free_devices: FreeDevices) -> PoolContent:
@@ -341,9 +341,9 @@ class PoolOnNode(OldNodePool):
         return slice_view, number - slice_view.offset
 
     def forget_answers(self) -> None:
-        """Forget what wishes mean of the devices, unless that is little."""
+        """Forget what criteria select of the devices, unless that is little."""
         if len(self._verdicts) > FEW_ANSWERS:
-            for kept in (self._verdicts, self._selected, self._contents, self._likenesses):
+            for kept in (self._verdicts, self._selected, self._contents, self._signatures):
                 kept.clear()
 
     def _select(self, selection: Selection) -> tuple[int, int]:
@@ -361,16 +361,16 @@ class PoolOnNode(OldNodePool):
             found = self._selected[selection] = (selected, failed)
         return found
 
-    def _evaluate(self, wish: DeviceCriteria) -> SelectorMasks:
-        selected, failed = self._select(wish.selection)
+    def _evaluate(self, criteria: DeviceCriteria) -> SelectorMasks:
+        selected, failed = self._select(criteria.selection)
         closed = 0
         taints: dict[SliceTaints, int] = {}
         for slice_view in self.slice_views:
             closed |= reduce(or_, slice_view.needs.values(), 0) << slice_view.offset
             if slice_view.indexed_slice.taints:
-                for taint, devices in slice_view.indexed_slice.closed_to(wish.tolerations).items():
+                for taint, devices in slice_view.indexed_slice.closed_to(criteria.tolerations).items():
                     taints[taint] = taints.get(taint, 0) | devices << slice_view.offset
-        lacking = self._lacking(wish, selected)
+        lacking = self._lacking(criteria, selected)
         matching = selected & ~lacking
         tainted = reduce(or_, taints.values(), 0)
         return SelectorMasks(
@@ -382,10 +382,10 @@ class PoolOnNode(OldNodePool):
             taints=tuple(sorted({str(taint) for taint, devices in taints.items() if devices & matching & ~closed})),
         )
 
-    def _lacking(self, wish: DeviceCriteria, selected: int) -> int:
+    def _lacking(self, criteria: DeviceCriteria, selected: int) -> int:
         """Return the selected devices that can never give the capacity that is asked for."""
-        asked = selected if wish.capacity else selected & self.shareable
-        return asked and asked & too_small(self.sizes, wish.capacity)
+        asked = selected if criteria.capacity else selected & self.shareable
+        return asked and asked & too_small(self.sizes, criteria.capacity)
 
     def _named(self, names: Container[str]) -> int:
         """Return the devices that have one of these names."""

@@ -15,7 +15,7 @@ from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.partitionable_devices import charge_of
-from dra_scheduling.devices.selections import DeviceCriteria, Selection, selection, wish
+from dra_scheduling.devices.selections import DeviceCriteria, Selection, device_criteria, selection
 from kube_cel.reads import Read
 
 ONE = 1000
@@ -42,7 +42,7 @@ class PoolShares:
 
     def __init__(self, pool: PoolOnNode) -> None:
         self.pool, self.version = pool, pool.pool.version
-        own = pool.pinned & pool.verdict(wish(selection(()))).usable if pool.pool.problem is None else 0
+        own = pool.pinned & pool.verdict(device_criteria(selection(()))).usable if pool.pool.problem is None else 0
         self._capacities, measured = _capacities_of(pool.sizes, own & pool.shareable) if pool.shareable else ({}, 0)
         # A shareable device without capacities serves any number of pods, so it is never used up.
         self.own = own & ~pool.shareable | measured

@@ -7,6 +7,7 @@ from typing import Protocol
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource
 from dra_scheduling.devices.bits import packed
 from dra_scheduling.devices.consumable_capacity import Amounts
@@ -19,11 +20,11 @@ LARGEST_TO_PACK = 64
 
 
 class InterestedClaims(Protocol):
-    """What a content is about: the wishes of a pod's claims, and the attributes that their constraints compare."""
+    """What a search reads of a pool: the device criteria of a pod's claims, and the attributes of their constraints."""
 
     @property
-    def wishes(self) -> Sequence[DeviceCriteria]:
-        """All different wishes."""
+    def all_criteria(self) -> Sequence[DeviceCriteria]:
+        """All different criteria."""
 
     @property
     def attributes(self) -> Sequence[AttributeSource]:
@@ -48,22 +49,23 @@ class SeenPool(Protocol):
     profile: AvailabilitySignature
 
     def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
-        """Return what the wish means of the devices, whoever has them."""
+        """Return what the criteria select of the devices, whoever has them."""
 
     def available_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
-        """Return the devices that the wish could be given now."""
+        """Return the devices that the criteria could be given now."""
 
     def portions(self, wish: DeviceCriteria) -> Mapping[int, Amounts]:
-        """Return what the wish takes of each matching shareable device, by bit number."""
+        """Return what the criteria take of each matching shareable device, by bit number."""
 
     def groups(self, source: AttributeSource) -> Mapping[AttributeKey, int]:
         """Return the devices by their values of an attribute."""
 
 
 class ClaimInterest:
-    """Wishes and attributes. One object stands for one content, whichever claims they come from."""
+    """Device criteria and attributes. One object stands for one content, whichever claims they come from."""
 
-    __slots__ = ("attributes", "is_lone", "wants_taken", "wishes")
+    __slots__ = ("all_criteria", "attributes", "is_lone", "wants_taken")
+    wishes = OldAttribute("all_criteria")
 
     def __init__(
         self,
@@ -74,7 +76,7 @@ class ClaimInterest:
         is_lone: bool = False,
     ) -> None:
         self.is_lone = is_lone
-        self.wishes = wishes
+        self.all_criteria = wishes
         self.attributes = attributes
         self.wants_taken = wants_taken
 
@@ -115,7 +117,9 @@ def _interned_content(content: Hashable) -> PoolContent:  # noqa: ARG001 - the c
 
 def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolContent:
     """Return the content of the pool with every device at its place."""
-    answers = tuple((pool.verdict(wish), pool.available_for(wish, free_devices)) for wish in asking.wishes)
+    answers = tuple(
+        (pool.verdict(criteria), pool.available_for(criteria, free_devices)) for criteria in asking.all_criteria
+    )
     groups = tuple((source, tuple(pool.groups(source).items())) for source in asking.attributes)
     return _interned_content(
         (pool.key.driver, pool.width, pool.has_conditions, answers, groups, *_extras(pool, asking, free_devices))
@@ -123,10 +127,10 @@ def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDe
 
 
 def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolSignature:
-    """Return what a search sees of the pool. Devices that none of the wishes can have only count by their number."""
+    """Return what a search sees of the pool. Devices that none of the criteria can have only count by their number."""
     if asking.is_lone and pool.profile is NO_PROFILE:
-        return _lone_signature(pool, asking.wishes[0], free_devices)
-    masks = [(pool.verdict(wish), pool.available_for(wish, free_devices)) for wish in asking.wishes]
+        return _lone_signature(pool, asking.all_criteria[0], free_devices)
+    masks = [(pool.verdict(criteria), pool.available_for(criteria, free_devices)) for criteria in asking.all_criteria]
     kept = _kept(pool, asking, masks)
     answers: list[Hashable] = []
     for verdict, available in masks:
@@ -145,9 +149,9 @@ def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDev
     return PoolSignature(content, kept, tuple(values))
 
 
-def _lone_signature(pool: SeenPool, wish: DeviceCriteria, free_devices: FreeDevices) -> PoolSignature:
+def _lone_signature(pool: SeenPool, criteria: DeviceCriteria, free_devices: FreeDevices) -> PoolSignature:
     """Return a signature of counts alone. Refusals tell how many devices are too full for another share."""
-    verdict, available = pool.verdict(wish), pool.available_for(wish, free_devices)
+    verdict, available = pool.verdict(criteria), pool.available_for(criteria, free_devices)
     full = verdict.usable & free_devices.free & ~available
     return _counted((pool.key.driver, pool.has_conditions, full.bit_count()), verdict, available)
 
@@ -177,7 +181,7 @@ def _extras(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices)
             pool.shareable,
             free_devices.charged,
             tuple((number, tuple(left.items())) for number, left in free_devices.rooms.items()),
-            tuple(tuple(pool.portions(wish).items()) for wish in asking.wishes),
+            tuple(tuple(pool.portions(criteria).items()) for criteria in asking.all_criteria),
         )
     return (
         sharing,

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.model.node_selectors import Toleration
 from kube_cel import Program, compile_selector
@@ -55,13 +56,15 @@ class DeviceCriteria:
 
 
 @lru_cache(maxsize=4096)
-def wish(selected: Selection, tolerations: tuple[Toleration, ...] = (), capacity: Amounts = ()) -> DeviceCriteria:
-    """Return the wish of this content; equal contents give the same object."""
+def device_criteria(
+    selected: Selection, tolerations: tuple[Toleration, ...] = (), capacity: Amounts = ()
+) -> DeviceCriteria:
+    """Return the criteria of this content; equal contents give the same object."""
     return DeviceCriteria(selected, tolerations, capacity)
 
 
 class SelectorMasks(msgspec.Struct, frozen=True, kw_only=True):
-    """Which devices a wish means (`matching`), and which of those may be handed out at all (`usable`).
+    """Which devices the criteria select (`matching`), and which of those may be handed out at all (`usable`).
 
     Not meant are devices on which a selector failed (`failed`) and selected ones that can never give the capacity asked
     for (`lacking`). `tainted` ones are meant, and not usable because a taint is not tolerated: one of `taints`.
@@ -85,3 +88,6 @@ class SelectorMasks(msgspec.Struct, frozen=True, kw_only=True):
             self.tainted.bit_count(),
             self.taints,
         )
+
+
+keep_old_names(__name__)

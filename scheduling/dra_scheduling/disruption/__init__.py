@@ -3,7 +3,7 @@
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, still_replaced, survey
 from dra_scheduling.disruption.decision_annotations import DecisionRecord, record_of
-from dra_scheduling.disruption.disruption_conditions import Prospect, beside, last_words
+from dra_scheduling.disruption.disruption_conditions import ConditionInputs, deletion_reason_step, with_conditions_step
 from dra_scheduling.disruption.disruption_steps import (
     AbandonDecision,
     Close,
@@ -26,6 +26,7 @@ __all__ = [
     "AbandonDecision",
     "Candidate",
     "Close",
+    "ConditionInputs",
     "Create",
     "Decision",
     "DecisionRecord",
@@ -36,7 +37,6 @@ __all__ = [
     "MarkNodeClaim",
     "Move",
     "NodeActivity",
-    "Prospect",
     "Remove",
     "Reopen",
     "Stay",
@@ -45,17 +45,17 @@ __all__ = [
     "Successors",
     "WhatIf",
     "WhatIfOptions",
-    "beside",
     "consolidation",
+    "deletion_reason_step",
     "first_steps",
     "is_under_way",
-    "last_words",
     "next_decision",
     "next_steps",
     "record_of",
     "simulate_without",
     "still_replaced",
     "survey",
+    "with_conditions_step",
 ]
 
 

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 import msgspec
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.disruption.candidates import consolidate_after
 from dra_scheduling.disruption.decision_annotations import record_of
@@ -37,7 +38,7 @@ EVENT_SECONDS = 10.0
 MOST_WORDS = 1_000
 
 
-class Prospect(msgspec.Struct, frozen=True, kw_only=True):
+class ConditionInputs(msgspec.Struct, frozen=True, kw_only=True):
     """All that the conditions of a NodeClaim depend on.
 
     `pool` is None where it is gone or going: its NodeClaims go with it as they are. `last_pod_event` is when a pod came
@@ -66,7 +67,7 @@ class Prospect(msgspec.Struct, frozen=True, kw_only=True):
         return seconds_of(self.claim.status.last_pod_event_time)
 
 
-def beside(step: Step, at: Prospect) -> Step:
+def with_conditions_step(step: Step, at: ConditionInputs) -> Step:
     """Return the step, or where it writes nothing the one that shows the conditions of a NodeClaim that lives."""
     if not isinstance(step, Wait):
         return step
@@ -77,7 +78,7 @@ def beside(step: Step, at: Prospect) -> Step:
     return replace(step, until=min(times, key=seconds_of, default=""))
 
 
-def last_words(claim: NodeClaim, now: str) -> ChangeStatus | None:
+def deletion_reason_step(claim: NodeClaim, now: str) -> ChangeStatus | None:
     """Return the write that says why a NodeClaim is being deleted, None where that is said or nobody knows."""
     if TERMINATION not in claim.metadata.finalizers or claim.condition(DISRUPTION_REASON) is not None:
         return None
@@ -91,7 +92,7 @@ def last_words(claim: NodeClaim, now: str) -> ChangeStatus | None:
     return ChangeStatus(status=replace(claim.status, conditions=conditions))
 
 
-def _shown(at: Prospect) -> ChangeStatus | Wait:
+def _shown(at: ConditionInputs) -> ChangeStatus | Wait:
     now, quiet_at = seconds_of(at.now), at.quiet_at
     conditions = at.claim.status.conditions
     for kind, found in _found(at, is_quiet=quiet_at is not None and now >= quiet_at):
@@ -111,7 +112,7 @@ def _shown(at: Prospect) -> ChangeStatus | Wait:
     return Wait(until=time_of(min(times)) if times else "")
 
 
-def _found(at: Prospect, *, is_quiet: bool) -> Iterator[tuple[str, Condition | None]]:
+def _found(at: ConditionInputs, *, is_quiet: bool) -> Iterator[tuple[str, Condition | None]]:
     yield DISRUPTION_REASON, _reason(at.claim)
     if at.pool is None:
         return
@@ -133,7 +134,7 @@ def _reason(claim: NodeClaim) -> Condition | None:
     return Condition(type=DISRUPTION_REASON, status="True", reason=reason, message=record.message[:MOST_WORDS])
 
 
-def _due(at: Prospect) -> float:
+def _due(at: ConditionInputs) -> float:
     initialized = at.claim.condition(INITIALIZED)
     since = seconds_of(initialized.last_transition_time) if initialized is not None else 0.0
     return max(at.written, since) + EVENT_SECONDS
@@ -141,3 +142,6 @@ def _due(at: Prospect) -> float:
 
 def _stamped(condition: Condition, claim: NodeClaim, now: str) -> Condition:
     return replace(condition, last_transition_time=now, observed_generation=claim.metadata.generation)
+
+
+keep_old_names(__name__)

@@ -6,6 +6,7 @@ from typing import TypeVar
 import msgspec
 
 from dra_deprecated.old_members import old_arguments
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
 from dra_scheduling.disruption.disruption_view import DisruptionView
@@ -149,8 +150,8 @@ def single_node(search: Search) -> Decision | None:
     return None
 
 
-def shut(search: Search) -> Iterator[Ineligible]:
-    """Yield the candidates that nothing is tried with: pods may not be evicted, or a budget is shut.
+def blocked_candidates(search: Search) -> Iterator[Ineligible]:
+    """Yield the candidates that nothing is tried with: pods may not be evicted, or a budget allows none.
 
     Budgets that other nodes have used up open again by themselves.
     """
@@ -237,3 +238,6 @@ def _with_places(reason: str, group: Sequence[Candidate], scenario: SchedulingSi
 
 def _decision(reason: str, message: str, group: Sequence[Candidate], created: tuple[NodeClaim, ...] = ()) -> Decision:
     return Decision(reason=reason, message=message, claims=tuple(one.claim for one in group), created=created)
+
+
+keep_old_names(__name__)

@@ -10,10 +10,10 @@ from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.methods import (
     Decision,
     Search,
+    blocked_candidates,
     drifted_nodes,
     empty_nodes,
     several_nodes,
-    shut,
     single_node,
 )
 from dra_scheduling.disruption.nodepool_budgets import tallies
@@ -86,6 +86,6 @@ def next_decision(
     methods = METHODS[first // max(most, 1) % len(METHODS)]
     decision = next((found for method in methods if (found := method(search)) is not None), None)
     if decision is None:
-        for one in (*kept, *shut(search)):
+        for one in (*kept, *blocked_candidates(search)):
             tell(one)
     return decision

@@ -35,9 +35,11 @@ class _SmallerSpace(SearchSpace):
         super().__init__(pools, ledger)
         self._hidden = hidden
 
-    def available(self, wish: DeviceCriteria) -> int:
-        """Return the devices that the wish could be given now, without the hidden ones."""
-        return super().available(wish) & ~sum({1 << number for of, number in self._hidden if of in {None, wish}})
+    def available(self, criteria: DeviceCriteria) -> int:
+        """Return the devices that the criteria could be given now, without the hidden ones."""
+        return super().available(criteria) & ~sum(
+            {1 << number for of, number in self._hidden if of in {None, criteria}}
+        )
 
 
 class _LimitedSpace(SearchSpace):
@@ -45,9 +47,9 @@ class _LimitedSpace(SearchSpace):
         super().__init__(pools, ledger)
         self._allowed = sum(pool.among(allowed) << offset for offset, pool, _ in self.pools)
 
-    def available(self, wish: DeviceCriteria) -> int:
-        """Return those of the allowed devices that the wish could be given now."""
-        return super().available(wish) & self._allowed
+    def available(self, criteria: DeviceCriteria) -> int:
+        """Return those of the allowed devices that the criteria could be given now."""
+        return super().available(criteria) & self._allowed
 
 
 class _AllocatedHost(AllocatingNodeHost):
@@ -132,7 +134,7 @@ def _cuts(query: ClaimQuery, found: Chosen, shareable: int, classes: list[int]) 
         chosen = alternatives[choice].alternative
         if not chosen.is_admin:
             taken |= picked
-            yield from (frozenset({(chosen.wish, number)}) for number in members(picked & shareable))
+            yield from (frozenset({(chosen.criteria, number)}) for number in members(picked & shareable))
     for devices in classes:
         if count := (devices & taken).bit_count():
             yield frozenset((None, number) for number in members(devices ^ smallest(devices, count - 1)))
@@ -140,7 +142,7 @@ def _cuts(query: ClaimQuery, found: Chosen, shareable: int, classes: list[int]) 
 
 def _device_classes(claims: ClaimQuery, board: SearchSpace) -> list[int]:
     """Return the free devices that cannot be shared, in sets of those that are interchangeable for these claims."""
-    masks, free = [board.available(wish) for wish in claims.wishes], 0
+    masks, free = [board.available(criteria) for criteria in claims.all_criteria], 0
     for mask in masks:
         free |= mask
     masks += (group for source in claims.attributes for group in board.groups(source).values())

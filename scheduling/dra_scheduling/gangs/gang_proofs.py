@@ -128,14 +128,14 @@ def _needs(least: LeastNeed) -> Counter[Supply]:
         found[name] = amount
     for request in least.requests:
         if len(request) == 1:
-            found[request[0].alternative.wish, request[0].alternative.class_name] += fewest_devices(request)
+            found[request[0].alternative.criteria, request[0].alternative.class_name] += fewest_devices(request)
     return found
 
 
-def _free_devices(cluster: Cluster, wish: DeviceCriteria, states: Sequence[NodeState], enough: int) -> int:
+def _free_devices(cluster: Cluster, criteria: DeviceCriteria, states: Sequence[NodeState], enough: int) -> int:
     devices: set[object] = set()
     for pool in {pool for state in states for pool in cluster.pools.on_node(state.place)}:
-        free = pool.available_for(wish, pool.free_devices(cluster.ledger))
+        free = pool.available_for(criteria, pool.free_devices(cluster.ledger))
         if free & pool.shareable or len(devices) >= enough:
             return UNBOUNDED
         devices.update((pool.key, pool.device(number).name) for number in members(free))

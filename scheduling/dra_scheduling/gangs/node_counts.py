@@ -92,7 +92,7 @@ class NodeCounter:
             mask = 0
             for alternatives in least.requests:
                 for ask in alternatives:
-                    mask |= pool.verdict(ask.alternative.wish).usable
+                    mask |= pool.verdict(ask.alternative.criteria).usable
             if not mask or pool.pool.problem is not None:
                 continue
             is_plain, is_local = not pool.shareable and pool.profile is NO_PROFILE, not pools.is_shared(pool.key)

@@ -66,7 +66,7 @@ class NodeRoom:
             pods = sum(min(_bounds(ask, query, board, common)) for ask in alternatives)
             if pods <= room.pods:
                 room = PodRoom(pods, _devices_text([alternatives]))
-        has_common = common and any(common & board.verdict(wish).usable for wish in query.wishes)
+        has_common = common and any(common & board.verdict(criteria).usable for criteria in query.all_criteria)
         if room.pods <= 1 or has_common or _is_exact(query, board):
             return room
         seen = query.node_devices(pools, self._cluster.ledger)
@@ -91,8 +91,8 @@ class NodeRoom:
 
 def _bounds(ask: FlatRequest, query: ClaimQuery, board: SearchSpace, common: int) -> Iterator[int]:
     """Yield bounds on how often one alternative can be served: by number, and by the values that have to match."""
-    wish, wanted = ask.alternative.wish, ask.alternative.wanted
-    devices = board.available(wish) | (common & board.verdict(wish).usable)
+    criteria, wanted = ask.alternative.criteria, ask.alternative.wanted
+    devices = board.available(criteria) | (common & board.verdict(criteria).usable)
     if devices & board.shareable:
         yield UNBOUNDED
     elif not wanted:

@@ -129,7 +129,9 @@ class PartialGang:
         cluster, query = self.cluster, self.all_claims
         state, bit = cluster.nodes[node], cluster.topology.nodes.bits[node]
         reached = cluster.pools.on_node(state.place)
-        pools = tuple(pool for pool in reached if any(pool.verdict(wish).matching for wish in query.wishes))
+        pools = tuple(
+            pool for pool in reached if any(pool.verdict(criteria).matching for criteria in query.all_criteria)
+        )
         devices = query.node_devices(pools, cluster.ledger)
         takes_of_node = any(view.indexed_slice.takes_of_node for pool in pools for view in pool.slice_views)
         if devices is None or takes_of_node:
@@ -152,8 +154,10 @@ class PartialGang:
         if any(isinstance(one, Refusal) for one in needs):
             return True
         queries = [one.query for one in needs if not isinstance(one, Refusal) and one.query is not None]
-        wishes = {(ask.alternative.class_name, ask.alternative.wish) for one in queries for ask, *_ in one.asks}
-        return len(wishes) > len(dict(wishes)) or not all(one.is_plain for one in queries)
+        all_criteria = {
+            (ask.alternative.class_name, ask.alternative.criteria) for one in queries for ask, *_ in one.asks
+        }
+        return len(all_criteria) > len(dict(all_criteria)) or not all(one.is_plain for one in queries)
 
     @cached_property
     def tells_nodes_apart(self) -> bool:

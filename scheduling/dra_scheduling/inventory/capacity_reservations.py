@@ -57,7 +57,7 @@ def without_offerings(table: MachineTable, gone: frozenset[OfferingKey]) -> Mach
     return MachineTable(_without(machine, gone) for machine in table.machines)
 
 
-def told(key: OfferingKey, capacity: int) -> str:
+def exhausted_message(key: OfferingKey, capacity: int) -> str:
     """Return in words that all machines of an offering are in use."""
     machine, zone, capacity_type = key
     return f"all {capacity} of {machine} in {zone} ({capacity_type}) are in use"

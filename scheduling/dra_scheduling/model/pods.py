@@ -104,7 +104,7 @@ class PodSchedulingGate(Value, frozen=True):
 
 
 class PodSpec(Value, frozen=True):
-    """A pod's wishes."""
+    """The spec of a pod."""
 
     node_name: str = ""
     host_network: bool = False

@@ -15,7 +15,7 @@ from dra_scheduling.nodeclaims.conditions_and_steps import (
     Wait,
     is_own,
 )
-from dra_scheduling.nodeclaims.initialization_gate import published_devices, shut_by
+from dra_scheduling.nodeclaims.initialization_gate import gate_reason, published_devices
 from dra_scheduling.nodeclaims.karpenter_nodeclaims import gate_step
 from dra_scheduling.nodeclaims.lifecycle import Deadlines, NodeClaimSituation, next_step
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
@@ -36,13 +36,13 @@ __all__ = [
     "Release",
     "Step",
     "Wait",
+    "gate_reason",
     "gate_step",
     "is_own",
     "next_step",
     "pool_faults",
     "pool_status",
     "published_devices",
-    "shut_by",
     "termination_step",
 ]
 

@@ -10,7 +10,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, UNREGISTERED_TAINT
-from dra_scheduling.nodeclaims.initialization_gate import shut_by
+from dra_scheduling.nodeclaims.initialization_gate import gate_reason
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 
 EPHEMERAL = frozenset(
@@ -40,8 +40,8 @@ def first_unmet(claim: NodeClaim, node: Node, drivers: tuple[str, ...], slices: 
     found = next((one for one in checks if one is not None), None)
     if found is not None:
         return found
-    shut = shut_by(drivers, node.name, slices)
-    return None if shut is None else Unmet(reason=shut.reason, message=shut.message, is_gate=True)
+    closed = gate_reason(drivers, node.name, slices)
+    return None if closed is None else Unmet(reason=closed.reason, message=closed.message, is_gate=True)
 
 
 def gate_drivers(claim: NodeClaim, expanded: Expanded | None) -> tuple[str, ...]:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import Features
 from dra_scheduling.devices.generations import Generation
 from dra_scheduling.devices.indexed_slice import IndexedSlice
@@ -18,16 +19,16 @@ EMPTY = "DRADriverPoolsEmpty"
 TIMEOUT = "DRADriverPoolsTimeout"
 
 
-class Shut(msgspec.Struct, frozen=True):
-    """Why the gate is shut: the reason of the condition `Initialized`, a sentence, and the first missing driver."""
+class GateReason(msgspec.Struct, frozen=True):
+    """The reason why the gate is closed: that of the condition `Initialized`, a sentence, and the missing driver."""
 
     reason: str
     message: str
     driver: str
 
 
-def shut_by(drivers: Iterable[str], node: str, slices: NodeSlices) -> Shut | None:
-    """Return what keeps the gate of a node shut, None where every driver has published; the first driver is told."""
+def gate_reason(drivers: Iterable[str], node: str, slices: NodeSlices) -> GateReason | None:
+    """Return why the gate of a node is closed, for the first driver that has not published; None if all have."""
     for driver in sorted(set(drivers)):
         pools = list(slices.pools(node, driver))
         states = [pool_state(pool, slices.features) for pool in pools]
@@ -37,10 +38,10 @@ def shut_by(drivers: Iterable[str], node: str, slices: NodeSlices) -> Shut | Non
         found = empty or next((state for state in states if state is not None), None)
         text = f'DRA driver "{driver}" has not published a complete resource pool'
         if found is None:
-            return Shut(NOT_PUBLISHED, f"{text}: no slice of node {node} is there", driver)
+            return GateReason(NOT_PUBLISHED, f"{text}: no slice of node {node} is there", driver)
         if found.reason == EMPTY:
-            return Shut(EMPTY, f'DRA driver "{driver}" has published no devices: {found.message}', driver)
-        return Shut(NOT_PUBLISHED, f"{text}: {found.message}", driver)
+            return GateReason(EMPTY, f'DRA driver "{driver}" has published no devices: {found.message}', driver)
+        return GateReason(NOT_PUBLISHED, f"{text}: {found.message}", driver)
     return None
 
 
@@ -54,7 +55,7 @@ def published_devices(node: str, driver: str, slices: NodeSlices) -> dict[str, D
     }
 
 
-def pool_state(pool: tuple[ResourceSlice, ...], features: Features) -> Shut | None:
+def pool_state(pool: tuple[ResourceSlice, ...], features: Features) -> GateReason | None:
     """Return why the slices of one pool hand out no devices, None where they do."""
     newest = newest_slices(pool)
     first = newest[0].spec.pool
@@ -62,8 +63,8 @@ def pool_state(pool: tuple[ResourceSlice, ...], features: Features) -> Shut | No
     for one in newest:
         generation.add(IndexedSlice(one, features))
     if (problem := generation.problem()) is not None:
-        return Shut(NOT_PUBLISHED, _in_words(first.name, generation, problem.text), "")
-    return None if generation.homes else Shut(EMPTY, f"pool {first.name} is complete and empty", "")
+        return GateReason(NOT_PUBLISHED, _in_words(first.name, generation, problem.text), "")
+    return None if generation.homes else GateReason(EMPTY, f"pool {first.name} is complete and empty", "")
 
 
 def _in_words(pool: str, generation: Generation, problem: str) -> str:
@@ -81,3 +82,6 @@ def newest_slices(pool: tuple[ResourceSlice, ...]) -> tuple[ResourceSlice, ...]:
     """Return the slices of a pool that count: those of its highest generation."""
     generation = max(one.spec.pool.generation for one in pool)
     return tuple(one for one in pool if one.spec.pool.generation == generation)
+
+
+keep_old_names(__name__)

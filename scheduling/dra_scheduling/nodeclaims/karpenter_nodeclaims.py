@@ -28,7 +28,7 @@ from dra_scheduling.nodeclaims.conditions_and_steps import (
     Step,
     Wait,
 )
-from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, shut_by
+from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, gate_reason
 from dra_scheduling.nodeclaims.launch_failures import (
     LAUNCH_TIMEOUT,
     MISSING,
@@ -98,10 +98,10 @@ def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> S
 
 
 def _missing(at: NodeClaimSituation, node: Node) -> str:
-    """Return in words what keeps the gate shut, nothing if it may open."""
-    shut = shut_by(at.drivers, node.name, at.slices)
-    if shut is not None:
-        return shut.message
+    """Return in words what keeps the gate closed, nothing if it may open."""
+    closed = gate_reason(at.drivers, node.name, at.slices)
+    if closed is not None:
+        return closed.message
     for name in listed_in(at.claim, REQUESTED_RESOURCES) if at.deadlines.gate > 0 else ():
         offered = node.status.allocatable.get(name)
         if offered is None or offered.is_zero():

@@ -40,7 +40,7 @@ from dra_scheduling.nodeclaims.conditions_and_steps import (
     Wait,
 )
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
-from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, shut_by
+from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, gate_reason
 from dra_scheduling.nodeclaims.launch_failures import (
     LAUNCH_TIMEOUT,
     MISSING,
@@ -280,7 +280,7 @@ def _compared_later(at: NodeClaimSituation, node: Node, said: Condition | None) 
 
 def _comparison(at: NodeClaimSituation, node: Node) -> Condition | None:
     # What a driver has published in part says nothing: it may be starting again.
-    if shut_by(at.drivers, node.name, at.slices) is not None:
+    if gate_reason(at.drivers, node.name, at.slices) is not None:
         return None
     return compared(at.drivers, at.expanded, node.name, at.slices)
 

@@ -13,7 +13,7 @@ from dra_scheduling.cluster.served_nodes import awaited_resources
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, ChangeNode, ChangeStatus, Notice, Step, Wait
-from dra_scheduling.nodeclaims.initialization_gate import shut_by
+from dra_scheduling.nodeclaims.initialization_gate import gate_reason
 from dra_scheduling.nodeclaims.lifecycle import Deadlines, NodeClaimSituation, gate_begins
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
 
@@ -34,7 +34,7 @@ def finishing_step(at: NodeClaimSituation, pods: Iterable[Pod], *, was_used: boo
     if not awaited or not all(pod.is_finished or is_tied_to_node(pod) for pod in pods):
         return None
     if not was_used:
-        if all(shut_by((driver,), node.name, at.slices) for driver in at.slices.drivers(node.name)):
+        if all(gate_reason((driver,), node.name, at.slices) for driver in at.slices.drivers(node.name)):
             return None
         deadline = gate_begins(claim, node) + (at.deadlines.gate or Deadlines().gate)
         if not at.is_over(deadline):

@@ -1,10 +1,11 @@
 """Nodes for pods that no node takes."""
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import (
     has_failed,
-    is_double,
+    is_duplicate,
     is_in_flight,
-    keeper_of,
+    nominated_nodeclaim,
     was_never_launched,
 )
 from dra_scheduling.provisioning.planner import PlanOptions, plan, plan_in_steps, provision
@@ -15,11 +16,14 @@ __all__ = [
     "PlanOptions",
     "ProvisioningResult",
     "has_failed",
-    "is_double",
+    "is_duplicate",
     "is_in_flight",
-    "keeper_of",
+    "nominated_nodeclaim",
     "plan",
     "plan_in_steps",
     "provision",
     "was_never_launched",
 ]
+
+
+keep_old_names(__name__)

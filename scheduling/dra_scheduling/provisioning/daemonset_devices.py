@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, admin_refusal
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import Refusal
@@ -17,7 +18,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodResourceClaim
 from dra_scheduling.provisioning.hosts.host_spec import HostSpec
-from dra_scheduling.provisioning.node_allocatable_resources import OfNode, beyond
+from dra_scheduling.provisioning.node_allocatable_resources import NodeResourceLookup, beyond
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.template_devices import (
@@ -71,20 +72,24 @@ class DaemonSetClaim(NamedTuple):
 
 
 class Local(NamedTuple):
-    """What a wish is answered in a place of the host, where these types can be had."""
+    """The answer to a claim in a place of the host, where these types can be had."""
 
     place: Requirements
     types: int
     answer: CandidateAnswer
 
 
-class Daemons:
+class DaemonSetDevices:
     """Reserves devices for DaemonSets. The cluster must not change while it is in use; `budget` is for each search."""
 
     __slots__ = ("_allocator", "_asked", "_budget", "_cluster", "_of_node", "_running")
 
     def __init__(
-        self, cluster: Cluster, allocator: TemplateAllocator, budget: SearchBudget, of_node: OfNode | None = None
+        self,
+        cluster: Cluster,
+        allocator: TemplateAllocator,
+        budget: SearchBudget,
+        of_node: NodeResourceLookup | None = None,
     ) -> None:
         self._cluster = cluster
         self._allocator = allocator
@@ -103,30 +108,30 @@ class Daemons:
         contested: list[tuple[Requirements, int]] = []
         of_node: dict[str, Mapping[str, int]] = {}
         alone: list[tuple[DaemonSetClaim, Requirements]] = []
-        for wish in self._wishes(spec, types):
-            for within in self._running_in(wish.daemon, requirements):
-                for place, there, answer in self._locals(wish, spec, within):
+        for wanted in self._claims_of(spec, types):
+            for within in self._running_in(wanted.daemon, requirements):
+                for place, there, answer in self._locals(wanted, spec, within):
                     steps += answer.steps
                     contested.append((place, there & _unknown(answer, spec)))
-                    alone.append((wish._replace(types=there & _served(answer, spec)), place))
-        wishes = [(wish, place) for wish, place in alone if wish.types]
-        for wish, within in wishes:
-            for place, there, answer in self._locals(wish, spec, within):
+                    alone.append((wanted._replace(types=there & _served(answer, spec)), place))
+        wanted_claims = [(wanted, place) for wanted, place in alone if wanted.types]
+        for wanted, within in wanted_claims:
+            for place, there, answer in self._locals(wanted, spec, within):
                 steps += answer.steps
                 contested.append((place, there & ~_served(answer, spec)))
                 if isinstance(answer, Allotment):
-                    for name, amounts in self._taken_of_node(wish, spec, answer):
+                    for name, amounts in self._taken_of_node(wanted, spec, answer):
                         of_node[name] = plus(of_node.get(name, {}), amounts)
                     self._allocator.reserve(answer, self._there(answer), _beyond(place, requirements))
         return Reserved(
             contested=tuple(one for one in contested if one[1]),
             steps=steps,
             of_node=of_node,
-            holders=tuple((wish.daemon, place) for wish, place in wishes),
+            holders=tuple((wanted.daemon, place) for wanted, place in wanted_claims),
         )
 
-    def _locals(self, wish: DaemonSetClaim, spec: HostSpec, requirements: Requirements) -> Iterator[Local]:
-        """Yield what the wish is answered, place by place: where its devices are, and then in the rest.
+    def _locals(self, wanted: DaemonSetClaim, spec: HostSpec, requirements: Requirements) -> Iterator[Local]:
+        """Yield the answers to the claim, place by place: where its devices are, and then in the rest.
 
         A claim that is there by itself gets its devices once, so that only one place is asked about it.
         """
@@ -135,10 +140,10 @@ class Daemons:
             if not places:
                 return
             place = places.pop()
-            types = wish.types if spec.node is not None else wish.types & spec.table.offered(place)
+            types = wanted.types if spec.node is not None else wanted.types & spec.table.offered(place)
             if not types:
                 continue
-            answer = self._allocator.allocate(wish.claims, spec.candidate(place, types), self._budget)
+            answer = self._allocator.allocate(wanted.claims, spec.candidate(place, types), self._budget)
             if isinstance(answer, Allotment) and spec.node is None:
                 if not self._there(answer):
                     places += _rest(place, answer.requirements)
@@ -165,17 +170,17 @@ class Daemons:
         return [key for key in answer.searched if self._cluster.claims.get(key) is not None]
 
     def _taken_of_node(
-        self, wish: DaemonSetClaim, spec: HostSpec, answer: Allotment
+        self, wanted: DaemonSetClaim, spec: HostSpec, answer: Allotment
     ) -> Iterator[tuple[str, Mapping[str, int]]]:
         """Yield what the devices take of each kind of machine, beyond what the pods of the DaemonSet request."""
         if self._of_node is None:
             return
-        devices = self._of_node.devices(wish.asked, wish.need, spec, wish.types, answer)
-        for name, share in total_requests(wish.asked.pod, wish.need.node, devices).items():
+        devices = self._of_node.devices(wanted.asked, wanted.need, spec, wanted.types, answer)
+        for name, share in total_requests(wanted.asked.pod, wanted.need.node, devices).items():
             if not isinstance(share, Refusal):
-                yield name, beyond(share, wish.need)
+                yield name, beyond(share, wanted.need)
 
-    def _wishes(self, spec: HostSpec, types: int) -> Iterator[DaemonSetClaim]:
+    def _claims_of(self, spec: HostSpec, types: int) -> Iterator[DaemonSetClaim]:
         """Yield what DaemonSets ask for, and of which types, by name."""
         table = spec.table
         for key in table.daemons(types):
@@ -276,3 +281,6 @@ def _unknown(answer: CandidateAnswer, spec: HostSpec) -> int:
 def _beyond(place: Requirements, requirements: Requirements) -> tuple[Requirement, ...]:
     """Return what the place requires that the requirements do not."""
     return tuple(one for key, one in sorted(place.by_key.items()) if requirements.of(key) != one)
+
+
+keep_old_names(__name__)

@@ -13,7 +13,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimResources
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT
 from dra_scheduling.provisioning.hosts.host_labels import pinned
-from dra_scheduling.provisioning.nodeclaim_builder import HASH, HASH_VERSION, requirements_of, written
+from dra_scheduling.provisioning.nodeclaim_builder import HASH, HASH_VERSION, nodeclaim_of, requirements_of
 from dra_scheduling.provisioning.planned_node import PlannedNode
 
 GATE = Taint(key=DRIVERS_TAINT, effect="NoSchedule")
@@ -32,7 +32,7 @@ def delegated(node: PlannedNode, template: PoolTemplate, drivers: frozenset[str]
     for key in (ZONE_LABEL, CAPACITY_TYPE_LABEL):
         values = frozenset(node.spec.table.values_of(key, types, requirements))
         requirements = requirements.narrowed((Requirement(key=key, values=values),))
-    claim = written(node, template, drivers)
+    claim = nodeclaim_of(node, template, drivers)
     requests = claim.spec.resources.requests
     annotations = {key: text for key, text in claim.metadata.annotations.items() if key not in {HASH, HASH_VERSION}}
     # Karpenter compares the NodeClaim's hash with the one on the pool, so a later change of the pool is drift.

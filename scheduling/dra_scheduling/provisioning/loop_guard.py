@@ -20,7 +20,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
 from dra_scheduling.provisioning.gangs.waiting_gangs import gang_of
 from dra_scheduling.provisioning.hosts.evaluate_host import evaluate_host
-from dra_scheduling.provisioning.hosts.existing_hosts import there
+from dra_scheduling.provisioning.hosts.existing_hosts import host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised, unused_nodes_for
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
@@ -41,7 +41,7 @@ def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanConte
         if promised is None or answer_of(promised, asked, context) is not None:
             continue
         waits_for_others = context.topology.terms or gang_of(cluster, asked.pod)
-        if waits_for_others and answer_of(there(cluster.nodes[node.name]), asked, context) is None:
+        if waits_for_others and answer_of(host_of_node(cluster.nodes[node.name]), asked, context) is None:
             # The node takes the pod once other planned pods are bound.
             continue
         kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "its type")
@@ -64,7 +64,7 @@ def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Ref
 
 
 def _refusal(state: NodeState, kind: str, asked: PendingPod, context: PlanContext) -> Refusal:
-    why = answer_of(there(state), asked, context)
+    why = answer_of(host_of_node(state), asked, context)
     text = f"node {state.node.name} was made for it, stands empty, and does not take it"
     wake = ClusterEvent.SUPPLY | ClusterEvent.NODE | OF_DEVICES
     if why is None:
@@ -102,7 +102,7 @@ def awaits_tainted_node(
     for one in tainted_nodes(cluster, asked.pod, gate_seconds):
         if one.until <= seconds_of(now):
             continue
-        host = there(one.state)
+        host = host_of_node(one.state)
         planned = tuple(taint for taint in host.spec.taints if taint in one.claim.spec.taints)
         host.spec = msgspec.structs.replace(host.spec, taints=planned)
         if answer_of(host, asked, context) is None:

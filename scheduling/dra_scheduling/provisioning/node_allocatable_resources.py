@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
@@ -23,7 +24,7 @@ from kube_cel.quantity import Quantity
 Results = tuple[DeviceRequestAllocationResult, ...]
 
 
-class OfNode:
+class NodeResourceLookup:
     """Looks up the devices that a plan gives to claims. The cluster must not change while it is in use."""
 
     __slots__ = ("_allocator", "_cluster", "_templates")
@@ -114,3 +115,6 @@ def _result(use: DeviceUse, device: Device | None) -> DeviceRequestAllocationRes
         admin_access=use.is_admin,
         consumed_capacity=consumed,
     )
+
+
+keep_old_names(__name__)

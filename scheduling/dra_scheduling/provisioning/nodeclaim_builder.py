@@ -6,6 +6,7 @@ from collections.abc import Iterable
 import msgspec
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import BYTE_RESOURCES, CPU, HUGEPAGES_PREFIX
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
@@ -49,7 +50,7 @@ def pool_hash(pool: NodePool) -> str:
     return hashlib.sha256(msgspec.json.encode(content, order="sorted")).hexdigest()[:16]
 
 
-def written(node: PlannedNode, template: PoolTemplate, drivers: Iterable[str]) -> NodeClaim:
+def nodeclaim_of(node: PlannedNode, template: PoolTemplate, drivers: Iterable[str]) -> NodeClaim:
     """Return the NodeClaim of a new planned node."""
     pool = template.pool
     spec = pool.spec.template.spec
@@ -142,3 +143,6 @@ def _in_words(requirement: Requirement, least: int | None) -> list[NodeRequireme
     if not found and not requirement.may_be_absent:
         found.append(NodeRequirement(key=key, operator="Exists", min_values=least))
     return found
+
+
+keep_old_names(__name__)

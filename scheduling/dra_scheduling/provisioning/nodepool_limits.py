@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.selections import SelectorText, selection, wish
+from dra_scheduling.devices.selections import SelectorText, device_criteria, selection
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.inventory.machine import in_base_units
@@ -154,7 +154,7 @@ class Limits:
             return by_driver
         texts = (one.cel.expression for one in device_class.spec.selectors if one.cel is not None)
         try:
-            wanted = wish(selection(tuple(SelectorText(f"class {name}", text) for text in texts)))
+            wanted = device_criteria(selection(tuple(SelectorText(f"class {name}", text) for text in texts)))
         except CompileError:
             return 0
         return sum(pool.verdict(wanted).matching.bit_count() for pool in pools)

@@ -71,11 +71,11 @@ class PendingPod:
         self.pod = pod
         self.pod_class = pod_class
         self.resolved = resolved
-        wishes = tuple(preferred_terms(pod_class)) if pod_class.local is not None else ()
-        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), wishes)
+        all_criteria = tuple(preferred_terms(pod_class)) if pod_class.local is not None else ()
+        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), all_criteria)
         self.domains = tuple([one for check in pod_class.checks for one in check.domains])
         """The required terms of affinity and spread, which decide where a host may be."""
-        self.preferred = tuple([one.preference for one in wishes])
+        self.preferred = tuple([one.preference for one in all_criteria])
         self.checks = tuple(
             one for one in pod_class.checks if not (one.rule.is_of_instance_type or one.terms() or one.domains)
         )

@@ -23,10 +23,10 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.machine_room import MachineRoom
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.daemonset_devices import Daemons, Reserved
+from dra_scheduling.provisioning.daemonset_devices import DaemonSetDevices, Reserved
 from dra_scheduling.provisioning.hosts.host_labels import HostLabels
 from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin, PlannedHost
-from dra_scheduling.provisioning.node_allocatable_resources import OfNode
+from dra_scheduling.provisioning.node_allocatable_resources import NodeResourceLookup
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology
@@ -64,17 +64,17 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     classes: ClassIndex
     pools: PoolIndex
     volumes: VolumeBook
-    daemons: Daemons
+    daemons: DaemonSetDevices
     topology: PlanTopology
-    lookup: OfNode
-    of_node: OfNode | None = None
+    lookup: NodeResourceLookup
+    of_node: NodeResourceLookup | None = None
     budget: SearchBudget
     effort: PlanEffort
 
     @classmethod
     def of(cls, cluster: Cluster, allocator: TemplateAllocator, budget: SearchBudget) -> Self:
         """Return the context of a new plan for the cluster."""
-        lookup = OfNode(cluster, allocator)
+        lookup = NodeResourceLookup(cluster, allocator)
         of_node = lookup if cluster.features.has(NODE_ALLOCATABLE) else None
         return cls(
             journal=cluster.journal,
@@ -82,7 +82,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
             classes=cluster.classes,
             pools=cluster.pools,
             volumes=cluster.volumes,
-            daemons=Daemons(cluster, allocator, budget, of_node),
+            daemons=DaemonSetDevices(cluster, allocator, budget, of_node),
             topology=PlanTopology(cluster),
             lookup=lookup,
             of_node=of_node,

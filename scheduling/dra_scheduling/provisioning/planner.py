@@ -29,17 +29,17 @@ from dra_scheduling.provisioning.delegated_nodeclaims import delegated
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.gangs.gang_domains import NEW_HOST, Confinement
 from dra_scheduling.provisioning.gangs.gang_plan import NOT_ON_ONE_NODE, GangPlan
-from dra_scheduling.provisioning.gangs.waiting_gangs import early_members, gang_of, gangs_of, in_turns
+from dra_scheduling.provisioning.gangs.waiting_gangs import by_priority, early_members, gang_of, gangs_of
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts
 from dra_scheduling.provisioning.hosts.existing_nodes import ExistingNodes
 from dra_scheduling.provisioning.hosts.host_labels import HostLabels
 from dra_scheduling.provisioning.hosts.host_spec import Origin
-from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import keeper_of
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
 from dra_scheduling.provisioning.hosts.known_hosts import KnownHosts
 from dra_scheduling.provisioning.hosts.merge_refusals import NODE_POOL, RefusalSource, TriedHosts
 from dra_scheduling.provisioning.hosts.new_hosts import FOR_KARPENTER, LIMIT_REACHED, NewHosts
 from dra_scheduling.provisioning.loop_guard import awaits_tainted_node, would_repeat_failure
-from dra_scheduling.provisioning.nodeclaim_builder import extended, written
+from dra_scheduling.provisioning.nodeclaim_builder import extended, nodeclaim_of
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
@@ -193,7 +193,7 @@ class Planner:
         refused: list[Unschedulable | OutOfBudget] = []
         asked: list[PendingPod] = []
         for pod in pods:
-            kept = keeper_of(self._cluster, pod)
+            kept = nominated_nodeclaim(self._cluster, pod)
             if kept is not None:
                 nominations.append(Nomination(pod=pod, node_claim=kept.name))
             elif isinstance(found := ask(self._cluster, pod, self._situation.replanning), Refusal):
@@ -257,7 +257,7 @@ class Planner:
         template, drivers = self._opened[host.spec.name], self._hosts.drivers_of(host)
         if template.is_delegated:
             return delegated(host, template, drivers, (job.key for job in gangs_of(self._cluster, host.pods)))
-        return written(host, template, drivers)
+        return nodeclaim_of(host, template, drivers)
 
     def place(self, asked: PendingPod) -> Verdict:
         """Return where the pod is planned from now on, or what every host has against it."""
@@ -272,7 +272,7 @@ class Planner:
         return verdicts
 
     def _place_jobs(self, pods: Sequence[PendingPod], verdicts: Verdicts) -> Iterator[None]:
-        for job, members in in_turns(self._cluster, pods):
+        for job, members in by_priority(self._cluster, pods):
             if job is None:
                 yield from self._place_in_steps(members, verdicts)
             else:

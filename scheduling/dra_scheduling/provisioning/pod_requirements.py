@@ -1,7 +1,7 @@
 """A pod's requirements for a planned node, as variants in order of preference.
 
-A preference is a requirement until nothing can be found for it. Wishes are given up so that the sum of the weights of
-those that are held is as large as it can be, which is how kube-scheduler scores nodes.
+A preference is a requirement until nothing can be found for it. Preferences are given up so that the sum of the
+weights of those that are held is as large as it can be, which is how kube-scheduler scores nodes.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -18,7 +18,7 @@ from dra_scheduling.topology.domains import Domains
 MAX_VARIANTS = 32
 """So many are tried at most, unless more terms than that are required."""
 WEIGHED = 4
-"""Of so many of the heaviest wishes all combinations are tried; lighter ones are given up one by one before."""
+"""Of so many of the heaviest preferences all combinations are tried; lighter ones are given up one by one before."""
 
 Terms = tuple[NodeSelectorTerm, ...]
 Held = tuple[NodeSelectorTerm | Domains, ...]
@@ -51,7 +51,7 @@ class Variant(msgspec.Struct, frozen=True, kw_only=True):
 def variants(pod: Pod, demanded: Iterable[Terms], of_pods: Iterable[PreferredDomains] = ()) -> tuple[Variant, ...]:
     """Return the pod's variants in the order in which they are to be tried; all of them hold what rules demand.
 
-    Of the terms that a rule demands one is enough, so that every level of wishes is tried with each choice of them.
+    Of the terms that a rule demands one is enough, so every level of preferences is tried with each choice of them.
     `PreferNoSchedule` is given up last.
     """
     choices: list[Terms] = list(product(*demanded))
@@ -63,13 +63,13 @@ def variants(pod: Pod, demanded: Iterable[Terms], of_pods: Iterable[PreferredDom
 
 
 def _levels(preferred: Iterable[PreferredSchedulingTerm | PreferredDomains]) -> Iterator[Held]:
-    """Yield which wishes are held, from all to none."""
+    """Yield which preferences are held, from all to none."""
     wished = sorted(preferred, key=lambda term: term.weight, reverse=True)
     for kept in range(len(wished), WEIGHED, -1):
         yield tuple(one.preference for one in wished[:kept])
     heavy = wished[:WEIGHED]
     subsets = [subset for size in range(len(heavy), -1, -1) for subset in combinations(heavy, size)]
-    # The sort keeps the order of equal sums: more wishes before fewer, and the heavier one of each pair.
+    # The sort keeps the order of equal sums: more preferences before fewer, and the heavier one of each pair.
     for subset in sorted(subsets, key=lambda subset: -sum(one.weight for one in subset)):
         yield tuple(one.preference for one in subset)
 

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET
 from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.cluster import Cluster
@@ -14,7 +15,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 
-MOST_TOLD = 3
+MOST_REPORTED = 3
 
 
 class Nomination(msgspec.Struct, frozen=True, kw_only=True):
@@ -60,12 +61,12 @@ def unusable_pools(cluster: Cluster, asked: PendingPod) -> tuple[Refusal, ...]:
     """Return why NodePools that the pod wants its node from make none; nothing where it leaves the choice."""
     usable = {template.name for template in cluster.inventory.templates()}
     names = [name for name in _wanted(asked) if name not in usable]
-    return tuple(_refusal(cluster, name) for name in names[:MOST_TOLD])
+    return tuple(_refusal(cluster, name) for name in names[:MOST_REPORTED])
 
 
 def pools_without_nodes(cluster: Cluster) -> tuple[Refusal, ...]:
     """Return why no NodePool of the cluster makes nodes for pods, where there are NodePools but none that does."""
-    return tuple(_refusal(cluster, name) for name in sorted(cluster.inventory.pools)[:MOST_TOLD])
+    return tuple(_refusal(cluster, name) for name in sorted(cluster.inventory.pools)[:MOST_REPORTED])
 
 
 def _wanted(asked: PendingPod) -> Iterator[str]:
@@ -97,3 +98,6 @@ def _why(cluster: Cluster, pool: NodePool) -> str:
         return "Karpenter does not say that it is ready"
     group = pool.spec.template.spec.node_class_ref.group
     return f"its nodes are made by somebody else, its node class is of group {group}"
+
+
+keep_old_names(__name__)

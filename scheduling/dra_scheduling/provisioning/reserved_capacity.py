@@ -13,9 +13,9 @@ from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import MachineTable, PoolTemplate
 from dra_scheduling.inventory.capacity_reservations import (
     OfferingKey,
+    exhausted_message,
     limited_offerings,
     machines_in_use,
-    told,
     without_offerings,
 )
 from dra_scheduling.provisioning.planned_node import PlannedNode
@@ -56,7 +56,7 @@ class ReservedCapacity:
         known = self._tables.get((template.name, gone))
         if known is None:
             known = self._tables[template.name, gone] = without_offerings(table, gone)
-        words = tuple(told(key, used_up[key] or 0) for key in sorted(used_up))
+        words = tuple(exhausted_message(key, used_up[key] or 0) for key in sorted(used_up))
         return LeftOffers(known, words, tuple(_places_left(known)))
 
     def _in_use_now(self) -> Counter[OfferingKey]:

@@ -16,7 +16,7 @@ from dra_scheduling.template_devices.device_views import DeviceViews
 from dra_scheduling.template_devices.planned_claims import Question
 from dra_scheduling.template_devices.reach_domains import ReachDomain, ReachDomains
 from dra_scheduling.template_devices.served_claims import served_by
-from dra_scheduling.template_devices.template_claim_validation import in_words, words_for
+from dra_scheduling.template_devices.template_claim_validation import pool_problem_text, with_known_phrase
 from dra_scheduling.template_devices.template_outcomes import Pruned
 from dra_scheduling.template_devices.template_search_space import TemplateSearchSpace
 
@@ -120,8 +120,8 @@ def _round(
 def _explained(refusal: Refusal, board: TemplateSearchSpace, question: Question) -> Refusal:
     if refusal.reason != POOL_BROKEN:
         return refusal
-    doubtful = [pool for wish in question.query.wishes for pool in board.in_doubt(wish)]
-    return in_words(refusal, words_for(doubtful))
+    doubtful = [pool for criteria in question.query.all_criteria for pool in board.in_doubt(criteria)]
+    return with_known_phrase(refusal, pool_problem_text(doubtful))
 
 
 def _offered(context: SearchContext, box: Requirements) -> tuple[DeviceHostType, ...]:

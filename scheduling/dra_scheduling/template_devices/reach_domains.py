@@ -58,10 +58,10 @@ def domains_of_node(candidate: DeviceHost, published: Published) -> ReachDomains
 def domains_of(reached: Reached, query: ClaimQuery, published: Published) -> ReachDomains:
     """Return the places of a NodeClaim. Raises `TooManyTopologiesError`."""
     pools = published.pools_with(reached.device_groups)
-    wanted = _terms(pools, query.wishes)
+    wanted = _terms(pools, query.all_criteria)
     deciding = _deciding(pools, query)
     decided = {requirement for requirements in deciding.values() for requirement in requirements}
-    keys = {wish: frozenset(one.key for one in requirements) for wish, requirements in deciding.items()}
+    keys = {criteria: frozenset(one.key for one in requirements) for criteria, requirements in deciding.items()}
     domains = tuple(
         ReachDomain(
             place=Place(box=topology.box, deciding=keys),
@@ -84,14 +84,14 @@ def _visible(device_groups: Iterable[ReachableDevices], topology: ReachBox) -> I
             yield device_group
 
 
-def _terms(pools: Sequence[PoolOnNode], wishes: Iterable[DeviceCriteria]) -> list[Term]:
-    """Return the different terms of all devices that any of the wishes means."""
+def _terms(pools: Sequence[PoolOnNode], all_criteria: Iterable[DeviceCriteria]) -> list[Term]:
+    """Return the different terms of all devices that any of the criteria select."""
     found: dict[Term, None] = {}
-    wanted = tuple(wishes)
+    wanted = tuple(all_criteria)
     for pool in pools:
         mask = 0
-        for wish in wanted:
-            mask |= pool.verdict(wish).matching
+        for criteria in wanted:
+            mask |= pool.verdict(criteria).matching
         while mask:
             bit = mask & -mask
             mask ^= bit
@@ -102,12 +102,14 @@ def _terms(pools: Sequence[PoolOnNode], wishes: Iterable[DeviceCriteria]) -> lis
 
 
 def _deciding(pools: Sequence[PoolOnNode], query: ClaimQuery) -> dict[DeviceCriteria, frozenset[Requirement]]:
-    """Return, for wishes that want all devices, what tells whether a device is one of them."""
+    """Return, for criteria that want all devices, what tells whether a device is one of them."""
     wants_all = {
-        ask.alternative.wish for alternatives in query.asks for ask in alternatives if ask.alternative.wants_all
+        ask.alternative.criteria for alternatives in query.asks for ask in alternatives if ask.alternative.wants_all
     }
     found = {
-        wish: frozenset(requirement for pool in pools for requirement in required_by(pool, pool.verdict(wish).matching))
-        for wish in wants_all
+        criteria: frozenset(
+            requirement for pool in pools for requirement in required_by(pool, pool.verdict(criteria).matching)
+        )
+        for criteria in wants_all
     }
-    return {wish: requirements for wish, requirements in found.items() if requirements}
+    return {criteria: requirements for criteria, requirements in found.items() if requirements}

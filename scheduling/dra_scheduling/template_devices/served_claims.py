@@ -19,7 +19,7 @@ from dra_scheduling.template_devices.template_search_space import TemplateSearch
 
 
 class Place(msgspec.Struct, frozen=True, kw_only=True):
-    """Where devices are looked for: the box, and which of its labels decide about "all devices" of a wish."""
+    """Where devices are looked for: the box, and which of its labels decide about "all devices" of a request."""
 
     box: Requirements
     deciding: Mapping[DeviceCriteria, frozenset[str]] = {}
@@ -57,7 +57,7 @@ def _claim(asks: Sequence[FlatRequest], picks: Sequence[int], board: TemplateSea
             required += () if is_template else required_by(pool, mask)
         if ask.alternative.wants_all:
             # All devices of a place are all only there: the place itself is part of the answer.
-            required += [place.box.of(key) for key in place.deciding.get(ask.alternative.wish, ())]
+            required += [place.box.of(key) for key in place.deciding.get(ask.alternative.criteria, ())]
     return ClaimServed(uses=tuple(uses), requirements=merged(required), is_bound=is_bound)
 
 
@@ -78,7 +78,7 @@ def _uses(ask: FlatRequest, pool: PoolOnNode, mask: int, *, is_template: bool) -
             request=alternative.name,
             device=DeviceID(*pool.key, device.name),
             is_template=is_template,
-            consumed=pool.portions(alternative.wish)[number] if is_share else None,
+            consumed=pool.portions(alternative.criteria)[number] if is_share else None,
             is_admin=alternative.is_admin,
             charge=charge_of(device),
             memberships=memberships_of(device),

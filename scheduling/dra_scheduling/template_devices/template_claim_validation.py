@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import (
     CLASS_MISSING,
@@ -38,15 +39,15 @@ def validated(
     if not isinstance(parsed, Refusal):
         return parsed
     phrase = _phrase(parsed, spec, classes, features)
-    return in_words(parsed, phrase) if phrase else parsed
+    return with_known_phrase(parsed, phrase) if phrase else parsed
 
 
-def in_words(refusal: Refusal, phrase: str) -> Refusal:
+def with_known_phrase(refusal: Refusal, phrase: str) -> Refusal:
     """Return the refusal with the phrase that people look for."""
     return replace(refusal, message=f"{phrase}: {refusal.message}")
 
 
-def words_for(pools: Iterable[PoolOnNode]) -> str:
+def pool_problem_text(pools: Iterable[PoolOnNode]) -> str:
     """Return what is wrong with pools that must not be handed out."""
     reasons = {pool.pool.problem.reason for pool in pools if pool.pool.problem is not None}
     return " and ".join(word for reason, word in OF_POOLS.items() if reason in reasons)
@@ -88,3 +89,6 @@ def _class_selectors(spec: ResourceClaimSpec, classes: Mapping[str, DeviceClass]
 
 def _of_selectors(selectors: Iterable[DeviceSelector]) -> str:
     return SELECTOR_TYPE if any(selector.cel is None for selector in selectors) else NOT_COMPILED
+
+
+keep_old_names(__name__)

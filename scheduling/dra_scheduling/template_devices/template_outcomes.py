@@ -15,7 +15,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.template_devices.device_uses import TypeServed
 from dra_scheduling.template_devices.planned_claims import Question
 from dra_scheduling.template_devices.reach_domains import Reached
-from dra_scheduling.template_devices.template_claim_validation import ALL_PRUNED, TOO_MANY, in_words
+from dra_scheduling.template_devices.template_claim_validation import ALL_PRUNED, TOO_MANY, with_known_phrase
 from dra_scheduling.template_devices.template_search_space import TemplateSearchSpace
 
 TYPE_LOST = "InstanceTypeLost"
@@ -73,8 +73,8 @@ def denied(pruned: Sequence[Pruned], question: Question, published: Sequence[Poo
     refusals = [one.refusal for one in pruned]
     first = refusals[0]
     if all(refusal.reason == TOO_MANY_DEVICES for refusal in refusals):
-        refusal = in_words(first, TOO_MANY)
-        return refusal if _is_published_too_much(question, published) else in_words(refusal, ALL_PRUNED)
+        refusal = with_known_phrase(first, TOO_MANY)
+        return refusal if _is_published_too_much(question, published) else with_known_phrase(refusal, ALL_PRUNED)
     if len(refusals) == 1:
         return first
     folded = fold(refusals)

@@ -174,8 +174,8 @@ def _is_no_worse(sparing: Victims, first: Victims) -> bool:
     """Whether no budget is violated, no gang goes for one pod, and no victim would preempt one that was spared."""
     if sparing.stops_gang and first.cost.pods == 1:
         return False
-    spared = {one.standing for one in set(first.pods).difference(sparing.pods)}
-    taken = {one.standing for one in set(sparing.pods).difference(first.pods)}
+    spared = {one.attributes for one in set(first.pods).difference(sparing.pods)}
+    taken = {one.attributes for one in set(sparing.pods).difference(first.pods)}
     outranks = any(one.queue == other.queue and one.priority > other.priority for one in taken for other in spared)
     return not outranks and not sparing.violating
 
@@ -191,10 +191,10 @@ def rights_of(occupants: Occupants, preemptor: Preemptor, settings: EvictionSett
         yield Reclaim(occupants, preemptor)
     preempt = Preempt(occupants, preemptor)
     yield preempt
-    lower = {standing for standing, tier in preempt.tiers.items() if tier != FREE}
+    lower = {attributes for attributes, tier in preempt.tiers.items() if tier != FREE}
     if lower and len(occupants.cluster.queues) > 1:
         yield ReclaimAndPreempt(
-            occupants, preemptor, [one for one in occupants.by_uid.values() if one.standing in lower]
+            occupants, preemptor, [one for one in occupants.by_uid.values() if one.attributes in lower]
         )
 
 

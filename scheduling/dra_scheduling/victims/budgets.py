@@ -32,6 +32,8 @@ class Budgets:
         """Return the victims whose eviction, in this order, the API server would refuse, each with the reason."""
         if self._budgets is None:
             return {}
-        running = {one.pod.key: one for one in victims if one.standing.state is OccupantState.RUNNING and not one.hold}
+        running = {
+            one.pod.key: one for one in victims if one.attributes.state is OccupantState.RUNNING and not one.hold
+        }
         refusals = self._budgets.refusals(one.pod for one in running.values())
         return {running[key]: str(refusal) for key, refusal in refusals.items()}

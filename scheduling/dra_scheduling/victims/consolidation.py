@@ -15,7 +15,7 @@ from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
-from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
+from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms
@@ -117,10 +117,10 @@ class Consolidate(Rights):
                     return f"queue {queue} would be above its fair share of {name}, and the job the next victim"
         return ""
 
-    def _queue_rank(self, standing: Standing) -> int | str:
-        if standing.priority > self._job.priority:
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        if attributes.priority > self._job.priority:
             return "of higher priority"
-        return "nominated" if standing.state is OccupantState.NOMINATED else 0
+        return "nominated" if attributes.state is OccupantState.NOMINATED else 0
 
 
 def may_move(occupants: Occupants, preemptor: Preemptor) -> bool:

@@ -1,4 +1,9 @@
-"""The brake against eviction loops: a job that keeps returning and being evicted is spared for a growing time."""
+"""The eviction back-off: a job that keeps returning and being evicted is spared for a growing time.
+
+The third eviction of a job within an hour starts a pause of five minutes. Each further one within an hour of a pause
+starts one of twice the length, up to an hour. This limits the harm of an eviction loop, whatever its cause. The counts
+are in the job's EvictionRecord, and so survive a restart. The setting `brake` turns it off.
+"""
 
 import re
 from collections.abc import Iterable
@@ -23,8 +28,8 @@ FIRST_PAUSE = 300.0
 LONGEST_PAUSE = 3_600.0
 
 
-class Brake:
-    """The pauses that hold at one moment."""
+class EvictionBackoff:
+    """The eviction back-off at one moment: which pods are spared, and until when."""
 
     def __init__(self, cluster: Cluster, now: float) -> None:
         self._cluster, self._now = cluster, now

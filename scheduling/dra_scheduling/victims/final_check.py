@@ -1,4 +1,4 @@
-"""The check that every eviction passes on the final decision: rights, whole units, budgets and the brake.
+"""The check that every eviction passes on the final decision: rights, whole units, budgets and the back-off.
 
 Searches only propose. This reads the cluster again, and trusts nothing that they have concluded.
 """
@@ -18,7 +18,7 @@ from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.budgets import budgets_left
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
-from dra_scheduling.victims.eviction_backoff import Brake, spared_message
+from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.mass_fault_guard import FaultWaves, is_blocking, listed_faults
 from dra_scheduling.victims.occupants import Occupant, Occupants
@@ -81,7 +81,7 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     if not victims:
         return
     rights = _rights(eviction, victims)
-    yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.standing], str))
+    yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.attributes], str))
     units = _units(occupants, rights, found, victims)
     protections = Protections(occupants, preemptor, rights, now, brake=settings.brake)
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
@@ -101,7 +101,7 @@ def _of_stranded(cluster: Cluster, eviction: Stranded, settings: EvictionSetting
     yield from (f"{pod.key}: {FOREIGN}" for pod in pods if pod.spec.scheduler_name not in cluster.scheduler_names)
     yield from (f"{pod.key} is no member of {job.key}" for pod in pods if jobs.job_of(pod).key != job.key)
     if not eviction.has_begun:
-        if settings.brake and (until := Brake(cluster, now).spared_until(pods)):
+        if settings.brake and (until := EvictionBackoff(cluster, now).spared_until(pods)):
             yield spared_message(until)
         staying = staying_members(cluster, job)
         working = filter(has_been_ready, staying) if eviction.is_unready else staying
@@ -124,7 +124,7 @@ def _of_faulty(cluster: Cluster, eviction: OnFaultyDevice, settings: EvictionSet
     owner, retries = pod.metadata.controller, cluster.jobs.retries_left(pod)
     if owner is not None and retries < math.inf and (lost := eviction.waves.losses[owner.uid]) > retries:
         yield f"its Job would fail: it has {retries:g} retries for {lost} faulty pods, and no podFailurePolicy for that"
-    if settings.brake and (until := Brake(cluster, now).spared_until((pod,))):
+    if settings.brake and (until := EvictionBackoff(cluster, now).spared_until((pod,))):
         yield spared_message(until)
     if cluster.budgets and (refusal := budgets_left(cluster).refusals((*eviction.under_way, pod)).get(pod.key)):
         yield str(refusal)
@@ -166,7 +166,7 @@ def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
 
 def _units(occupants: Occupants, rights: Rights, found: Victims, victims: Sequence[Occupant]) -> list[Unit]:
     """Return the proposed units with the pods as they are now. A victim that is in none is a unit by itself."""
-    tiers: dict[Occupant, Tier] = {one: rights.tiers[one.standing] for one in victims}
+    tiers: dict[Occupant, Tier] = {one: rights.tiers[one.attributes] for one in victims}
     units = [
         replace(unit, occupants=members, tier=tiers[members[0]])
         for unit in found.units

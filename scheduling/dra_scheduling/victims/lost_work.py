@@ -29,5 +29,5 @@ def loss_of(pods: Iterable[Occupant], now: float) -> int:
 
 def stop_loss(pods: Iterable[Occupant], now: float) -> int:
     """Return what is added to their `loss_of` if these pods are a whole job."""
-    running = [one for one in pods if one.size and one.standing.state is OccupantState.RUNNING]
+    running = [one for one in pods if one.size and one.attributes.state is OccupantState.RUNNING]
     return max([STOP_WORK * (ON_TIME if now <= one.overdue_at else 1) for one in running], default=0)

@@ -1,4 +1,4 @@
-"""The brake on many faults at once, which more often mean a broken health check or a wrong rule than broken devices.
+"""The guard against many faults at once, which more often mean a broken check or a wrong rule than broken devices.
 
 It goes by `timeAdded` of the taints alone. So it holds for as long as they stay, and after a restart as well.
 """

@@ -9,6 +9,8 @@ from typing import Any, NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
@@ -43,8 +45,8 @@ class OccupantState(IntEnum):
     """A pod of another scheduler, or a static pod."""
 
 
-class Standing(NamedTuple):
-    """What the right to evict a pod depends on. Many pods have the same."""
+class VictimAttributes(NamedTuple):
+    """The attributes of a pod on which the right to evict it depends. Many pods have the same."""
 
     state: OccupantState
     queue: str
@@ -57,6 +59,8 @@ class Standing(NamedTuple):
 class Occupant:
     """A pod that takes room on a node. `started` is in seconds since 1970."""
 
+    standing = OldAttribute("attributes")
+
     def __init__(self, cluster: Cluster, pod: Pod, node: str, hold: Hold | None = None) -> None:
         """A held place counts as the running member that it stands for. Its `pod` is in no cluster."""
         self._cluster = cluster
@@ -64,7 +68,7 @@ class Occupant:
         job = cluster.jobs.job_of(pod) if hold is None else _job_of(cluster, hold)
         # The places of members that are not created yet are no surplus.
         self.job = job = cluster.jobs.whole(job) if job.is_gang and hold is None else job
-        self.standing = Standing(
+        self.attributes = VictimAttributes(
             _state_of(cluster, pod) if hold is None else OccupantState.RUNNING,
             job.queue,
             job.priority,
@@ -75,14 +79,14 @@ class Occupant:
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
         """False for a pod that is only grouped by its owner, which ranks like a lone pod."""
-        self.is_placed_member = self.is_grouped and self.standing.state >= OccupantState.RUNNING
+        self.is_placed_member = self.is_grouped and self.attributes.state >= OccupantState.RUNNING
         """Whether it counts towards the minimum of a group."""
-        self.is_leaving = self.standing.state is OccupantState.LEAVING
+        self.is_leaving = self.attributes.state is OccupantState.LEAVING
         """Whether it goes in any case."""
         self.is_evicted_singly = job.is_evicted_singly
         self.leaf = (hold.subgroup if hold else cluster.jobs.leaf_of(job, pod)) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
-        self.is_starting = not (pod.status.start_time or hold or self.standing.state is OccupantState.NOMINATED)
+        self.is_starting = not (pod.status.start_time or hold or self.attributes.state is OccupantState.NOMINATED)
         """Whether it has its node, and kubelet has not reported its start. `started` is its creation until then."""
         self.overdue_at = inf if hold else outlives_estimate_at(cluster.jobs, pod)
         self.is_outdated = hold is not None
@@ -197,13 +201,15 @@ class Occupant:
 class Occupants:
     """The occupants of all nodes. Call `refresh` before a search, and read them while nobody is evicted by trial."""
 
+    standings = OldAttribute("attribute_counts")
+
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.on: dict[str, list[Occupant]] = {}
         self.by_uid: dict[str, Occupant] = {}
         self.groups: dict[JobKey, dict[str, set[Occupant]]] = {}
         """The members of each group that count towards its minimum, by leaf."""
-        self.standings = Counter[Standing]()
+        self.attribute_counts = Counter[VictimAttributes]()
         self.shared_pools: dict[str, frozenset[PoolKey]] = {}
         """By node, the pools that other nodes reach too. Most nodes have no entry."""
         self.now = -inf
@@ -307,9 +313,9 @@ class Occupants:
             if one.is_placed_member:
                 self.groups[one.job.key][one.leaf].remove(one)
                 self._group_changed(one.job)
-            self.standings[one.standing] -= 1
-            if not self.standings[one.standing]:
-                del self.standings[one.standing]
+            self.attribute_counts[one.attributes] -= 1
+            if not self.attribute_counts[one.attributes]:
+                del self.attribute_counts[one.attributes]
         return found
 
     def _drop_entries(self, node: str) -> None:
@@ -347,7 +353,7 @@ class Occupants:
             if one.pod and one.charge_beside(cluster.placements.takes_room)
         )
         self.by_uid.update({one.pod.metadata.uid: one for one in found})
-        self.standings.update([one.standing for one in found])
+        self.attribute_counts.update([one.attributes for one in found])
         for one in found:
             if one.is_placed_member:
                 if one.job.key in self.groups:
@@ -401,3 +407,6 @@ def _state_of(cluster: Cluster, pod: Pod) -> OccupantState:
     if pod.spec.node_name:
         return OccupantState.RUNNING
     return OccupantState.BINDING if cluster.placements.is_committed(pod.key) else OccupantState.NOMINATED
+
+
+keep_old_names(__name__)

@@ -66,7 +66,7 @@ def _victims_by_member(cluster: Cluster, found: Victims) -> list[list[Occupant]]
     A webhook may pass the dry run and refuse the eviction. So a pod that was refused before goes first, and one member
     lists all victims then, because members evict in parallel.
     """
-    pods = [one for one in found.pods if one.standing.state is not OccupantState.NOMINATED]
+    pods = [one for one in found.pods if one.attributes.state is not OccupantState.NOMINATED]
     refusals = {one: cluster.refused_evictions.of(one.pod.metadata.uid).count for one in pods}
     is_sequence = any(refusals.values()) and len(pods) <= MOST_IN_SEQUENCE
     # A stand-in has no BindRequest.

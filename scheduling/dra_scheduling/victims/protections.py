@@ -9,7 +9,7 @@ from dra_scheduling.disruption.protection import stays_until
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
-from dra_scheduling.victims.eviction_backoff import Brake, spared_message
+from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
@@ -28,7 +28,7 @@ class Protections:
     def __init__(
         self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float, *, brake: bool = True
     ) -> None:
-        self._brake = Brake(occupants.cluster, now) if brake and not preemptor.is_system else None
+        self._backoff = EvictionBackoff(occupants.cluster, now) if brake and not preemptor.is_system else None
         self._occupants, self._cluster = occupants, occupants.cluster
         self._preemptor, self._rights, self._now = preemptor, rights, now
         self._reasons: dict[Occupant, str] = {}
@@ -49,9 +49,9 @@ class Protections:
         """Return how many other pods stay for which reason. `highest` is the tier of the dearest victim."""
         protected = self._reasons.keys() - victims
         found = Counter(self._reasons[one] for one in protected)
-        others = self._occupants.standings - Counter(one.standing for one in (*victims, *protected))
-        for standing, count in others.items():
-            verdict = self._rights.verdicts[standing]
+        others = self._occupants.attribute_counts - Counter(one.attributes for one in (*victims, *protected))
+        for attributes, count in others.items():
+            verdict = self._rights.verdicts[attributes]
             if isinstance(verdict, str):
                 found[verdict] += count
             elif verdict > highest:
@@ -65,7 +65,7 @@ class Protections:
         """Return in words which pods stay in the domain, and which claims they keep from being freed."""
         verdicts, by_uid = self._rights.verdicts, self._occupants.by_uid
         pods = {
-            one: self._reasons.get(one, verdicts[one.standing]) for node in nodes for one in self._occupants.on[node]
+            one: self._reasons.get(one, verdicts[one.attributes]) for node in nodes for one in self._occupants.on[node]
         }
         counts = Counter(why for why in pods.values() if isinstance(why, str))
         claims = [claim for one, verdict in pods.items() if not isinstance(verdict, str) for claim in one.claims]
@@ -73,7 +73,8 @@ class Protections:
             f"pod {other.pod.key} keeps ResourceClaim {claim.key}"
             for claim in claims
             for user in claim.status.reserved_for
-            if (other := by_uid.get(user.uid)) and (other in self._reasons or other.standing not in self._rights.tiers)
+            if (other := by_uid.get(user.uid))
+            and (other in self._reasons or other.attributes not in self._rights.tiers)
         }
         allowed = [one for one, verdict in pods.items() if not isinstance(verdict, str)]
         freed = freed_group_claims(self._cluster, allowed, self._preemptor.pods)
@@ -91,7 +92,7 @@ class Protections:
             end = seconds_of(pod.metadata.deletion_timestamp) or inf
             return f"terminating for too long ({pod.key})" if end + OVERDUE_SECONDS < self._now else ""
         verdicts = self._rights.verdicts
-        of_members = [why for one in unit.occupants if isinstance(why := verdicts[one.standing], str)]
+        of_members = [why for one in unit.occupants if isinstance(why := verdicts[one.attributes], str)]
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
         if self._rights.reason == CONSOLIDATE and self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
@@ -100,7 +101,7 @@ class Protections:
         return of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
 
     def _pause(self, unit: Unit) -> str:
-        until = self._brake.spared_until(one.pod for one in unit.occupants) if self._brake else 0.0
+        until = self._backoff.spared_until(one.pod for one in unit.occupants) if self._backoff else 0.0
         return spared_message(until) if until and self._lasts(until) else ""
 
     def _promise(self, unit: Unit) -> str:

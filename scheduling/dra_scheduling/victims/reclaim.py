@@ -17,7 +17,7 @@ from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
-from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, Standing
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.units import FREE, Unit, occupants_of, units_of
@@ -34,7 +34,9 @@ class Reclaim(Rights):
         table = cluster.shares.current()
         self._demanding = list(preemptor.minimum or preemptor.pods[: preemptor.count])
         demand = cluster.charges.demand(self._demanding)
-        queues = {one.queue for one in occupants.standings if one.state is not OccupantState.FOREIGN} - {job.queue}
+        queues = {one.queue for one in occupants.attribute_counts if one.state is not OccupantState.FOREIGN} - {
+            job.queue
+        }
         reclaimer = Reclaimer(
             queue=job.queue,
             demand=demand,
@@ -140,8 +142,8 @@ class Reclaim(Rights):
             charges.sort(key=lambda pair: sorted(pair[0].amounts.items(), key=lambda item: item[0] in NODE_RESOURCES))
         return charges
 
-    def _queue_rank(self, standing: Standing) -> int | str:
-        return self._ranks.get(standing.queue, "of the same queue")
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        return self._ranks.get(attributes.queue, "of the same queue")
 
     def _queue_protection(self, queue: str, demand: Amounts) -> str:
         """Return why not even the smallest victim may be taken from the queue."""
@@ -231,9 +233,9 @@ class ReclaimAndPreempt(Reclaim):
         queues = frozenset(unit.job.queue for unit in others)
         return self._refused(ReclaimRights(self._table, replace(self._reclaimer, released=released), queues), others)
 
-    def _queue_rank(self, standing: Standing) -> int | str:
-        is_preempted = standing.queue == self._job.queue and standing.priority < self._job.priority
-        return -1 if is_preempted else super()._queue_rank(standing)
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        is_preempted = attributes.queue == self._job.queue and attributes.priority < self._job.priority
+        return -1 if is_preempted else super()._queue_rank(attributes)
 
 
 def _rank_class(table: ShareTable, queue: str) -> object:

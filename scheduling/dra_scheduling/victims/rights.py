@@ -7,7 +7,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
+from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.units import FREE, Cost, Tier, Unit
 
@@ -20,7 +20,7 @@ NOT_PREEMPTIBLE = "not preemptible"
 class Rights:
     """The rights of one job. They are asked while nobody is evicted by trial.
 
-    `verdicts` has, for every standing in the cluster, the tier of such pods as victims or why they stay.
+    `verdicts` has, for all `VictimAttributes` in the cluster, the tier of such pods as victims or why they stay.
     """
 
     reason: ClassVar[str]
@@ -31,16 +31,16 @@ class Rights:
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
         self._occupants, self._cluster, self._job = occupants, occupants.cluster, preemptor.job
-        self.verdicts = {standing: self._verdict(standing) for standing in occupants.standings}
-        self.tiers = {standing: tier for standing, tier in self.verdicts.items() if isinstance(tier, Tier)}
+        self.verdicts = {attributes: self._verdict(attributes) for attributes in occupants.attribute_counts}
+        self.tiers = {attributes: tier for attributes, tier in self.verdicts.items() if isinstance(tier, Tier)}
 
     @property
     def is_relevant(self) -> bool:
         """Whether any pod is of the queue and priority of a victim, be it protected or leaving."""
-        return any(not isinstance(self._queue_rank(standing), str) for standing in self.verdicts)
+        return any(not isinstance(self._queue_rank(attributes), str) for attributes in self.verdicts)
 
-    def protection(self, unit: Unit) -> str:  # noqa: ARG002 - by default the standing decides
-        """Return why the unit stays although its standing allows an eviction; empty if it may go."""
+    def protection(self, unit: Unit) -> str:  # noqa: ARG002 - by default the attributes decide
+        """Return why the unit stays although its attributes allow an eviction; empty if it may go."""
         return ""
 
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:  # noqa: ARG002 - by default all may go
@@ -55,27 +55,27 @@ class Rights:
         """Return the rights of the job if exactly these of its pods are placed."""
         return self
 
-    def _queue_rank(self, standing: Standing) -> int | str:
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         """Return the place of such pods' queue among the victims, or why their queue or priority protects them."""
         raise NotImplementedError
 
-    def _exemption(self, standing: Standing) -> str:
+    def _exemption(self, attributes: VictimAttributes) -> str:
         """Return why such pods stay, whichever queue they are in; empty if they need not."""
         # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
-        if not standing.is_preemptible and (standing.is_preemptibility_set or self._cluster.queues):
+        if not attributes.is_preemptible and (attributes.is_preemptibility_set or self._cluster.queues):
             return NOT_PREEMPTIBLE
-        return INFRASTRUCTURE if standing.is_infrastructure else ""
+        return INFRASTRUCTURE if attributes.is_infrastructure else ""
 
-    def _verdict(self, standing: Standing) -> Tier | str:
-        state = standing.state
+    def _verdict(self, attributes: VictimAttributes) -> Tier | str:
+        state = attributes.state
         if state is OccupantState.LEAVING:
             return FREE
         if state is OccupantState.FOREIGN:
             return FOREIGN
-        rank = self._exemption(standing) or self._queue_rank(standing)
+        rank = self._exemption(attributes) or self._queue_rank(attributes)
         if isinstance(rank, str):
             return rank
-        return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, standing.priority)
+        return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, attributes.priority)
 
 
 class Preempt(Rights):
@@ -84,22 +84,26 @@ class Preempt(Rights):
     reason = PREEMPT
     title = "preemption"
 
-    def _queue_rank(self, standing: Standing) -> int | str:
-        if self._cluster.queues and standing.queue != self._job.queue and standing.state is not OccupantState.FOREIGN:
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        if (
+            self._cluster.queues
+            and attributes.queue != self._job.queue
+            and attributes.state is not OccupantState.FOREIGN
+        ):
             return "of other queues"
-        return self._by_priority(standing)
+        return self._by_priority(attributes)
 
-    def _by_priority(self, standing: Standing) -> int | str:
-        return 0 if standing.priority < self._job.priority else "of equal or higher priority"
+    def _by_priority(self, attributes: VictimAttributes) -> int | str:
+        return 0 if attributes.priority < self._job.priority else "of equal or higher priority"
 
 
 class SystemPreempt(Preempt):
     """Victims of a system pod have a lower priority. Nothing that a tenant sets may keep DNS or the network down."""
 
-    def _queue_rank(self, standing: Standing) -> int | str:
-        return self._by_priority(standing)
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:
+        return self._by_priority(attributes)
 
-    def _exemption(self, standing: Standing) -> str:  # noqa: ARG002 - nobody is exempt
+    def _exemption(self, attributes: VictimAttributes) -> str:  # noqa: ARG002 - nobody is exempt
         return ""
 
 
@@ -114,7 +118,7 @@ class AwaitLeaving(Rights):
         """Whether any pod is leaving."""
         return bool(self.tiers)
 
-    def _queue_rank(self, standing: Standing) -> int | str:  # noqa: ARG002 - nobody is evicted
+    def _queue_rank(self, attributes: VictimAttributes) -> int | str:  # noqa: ARG002 - nobody is evicted
         return "not terminating"
 
 

@@ -101,7 +101,7 @@ def cost_of(units: Iterable[Unit], now: float, violations: int = 0) -> Cost:
         loss_by(paid, now),
         len(pods),
         sum(not unit.is_surplus for unit in paid),
-        sum(one.standing.priority for one in pods),
+        sum(one.attributes.priority for one in pods),
         max(one.age for one in pods),
     )
 
@@ -130,7 +130,7 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
     job = candidates[0].job
     if tier.state is OccupantState.NOMINATED:
         members = occupants.of(occupants.cluster.jobs.members(job))
-        yield Unit(_in_order(one for one in members if one.standing.state is OccupantState.NOMINATED), tier)
+        yield Unit(_in_order(one for one in members if one.attributes.state is OccupantState.NOMINATED), tier)
         return
     leaves = occupants.groups[job.key]
     if job.disruption is DisruptionMode.SINGLE and tier.state is OccupantState.RUNNING:

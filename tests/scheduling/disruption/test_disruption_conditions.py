@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from dra_cases.fleet import BORN, Fleet, Json
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption import DecisionRecord, Drift, Prospect, beside, last_words
+from dra_scheduling.disruption import ConditionInputs, DecisionRecord, Drift, deletion_reason_step, with_conditions_step
 from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
@@ -34,8 +34,8 @@ def look(fleet: Fleet, now: str = BEFORE, *, event: str = "", claim: NodeClaim |
     pool = inventory.pools.get("pool")
     kinds = {one.instance_type for one in inventory.instance_types.values()}
     found = Drift(kinds.__contains__).of(claim, pool) if pool is not None else None
-    at = Prospect(claim=claim, pool=pool, difference=found, now=now, last_pod_event=seconds_of(event))
-    return beside(Wait(), at)
+    at = ConditionInputs(claim=claim, pool=pool, difference=found, now=now, last_pod_event=seconds_of(event))
+    return with_conditions_step(Wait(), at)
 
 
 def after_looks(fleet: Fleet, now: str = BEFORE, event: str = "", claim: NodeClaim | None = None) -> NodeClaim:
@@ -173,24 +173,24 @@ def deleted(claim: NodeClaim, at: str = BEFORE) -> NodeClaim:
 
 def test_what_is_deleted_before_it_could_say_why_says_it_then() -> None:
     claim = deleted(annotated(a_node().claim_of("a"), {DISRUPTION: RECORD.text}))
-    step = last_words(claim, BEFORE)
+    step = deletion_reason_step(claim, BEFORE)
     assert step is not None
     said_so = replace(claim, status=step.status)
     condition = said_so.condition("DisruptionReason")
 
     assert condition is not None
     assert (condition.reason, condition.message) == ("Underutilized", "others have room")
-    assert last_words(said_so, BEFORE) is None
+    assert deletion_reason_step(said_so, BEFORE) is None
 
 
 def test_what_is_deleted_at_the_end_of_its_life_says_so_and_what_people_delete_says_nothing() -> None:
     claim = a_node(claim={"expireAfter": "1h"}).claim_of("a")
-    step = last_words(deleted(claim, "2026-01-01T01:00:00Z"), "2026-01-01T01:00:01Z")
+    step = deletion_reason_step(deleted(claim, "2026-01-01T01:00:00Z"), "2026-01-01T01:00:01Z")
 
     assert step is not None
     assert step.status.conditions[-1].message == "it has lived for 1h"
     assert step.status.conditions[-1].reason == "Expired"
-    assert last_words(deleted(claim, BEFORE), BEFORE) is None
+    assert deletion_reason_step(deleted(claim, BEFORE), BEFORE) is None
 
 
 def test_what_is_said_stays_once_the_pool_is_gone() -> None:
@@ -203,12 +203,14 @@ def test_what_is_said_stays_once_the_pool_is_gone() -> None:
 
 def test_the_life_cycle_writes_first_and_what_it_waits_for_counts() -> None:
     fleet = a_node()
-    at = Prospect(claim=fleet.claim_of("a"), pool=fleet.cluster.inventory.pools["pool"], difference=None, now=BORN)
+    at = ConditionInputs(
+        claim=fleet.claim_of("a"), pool=fleet.cluster.inventory.pools["pool"], difference=None, now=BORN
+    )
     notice = Notice(reason="Why", message="because")
 
-    assert beside(Delete(), at) == Delete()
-    assert beside(Wait(until=BEFORE, notices=(notice,)), at) == Wait(until=BEFORE, notices=(notice,))
-    assert beside(Wait(until="2026-01-01T00:11:00Z"), at) == Wait(until=QUIET)
+    assert with_conditions_step(Delete(), at) == Delete()
+    assert with_conditions_step(Wait(until=BEFORE, notices=(notice,)), at) == Wait(until=BEFORE, notices=(notice,))
+    assert with_conditions_step(Wait(until="2026-01-01T00:11:00Z"), at) == Wait(until=QUIET)
 
 
 def test_conditions_of_others_stay_as_they_are() -> None:

@@ -6,7 +6,7 @@ from dra_builders.values import GPU_DRIVER, NIC_DRIVER, devices, labelled, pool,
 from dra_cases.gpu_clusters import objects
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims import NodeSlices, published_devices, shut_by
+from dra_scheduling.nodeclaims import NodeSlices, gate_reason, published_devices
 from dra_scheduling.nodeclaims.initialization_gate import EMPTY, NOT_PUBLISHED
 
 NODE = "n1"
@@ -27,7 +27,7 @@ def index(*slices: ResourceSlice) -> NodeSlices:
 
 
 def reason(slices: NodeSlices, *drivers: str) -> str:
-    shut = shut_by(drivers or (GPU_DRIVER,), NODE, slices)
+    shut = gate_reason(drivers or (GPU_DRIVER,), NODE, slices)
     return "open" if shut is None else shut.reason
 
 
@@ -64,14 +64,14 @@ def test_one_device_in_two_slices_keeps_the_gate_shut() -> None:
     home = pool(NODE, slices=2)
     twice = [resource_slice(name, devices(1, prefix="gpu-"), pool=home, node=NODE) for name in ("a", "b")]
 
-    shut = shut_by((GPU_DRIVER,), NODE, index(*twice))
+    shut = gate_reason((GPU_DRIVER,), NODE, index(*twice))
 
     assert shut is not None
     assert "has device gpu-0 twice" in shut.message
 
 
 def test_the_first_driver_that_is_missing_is_named() -> None:
-    shut = shut_by((NIC_DRIVER, GPU_DRIVER), NODE, index(piece("a")))
+    shut = gate_reason((NIC_DRIVER, GPU_DRIVER), NODE, index(piece("a")))
 
     assert shut is not None
     assert (shut.driver, shut.reason) == (NIC_DRIVER, NOT_PUBLISHED)

@@ -46,7 +46,7 @@ def random_world(random: Random) -> Json:
 
 
 def read_of(one: Occupant) -> tuple[object, ...]:
-    return one.pod, one.standing, one.job, one.leaf, one.has_pod_group, one.devices, one.gain, one.works_since
+    return one.pod, one.attributes, one.job, one.leaf, one.has_pod_group, one.devices, one.gain, one.works_since
 
 
 class History:

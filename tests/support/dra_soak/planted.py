@@ -63,8 +63,8 @@ def _has_ended_or_is_leaving(pod) -> bool:
     return pod.status.phase in {"Succeeded", "Failed"} or pod.metadata.is_deleting
 
 
-def _spare_only_higher(rights, standing) -> int | str:
-    return "of higher priority" if standing.priority > rights._job.priority else 0  # noqa: SLF001  it is a method
+def _spare_only_higher(rights, attributes) -> int | str:
+    return "of higher priority" if attributes.priority > rights._job.priority else 0  # noqa: SLF001  it is a method
 
 
 def _exceeds_by_more_than_one(ceiling, amounts) -> bool:

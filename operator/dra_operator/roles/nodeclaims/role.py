@@ -22,7 +22,7 @@ from dra_operator.settings import NodeClaimsMode, Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.disruption import Drift, Prospect, beside, last_words
+from dra_scheduling.disruption import ConditionInputs, Drift, deletion_reason_step, with_conditions_step
 from dra_scheduling.disruption.disruption_conditions import EVENT_SECONDS
 from dra_scheduling.instancetypes import Expanded, expand, namesake_fault, status_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -252,14 +252,14 @@ class NodeClaimsRole:
             return step, instance_type
         if claim.metadata.is_deleting:
             ending = termination_step(claim, nodes, self._index.pods_on(nodes), at.now)
-            return last_words(claim, at.now) or ending, instance_type
-        return beside(next_step(at), self._prospect(claim, at.now)), instance_type
+            return deletion_reason_step(claim, at.now) or ending, instance_type
+        return with_conditions_step(next_step(at), self._condition_inputs(claim, at.now)), instance_type
 
-    def _prospect(self, claim: NodeClaim, now: str) -> Prospect:
+    def _condition_inputs(self, claim: NodeClaim, now: str) -> ConditionInputs:
         pool = self._index.pool_of(claim)
         if pool is not None and pool.metadata.is_deleting:
             pool = None
-        return Prospect(
+        return ConditionInputs(
             claim=claim,
             pool=pool,
             difference=Drift(self._index.is_type).of(claim, pool) if pool is not None else None,

@@ -33,7 +33,7 @@ from dra_scheduling.gangs.stand_ins import standing_in
 from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
-from dra_scheduling.provisioning import Nomination, keeper_of
+from dra_scheduling.provisioning import Nomination, nominated_nodeclaim
 from dra_scheduling.state.assignments import Assignment, Outcome
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 
@@ -198,9 +198,9 @@ def _with_supply(cluster: Cluster, explanation: Explanation, now: str) -> Explan
         bool(explanation.reasons) or any(group.fits for group in explanation.nodes) or not cluster.is_pending(pod)
     )
     if not is_settled and (inventory.pools or inventory.claims):
-        keeper = keeper_of(cluster, pod)
-        outcome = explanation.outcome if keeper is None else f"waits for NodeClaim {keeper.name}"
-        if keeper is not None and (answer := launch_answer(keeper)):
+        nominated = nominated_nodeclaim(cluster, pod)
+        outcome = explanation.outcome if nominated is None else f"waits for NodeClaim {nominated.name}"
+        if nominated is not None and (answer := launch_answer(nominated)):
             outcome += f", which is not launched yet: {answer}"
         supply = explain_provisioning(cluster, pod, now)
         explanation = msgspec.structs.replace(explanation, outcome=outcome, supply=supply)

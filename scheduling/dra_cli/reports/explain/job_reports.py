@@ -52,7 +52,7 @@ class JobReport(msgspec.Struct, frozen=True, kw_only=True):
 
     `written` is the scheduler's last word on the pod that waits, and `explanation` what the nodes say to that pod now;
     None where the user may not read them. Gang and victims are in it only if it `is_searched`. `evicted` are the
-    evictions of its pods, `evicted_for` those of others for its sake, and `record` has their count for the brake.
+    evictions of its pods, `evicted_for` those of others for its sake, and `record` has their count for the back-off.
     """
 
     key: JobKey

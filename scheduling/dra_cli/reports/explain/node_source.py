@@ -9,7 +9,7 @@ from dra_cli.sources.written_state import written_reason
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight, keeper_of
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight, nominated_nodeclaim
 from dra_scheduling.provisioning.who_provisions import (
     NO_NEW_NODE,
     UNSCHEDULABLE,
@@ -46,7 +46,7 @@ def node_source(cluster: Cluster, pod: Pod, supply: ProvisioningExplanation | No
     """
     if not cluster.is_pending(pod) or not karpenter_pools(cluster):
         return None
-    if claim := keeper_of(cluster, pod):
+    if claim := nominated_nodeclaim(cluster, pod):
         launcher = "" if claim.spec.node_class_ref.group == OWN_GROUP else ", which Karpenter launches"
         return NodeSource(Who.SCHEDULER, f"it has planned NodeClaim {claim.name}{launcher}")
     if node := pod.status.nominated_node_name:

@@ -95,8 +95,8 @@ def progress_of(counts: Sequence[RequestCount]) -> int:
 
 def _count(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> RequestCount:
     alternative = ask.alternative
-    wish = alternative.wish
-    verdict = board.verdict(wish)
+    criteria = alternative.criteria
+    verdict = board.verdict(criteria)
     sieves = tuple(_sieves(ask, board))
     _, whose = ask.claim.title.words.get(alternative.name, ("", ""))
     own = len(sieves) - len(alternative.selectors)
@@ -120,13 +120,13 @@ def _count(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> RequestCount
         without_room=kept[NO_ROOM],
         without_counters=kept[NO_COUNTERS],
         available=available,
-        pool_not_ready=sum(pool.verdict(wish).matching.bit_count() for pool in board.broken),
+        pool_not_ready=sum(pool.verdict(criteria).matching.bit_count() for pool in board.broken),
     )
 
 
 def _sieves(ask: FlatRequest, board: SearchSpace) -> Iterator[Sieve]:
     masks = [(slice_view, slice_view.visible) for _, pool, _ in board.pools for slice_view in pool.slice_views]
-    for program in ask.alternative.wish.selection.programs:
+    for program in ask.alternative.criteria.selection.programs:
         judged = [(slice_view, *slice_view.indexed_slice.evaluate(program, mask)) for slice_view, mask in masks]
         masks = [(slice_view, chosen) for slice_view, chosen, _ in judged]
         yield Sieve(
@@ -138,10 +138,10 @@ def _sieves(ask: FlatRequest, board: SearchSpace) -> Iterator[Sieve]:
 
 def _kept(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> Counter[str]:
     """Count the usable devices that the request cannot have now, by what keeps them."""
-    wish, kept = ask.alternative.wish, Counter[str]()
+    criteria, kept = ask.alternative.criteria, Counter[str]()
     for _, pool, free_devices in board.pools:
         kept += _kept_in(
-            pool, free_devices, ledger, pool.verdict(wish).usable & ~pool.available_for(wish, free_devices)
+            pool, free_devices, ledger, pool.verdict(criteria).usable & ~pool.available_for(criteria, free_devices)
         )
     return kept
 

@@ -26,7 +26,7 @@ class KeptFindings:
     def device_states(self, queries: Iterable[ClaimQuery]) -> DeviceStates | None:
         """Return states that differ in all that these claims select by; None if that is not known."""
         asks = (ask for query in queries for alternatives in query.asks for ask in alternatives)
-        read = [program.reads for ask in asks for program in ask.alternative.wish.selection.programs]
+        read = [program.reads for ask in asks for program in ask.alternative.criteria.selection.programs]
         if None in read:
             return None
         reads = frozenset(one for some in read for one in some or () if one[0] == "attributes")

@@ -21,7 +21,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.ledger import Holder, Source, holder_of, special_holder
-from dra_scheduling.devices.selections import SelectorText, selection, wish
+from dra_scheduling.devices.selections import SelectorText, device_criteria, selection
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.node_selectors import Toleration
 
@@ -134,16 +134,16 @@ def _claim_called(cluster: Cluster, holder: Holder) -> str:
 def _tolerations(trial: ChangeTrial) -> Iterator[str]:
     board = SearchSpace(trial.pools, trial.cluster.ledger)
     for place in _places(trial.claims):
-        looks_for = place.alternative.wish
+        looks_for = place.alternative.criteria
         if board.verdict(looks_for).tainted:
-            everything = wish(looks_for.selection, (*looks_for.tolerations, EVERY_TAINT), looks_for.capacity)
-            if trial.serves(place.changed(wish=everything)):
+            everything = device_criteria(looks_for.selection, (*looks_for.tolerations, EVERY_TAINT), looks_for.capacity)
+            if trial.serves(place.changed(criteria=everything)):
                 yield f"{place.called} tolerates the taints of the devices"
 
 
 def _selectors(trial: ChangeTrial) -> Iterator[str]:
     for place in _places(trial.claims):
-        looks_for, chosen = place.alternative.wish, place.alternative.wish.selection
+        looks_for, chosen = place.alternative.criteria, place.alternative.criteria.selection
         of_class = len(chosen.programs) - len(place.alternative.selectors)
         texts = [
             SelectorText(origin, program.source)
@@ -151,7 +151,7 @@ def _selectors(trial: ChangeTrial) -> Iterator[str]:
         ]
         for number in range(of_class, len(texts)):
             rest = selection((*texts[:number], *texts[number + 1 :]))
-            if trial.serves(place.changed(wish=wish(rest, looks_for.tolerations, looks_for.capacity))):
+            if trial.serves(place.changed(criteria=device_criteria(rest, looks_for.tolerations, looks_for.capacity))):
                 yield f"{place.called} goes without its selector {_shortened(texts[number].expression)}"
 
 

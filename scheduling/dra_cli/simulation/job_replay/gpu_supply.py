@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from dra_scheduling.charges.capacity import Capacity, devices_for, wishes_of
+from dra_scheduling.charges.capacity import Capacity, criteria_of, devices_for
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolIndex
@@ -36,10 +36,10 @@ class GpuSupply:
     def devices(self, nodes: Iterable[str]) -> set[DeviceID]:
         """Return the usable GPUs that these nodes reach in ResourceSlices."""
         cluster = self._cluster
-        wishes = list(wishes_of(self.measure.resources[0], cluster.classes))
+        all_criteria = list(criteria_of(self.measure.resources[0], cluster.classes))
         states = filter(None, map(cluster.nodes.get, nodes))
         views = {view for state in states for view in cluster.pools.on_node(state.place)}
-        return {DeviceID(*view.key, one.name) for view in views for one in devices_for(wishes, view)}
+        return {DeviceID(*view.key, one.name) for view in views for one in devices_for(all_criteria, view)}
 
     def largest(self) -> int:
         """Return the most GPUs of one node that is there or could be launched."""

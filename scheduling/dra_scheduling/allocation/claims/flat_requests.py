@@ -15,8 +15,8 @@ from dra_scheduling.allocation.solver.backtracking import NO_TWIN, NORMAL
 from dra_scheduling.devices.attributes import AttributeSource
 from dra_scheduling.devices.selections import DeviceCriteria
 
-WishKey = tuple[DeviceCriteria, int, int, tuple[AttributeSource, ...], int]
-BlockKey = tuple[tuple[WishKey, ...], tuple[tuple[ConstraintKind, str, tuple[int, ...]], ...]]
+RequestKey = tuple[DeviceCriteria, int, int, tuple[AttributeSource, ...], int]
+BlockKey = tuple[tuple[RequestKey, ...], tuple[tuple[ConstraintKind, str, tuple[int, ...]], ...]]
 
 
 class FlatRequest(msgspec.Struct, frozen=True, kw_only=True):
@@ -41,9 +41,9 @@ class FlatRequest(msgspec.Struct, frozen=True, kw_only=True):
         return self.claim_index if self.alternative.is_admin else NORMAL
 
     @property
-    def key(self) -> WishKey:
+    def key(self) -> RequestKey:
         """What makes two asks the same but for their rules."""
-        return self.alternative.wish, self.alternative.wanted, self.space, self.sources, self._exclusion
+        return self.alternative.criteria, self.alternative.wanted, self.space, self.sources, self._exclusion
 
     @property
     def _exclusion(self) -> int:
@@ -107,7 +107,7 @@ def twins_of(asks: Sequence[FlatRequest], rules: Sequence[ConstraintRule]) -> li
     twins = [NO_TWIN] * len(asks)
     nearest_block: dict[BlockKey, int] = {}
     for block in _blocks(asks):
-        nearest: dict[tuple[WishKey, tuple[int, ...]], int] = {}
+        nearest: dict[tuple[RequestKey, tuple[int, ...]], int] = {}
         for index in block:
             key = (asks[index].key, asks[index].rules)
             twins[index] = nearest.get(key, NO_TWIN)

@@ -5,6 +5,7 @@ from operator import attrgetter, getitem
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.allocation_outcomes import Answer
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestFrame, asks_of, frame_of
 from dra_scheduling.allocation.claims.requests import Alternative, ParsedClaim
@@ -42,8 +43,9 @@ class ClaimQuery:
     __slots__ = (
         "__weakref__",
         "_answers",
+        "_criteria_set",
         "_frames",
-        "_wish_set",
+        "all_criteria",
         "asks",
         "attributes",
         "claim_interest",
@@ -54,30 +56,30 @@ class ClaimQuery:
         "own_interest",
         "preferred",
         "rules",
-        "wishes",
     )
+    wishes = OldAttribute("all_criteria")
 
     def __init__(self, claims: Sequence[ParsedClaim]) -> None:
         self.claims = tuple(claims)
         self.asks = asks_of(claims)
         self.rules = tuple(rule for claim in claims for rule in claim.rules)
         everyone = [ask for alternatives in self.asks for ask in alternatives]
-        self.wishes = tuple(dict.fromkeys(ask.alternative.wish for ask in everyone))
-        self._wish_set = frozenset(self.wishes)
+        self.all_criteria = tuple(dict.fromkeys(ask.alternative.criteria for ask in everyone))
+        self._criteria_set = frozenset(self.all_criteria)
         self.attributes = tuple(dict.fromkeys(source for ask in everyone for source in ask.sources))
         self.claim_interest = claim_interest(
-            self.wishes, self.attributes, wants_taken=any(ask.alternative.is_admin for ask in everyone)
+            self.all_criteria, self.attributes, wants_taken=any(ask.alternative.is_admin for ask in everyone)
         )
         self.is_plain = (
             len(everyone) == len(self.asks) and not self.rules and all(a.alternative.wanted for a in everyone)
         )
         """Whether each request is for a number of devices, without alternatives and constraints."""
-        self.lone = self.wishes[0] if self.is_plain and len(everyone) == 1 else None
-        """The wish of the only request of a plain query. It takes one share of a device at most."""
+        self.lone = self.all_criteria[0] if self.is_plain and len(everyone) == 1 else None
+        """The criteria of the only request of a plain query. It takes one share of a device at most."""
         self.own_interest = self.claim_interest
         """What one search reads. Several copies of the claims would read more: how much room devices have left."""
         if self.lone is not None and not self.claim_interest.wants_taken and not self.attributes:
-            self.own_interest = claim_interest(self.wishes, (), wants_taken=False, is_lone=True)
+            self.own_interest = claim_interest(self.all_criteria, (), wants_taken=False, is_lone=True)
         self.on_nodes = NodeAnswers()
         self.preferred: dict[Hashable, tuple[int, ...]] = {}
         """The picks that `preferred_devices` has chosen, by all that they depend on."""
@@ -104,9 +106,9 @@ class ClaimQuery:
         """Put all selectors to the devices of the pools; return whether there was time for it."""
         pace = None
         for pool in pools:
-            if not pool.knows_all(self._wish_set):
+            if not pool.knows_all(self._criteria_set):
                 pace = pace or EvaluationBudget(is_late)
-                if not learn(pool, self.wishes, pace):
+                if not learn(pool, self.all_criteria, pace):
                     return False
         return True
 

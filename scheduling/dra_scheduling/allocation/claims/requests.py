@@ -6,6 +6,7 @@ from operator import attrgetter
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords, without_old_keywords
 from dra_scheduling.allocation.claims.validation import (
     Asked,
     Called,
@@ -17,7 +18,7 @@ from dra_scheduling.allocation.claims.validation import (
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices.attributes import AttributeSource
-from dra_scheduling.devices.selections import DeviceCriteria, selection, wish
+from dra_scheduling.devices.selections import DeviceCriteria, device_criteria, selection
 from dra_scheduling.model.claims import (
     EXACT_COUNT,
     DeviceAllocationConfiguration,
@@ -36,7 +37,7 @@ FROM_CLAIM = "FromClaim"
 BEST_SCORE = 8
 
 
-class Alternative(msgspec.Struct, frozen=True, kw_only=True):
+class Alternative(msgspec.Struct, frozen=True, kw_only=True, metaclass=OldKeywords):
     """One way to serve a request, for most requests the only one.
 
     `name` is what results call it: `request` or `request/alternative`. `wanted` is the number of devices; 0 stands for
@@ -46,13 +47,15 @@ class Alternative(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     class_name: str
-    wish: DeviceCriteria
+    criteria: DeviceCriteria
     wanted: int
     selectors: tuple[str, ...] = ()
     rank: int = 0
     is_admin: bool = False
     class_config: tuple[DeviceClassConfiguration, ...] = ()
     derived: dict[str, Derivation] = {}
+
+    wish = OldAttribute("criteria")
 
     def source_of(self, attribute: str) -> AttributeSource:
         """Return where constraints find the values of an attribute."""
@@ -62,6 +65,9 @@ class Alternative(msgspec.Struct, frozen=True, kw_only=True):
     def wants_all(self) -> bool:
         """Whether every matching device of a node is taken."""
         return self.wanted == 0
+
+
+_new_alternative = without_old_keywords(Alternative)
 
 
 class ParsedRequest(msgspec.Struct, frozen=True, kw_only=True):
@@ -211,10 +217,10 @@ def _alternative(name: str, asked: Asked, classes: Mapping[str, DeviceClass]) ->
     device_class = classes[asked.device_class_name]
     requested = asked.capacity.requests if asked.capacity is not None else {}
     amounts = tuple(sorted((capacity, quantity.nano) for capacity, quantity in requested.items()))
-    return Alternative(
+    return _new_alternative(
         name=name,
         class_name=asked.device_class_name,
-        wish=wish(selection(selector_texts(asked, device_class)), asked.tolerations, amounts),
+        criteria=device_criteria(selection(selector_texts(asked, device_class)), asked.tolerations, amounts),
         wanted=asked.wanted if asked.mode == EXACT_COUNT else 0,
         selectors=tuple(item.cel.expression for item in asked.selectors if item.cel is not None),
         is_admin=isinstance(asked, ExactDeviceRequest) and asked.admin_access,

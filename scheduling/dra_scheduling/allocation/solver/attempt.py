@@ -28,7 +28,7 @@ from dra_scheduling.allocation.solver.backtracking import (
     SearchObserver,
     search,
 )
-from dra_scheduling.allocation.solver.constraints import AdminOrNormal, Constraint, GoTogether
+from dra_scheduling.allocation.solver.constraints import AdminOrNormal, CompatibilityConstraint, Constraint
 from dra_scheduling.allocation.solver.device_masks import too_configured, too_large, wanted_of
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.allocation.solver.shortage_proofs import Shortage, are_apart, shortage
@@ -50,7 +50,7 @@ class AttemptState(msgspec.Struct, frozen=True, kw_only=True):
     is_late: IsLate = never
 
 
-class Spent(msgspec.Struct, frozen=True):
+class BudgetSpent(msgspec.Struct, frozen=True):
     """The budget or the time ended before the search knew."""
 
     members: tuple[int, ...]
@@ -64,7 +64,9 @@ class FailedAttempt(msgspec.Struct, frozen=True):
     steps: int = 0
 
 
-def attempt(trial: AttemptState, budget: int, watcher: SearchObserver | None = None) -> Found | FailedAttempt | Spent:
+def attempt(
+    trial: AttemptState, budget: int, watcher: SearchObserver | None = None
+) -> Found | FailedAttempt | BudgetSpent:
     """Return the devices of every ask of the frame, or the smallest proof at hand that there are none."""
     asks, board = trial.frame.asks, trial.board
     wanted = [wanted_of(ask, mask) for ask, mask in zip(asks, trial.candidates, strict=True)]
@@ -131,7 +133,7 @@ def _sums(trial: AttemptState, demands: Sequence[Demand]) -> AttributeConflict |
             refusal = counters_short([asks[index] for index in proof.demands], proof)
             return AttributeConflict(proof.demands, refusal, _drawing(trial, proof), proof.left)
     if board.shareable:
-        short = capacity_shortage(demands, [ask.alternative.wish for ask in asks], board)
+        short = capacity_shortage(demands, [ask.alternative.criteria for ask in asks], board)
         if short is not None:
             members, capacity = short
             return AttributeConflict(members, capacity_short([asks[index] for index in members], capacity))
@@ -151,7 +153,7 @@ def _drawing(trial: AttemptState, proof: Overdraft) -> Need | None:
 
 def _choose(
     trial: AttemptState, demands: Sequence[Demand], rules: Rules, budget: int, watcher: SearchObserver | None
-) -> Found | FailedAttempt | Spent:
+) -> Found | FailedAttempt | BudgetSpent:
     """Return the devices of each demand, found part by part: parts do not get into each other's way."""
     picks, steps = [0] * len(demands), 0
     for part in _parts(trial, demands):
@@ -159,7 +161,7 @@ def _choose(
         steps += found.steps
         if isinstance(found, NotFound):
             if found.is_exhausted:
-                return Spent(tuple(part), steps)
+                return BudgetSpent(tuple(part), steps)
             return FailedAttempt(
                 AttributeConflict(tuple(part), no_choice([trial.frame.asks[index] for index in part])), steps
             )
@@ -225,10 +227,10 @@ def _capacity_rules(
         reached |= demands[place].candidates
     for constraint in _counter_rules(trial, reached):
         yield constraint, normal
-    wish_at = {place: trial.frame.asks[part[place]].alternative.wish for place in normal}
-    wishes = {wish: demands[place].candidates for place, wish in wish_at.items()}
-    for wish, shares in share_rules(trial.board, wishes).items():
-        yield shares, [place for place in normal if wish_at[place] is wish]
+    criteria_at = {place: trial.frame.asks[part[place]].alternative.criteria for place in normal}
+    all_criteria = {criteria: demands[place].candidates for place, criteria in criteria_at.items()}
+    for criteria, shares in share_rules(trial.board, all_criteria).items():
+        yield shares, [place for place in normal if criteria_at[place] is criteria]
 
 
 def _admin_or_normal(
@@ -253,7 +255,7 @@ def _counter_rules(trial: AttemptState, reached: int) -> Iterator[Constraint]:
         yield CounterRule(sheet, board.shareable)
     for groups in sheet.companies:
         if any(reached & devices for devices in groups):
-            yield GoTogether(groups, board.charged)
+            yield CompatibilityConstraint(groups, board.charged)
 
 
 def _parts(trial: AttemptState, demands: Sequence[Demand]) -> list[list[int]]:

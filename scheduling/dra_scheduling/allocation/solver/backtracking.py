@@ -227,7 +227,7 @@ class _Search:
         return choices
 
     def _can_complete(self, index: int) -> bool:
-        """Whether every later demand still has enough candidates, the rest of this one's wishes left aside."""
+        """Whether every later demand still has enough candidates, the rest of this one's devices left aside."""
         for rivals in self._rivals[index]:
             left = rivals.candidates & self._free[rivals.space]
             for rule in rivals.rules:

@@ -92,7 +92,7 @@ class DistinctAttribute:
         self.allowed = self._history.pop()
 
 
-class GoTogether:
+class CompatibilityConstraint:
     """Devices that draw from one counter set are in one compatibility group; any other device may always be taken.
 
     A device that is in use already was counted when the groups were made: a further share of it changes nothing.

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from dra_scheduling.allocation.allocation_refusals import no_match, not_all_free, not_all_supported, pool_in_doubt
+from dra_scheduling.allocation.allocation_refusals import no_match, not_all_free, not_all_supported, pool_not_usable
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.validation import too_many_configurations, too_many_devices
 from dra_scheduling.allocation.match_attribute import AttributeConflict
@@ -16,8 +16,8 @@ def candidates_of(ask: FlatRequest, board: SearchSpace) -> int | Refusal:
 
     Admin access may have whatever is usable, taken or not. A node that cannot serve a request for all devices refuses.
     """
-    wish = ask.alternative.wish
-    mask = board.verdict(wish).usable if ask.alternative.is_admin else board.available(wish)
+    criteria = ask.alternative.criteria
+    mask = board.verdict(criteria).usable if ask.alternative.is_admin else board.available(criteria)
     return _all_of(ask, mask, board) if ask.alternative.wants_all else mask
 
 
@@ -69,11 +69,11 @@ def _all_of(ask: FlatRequest, available: int, board: SearchSpace) -> int | Refus
     A pool that is not usable is an obstacle only if it could serve the request on this node: one of its devices in
     reach matches, or devices are not seen yet and the selectors do not rule its driver out.
     """
-    wish = ask.alternative.wish
-    in_doubt = board.in_doubt(wish)
+    criteria = ask.alternative.criteria
+    in_doubt = board.in_doubt(criteria)
     if in_doubt:
-        return pool_in_doubt(ask, in_doubt)
-    verdict = board.verdict(wish)
+        return pool_not_usable(ask, in_doubt)
+    verdict = board.verdict(criteria)
     if not verdict.matching:
         return no_match(ask, board)
     if verdict.matching != verdict.usable:

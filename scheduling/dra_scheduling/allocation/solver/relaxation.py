@@ -120,7 +120,7 @@ def _as_request(alternatives: Sequence[FlatRequest], board: SearchSpace) -> Flat
     """
     if len(alternatives) == 1:
         return alternatives[0]
-    shown = next((ask for ask in alternatives if board.verdict(ask.alternative.wish).matching), alternatives[0])
+    shown = next((ask for ask in alternatives if board.verdict(ask.alternative.criteria).matching), alternatives[0])
     bound = [
         one
         for one in zip(shown.rules, shown.sources, strict=True)

@@ -45,7 +45,7 @@ class SearchSpace:
             offset += pool.width
 
     def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
-        """Return what the wish means of all devices."""
+        """Return what the criteria select of all devices."""
         if len(self.pools) == 1:
             return self.pools[0][1].verdict(wish)
         found = self._verdicts.get(wish)
@@ -71,7 +71,7 @@ class SearchSpace:
         return found
 
     def available(self, wish: DeviceCriteria) -> int:
-        """Return the devices that the wish could be given now."""
+        """Return the devices that the criteria could be given now."""
         found = self._available.get(wish)
         if found is None:
             found = 0
@@ -81,14 +81,14 @@ class SearchSpace:
         return found
 
     def in_doubt(self, wish: DeviceCriteria) -> list[PoolOnNode]:
-        """Return the pools whose devices must not be handed out although the wish may mean some of them.
+        """Return the pools whose devices must not be handed out although the criteria may match some of them.
 
         A pool of which all slices are seen is judged by its devices. Missing slices may hold any device of the driver.
         """
         return [pool for pool in self.broken if pool.verdict(wish).matching or _may_hold_more(pool, wish)]
 
     def superseded(self, wish: DeviceCriteria) -> list[PoolOnNode]:
-        """Return the pools that had devices for this node before, as far as the wish may mean those."""
+        """Return the pools that had devices for this node before, as far as the criteria may match those."""
         return [pool for pool in self.broken if _is_superseded(pool) and wish.selection.may_select(pool.key.driver)]
 
     def groups(self, source: AttributeSource) -> dict[AttributeKey, int]:
@@ -112,7 +112,7 @@ class SearchSpace:
         return self.grouped(sources)
 
     def portions(self, wish: DeviceCriteria) -> dict[int, Amounts]:
-        """Return what the wish takes of each matching shareable device, by number."""
+        """Return what the criteria take of each matching shareable device, by number."""
         found: dict[int, Amounts] = {}
         for offset, pool, _ in self.pools:
             if pool.shareable:
@@ -135,13 +135,13 @@ class SearchSpace:
                 yield pool, part
 
 
-def _may_hold_more(pool: PoolOnNode, wish: DeviceCriteria) -> bool:
+def _may_hold_more(pool: PoolOnNode, criteria: DeviceCriteria) -> bool:
     """Whether devices that are not seen could match, as far as the driver tells."""
     if _is_superseded(pool):
         return False
     problem = pool.pool.problem
     is_partly_seen = problem is not None and problem.has_missing_slices
-    return (is_partly_seen or not pool.everything) and wish.selection.may_select(pool.key.driver)
+    return (is_partly_seen or not pool.everything) and criteria.selection.may_select(pool.key.driver)
 
 
 def _is_superseded(pool: PoolOnNode) -> bool:

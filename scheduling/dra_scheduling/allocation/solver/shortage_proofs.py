@@ -96,12 +96,12 @@ class _Matching:
         giver_to = {needy: needy}
         queue = [needy]
         for taker in queue:
-            wishes = self._demands[taker].candidates
-            if wishes & self._free:
-                self._pass_on(taker, smallest(wishes & self._free, 1), giver_to)
+            wanted = self._demands[taker].candidates
+            if wanted & self._free:
+                self._pass_on(taker, smallest(wanted & self._free, 1), giver_to)
                 return []
             for giver, held in enumerate(self._held):
-                if giver not in giver_to and held & wishes:
+                if giver not in giver_to and held & wanted:
                     giver_to[giver] = taker
                     queue.append(giver)
         return queue

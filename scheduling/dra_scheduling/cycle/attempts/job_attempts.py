@@ -45,7 +45,7 @@ from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning import keeper_of, plan_in_steps
+from dra_scheduling.provisioning import nominated_nodeclaim, plan_in_steps
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable, Waiting
 from dra_scheduling.victims.actions import find_victims
@@ -300,7 +300,7 @@ class JobAttempts:
             return False
         if self._provisioner is None:
             return True
-        if any(keeper_of(self.cluster, one.pod) for one in refused):
+        if any(nominated_nodeclaim(self.cluster, one.pod) for one in refused):
             return False
         return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
 

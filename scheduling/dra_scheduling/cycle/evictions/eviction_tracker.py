@@ -1,4 +1,4 @@
-"""Follows each eviction from its decision to its end: counts it for the brake, and finishes a gang that is half gone.
+"""Follows each eviction from its decision to its end: counts it for the back-off, and finishes half-gone gangs.
 
 Both must outlast pods, promises and this process, so they are kept in EvictionRecords.
 """
@@ -24,7 +24,7 @@ from dra_scheduling.model.crds.eviction_records import (
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims import eviction_backoff as brake
+from dra_scheduling.victims import eviction_backoff
 from dra_scheduling.victims.budgets import budgets_left
 from dra_scheduling.victims.final_check import Stranded, eviction_refusal
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -98,18 +98,22 @@ class DecidedEvictions(LoopPart):
     ) -> None:
         """Take note that these running pods are to be evicted, those of a unit together.
 
-        If the eviction `is_awaited` by holds, even a single pod is followed without the brake.
+        If the eviction `is_awaited` by holds, even a single pod is followed without the back-off.
         """
         by_job: dict[ObjectKey, list[Sequence[Pod]]] = {}
         for unit in units:
             if unit and (self._settings.brake or unit[1:] or is_awaited):
-                by_job.setdefault(brake.record_key(self._cluster, unit[0]), []).append(unit)
+                by_job.setdefault(eviction_backoff.record_key(self._cluster, unit[0]), []).append(unit)
         for key, own in by_job.items():
-            spec = self._counted(key) or EvictionRecordSpec(job=brake.job_reference(self._cluster, own[0][0]))
+            spec = self._counted(key) or EvictionRecordSpec(
+                job=eviction_backoff.job_reference(self._cluster, own[0][0])
+            )
             before = spec.under_way or DecidedEviction()
             earlier = (unit for unit in before.units if self._running(unit))
             added = (tuple(pod.metadata.uid for pod in unit) for unit in own)
-            is_new = self._settings.brake and brake.is_another_time(spec, (pod for unit in own for pod in unit))
+            is_new = self._settings.brake and eviction_backoff.is_another_time(
+                spec, (pod for unit in own for pod in unit)
+            )
             under_way = DecidedEviction(
                 time=before.time if before.counts or (before.time and not is_new) else time_of(now),
                 units=tuple(dict.fromkeys((*earlier, *added))),
@@ -132,7 +136,7 @@ class DecidedEvictions(LoopPart):
         """Return the decisions with the records that have changed in this call."""
         if self._records and self._next_sweep <= now:
             self._next_sweep = now + SWEEP_SECONDS
-            for key in [key for key, one in self._records.items() if brake.is_forgotten(one.spec, now)]:
+            for key in [key for key, one in self._records.items() if eviction_backoff.is_forgotten(one.spec, now)]:
                 self._set(key, self._records[key].spec, now)
         if not self._changed and not self._notices:
             return decisions
@@ -146,13 +150,13 @@ class DecidedEvictions(LoopPart):
 
     def note_readiness(self, group: JobKey, readiness: GangReadiness | None, now: float) -> None:
         """Store whether a gang has been ready, or how often it was freed."""
-        key, jobs = brake.group_record_key(group), self._cluster.jobs
+        key, jobs = eviction_backoff.group_record_key(group), self._cluster.jobs
         if (record := self._records.get(key)) is not None:
             spec = record.spec
         else:
             members = jobs.members(job) if (job := jobs.get(group)) else ()
             spec = EvictionRecordSpec(
-                job=brake.job_reference(self._cluster, members[0]) if members else OwnerReference()
+                job=eviction_backoff.job_reference(self._cluster, members[0]) if members else OwnerReference()
             )
         self._set(key, replace(spec, readiness=readiness), now)
         self._cluster.holds.wake(self._cluster.failed_starts.set_record(key, self._records.get(key)))
@@ -202,7 +206,9 @@ class DecidedEvictions(LoopPart):
             return None if record is None else record.spec
         if not any(map(self._has_begun, eviction.units)):
             return record.spec
-        spec = replace(brake.with_eviction(record.spec, eviction.time), under_way=replace(eviction, counts=False))
+        spec = replace(
+            eviction_backoff.with_eviction(record.spec, eviction.time), under_way=replace(eviction, counts=False)
+        )
         if spec.pauses and self._settings.brake:
             message = f"{spec.job.kind} {spec.job.name} keeps being evicted, and is spared until {spec.spared_until}"
             self._notices.append(EvictionNotice(key.namespace, spec.job, BRAKED, message))
@@ -230,12 +236,12 @@ class DecidedEvictions(LoopPart):
         return below_minimum(self._cluster, job, running, self._cluster.jobs.tally(job).counts)
 
     def _notify(self, pod: Pod, reason: str, message: str) -> None:
-        job = brake.job_reference(self._cluster, pod)
+        job = eviction_backoff.job_reference(self._cluster, pod)
         self._notices.append(EvictionNotice(pod.metadata.namespace, job, reason, message))
 
     def _set(self, key: ObjectKey, spec: EvictionRecordSpec, now: float) -> None:
         before = self._records.get(key)
-        if brake.is_forgotten(spec, now):
+        if eviction_backoff.is_forgotten(spec, now):
             self._records.pop(key, None)
             if before is not None and (_is_stored(before.spec) or before.metadata.uid):
                 self._changed[key] = None

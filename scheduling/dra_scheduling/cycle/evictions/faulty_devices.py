@@ -17,15 +17,15 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.victims.eviction_backoff import Brake
+from dra_scheduling.victims.eviction_backoff import EvictionBackoff
 from dra_scheduling.victims.final_check import OnFaultyDevice, eviction_refusal
 from dra_scheduling.victims.mass_fault_guard import MANY_FAULTS, FaultWaves, added_at, listed_faults
 from dra_scheduling.victims.settings import EvictionSettings
 
 SETTLE_SECONDS = 3.0
-"""So old a taint must be: each node publishes its own, and the brake has to see whether others follow."""
+"""So old a taint must be: each node publishes its own, and the guard has to see whether others follow."""
 CALM_SECONDS = 60.0
-"""So long evictions wait after the brake is released, since false taints also go one by one."""
+"""So long evictions wait after the guard is released, since false taints also go one by one."""
 CALMING = "many devices were faulty less than a minute ago"
 RETRY_SECONDS = 10.0
 """A pod that is still there is evicted again after this time."""
@@ -143,7 +143,7 @@ class FaultEvictions(LoopPart):
         if why := eviction_refusal(cluster, eviction, self._settings, now):
             self._not_before.pop(key, None)
             self._faults.judge(key, spared=why)
-            if until := Brake(cluster, now).spared_until((pod,)):
+            if until := EvictionBackoff(cluster, now).spared_until((pod,)):
                 self._due[key] = until
             return False
         faults = listed_faults(self._faults.of(pod), self._settings)

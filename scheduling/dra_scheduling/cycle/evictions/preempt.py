@@ -184,7 +184,7 @@ class Preemption(LoopPart):
         return self._outranks_anybody(job)
 
     def _outranks_anybody(self, job: Job) -> bool:
-        return any(one.priority < job.priority for one in self.occupants.standings)
+        return any(one.priority < job.priority for one in self.occupants.attribute_counts)
 
     def _is_above_share(self, job: Job, demand: Amounts) -> bool:
         """Whether the job would take its queue above the fair share, as most waiting jobs do. It cannot reclaim."""

@@ -227,7 +227,7 @@ class PromisedJobs(LoopPart):
         found = replace(found, pods=[one for one in found.pods if one.hold is None])
         self._reporter.evicting(found)
         self._vain.evicting((one.uid for one in found.pods if not one.is_leaving), now)
-        displaced = self.held_by(one.pod for one in found.pods if one.standing.state is OccupantState.NOMINATED)
+        displaced = self.held_by(one.pod for one in found.pods if one.attributes.state is OccupantState.NOMINATED)
         self.withdraw(displaced)
         until = expiry(found, now)
         self.moves.hold(HeldMove(uid, place, until) for uid, place in found.moves.items())

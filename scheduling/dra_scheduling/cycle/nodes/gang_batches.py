@@ -10,7 +10,7 @@ from dra_scheduling.cycle.nodes.batch_window import PlanBatch
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.gang_nodes import NodeHold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning import keeper_of
+from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting_gangs import gangs_of, pending_members
 from dra_scheduling.provisioning.provisioning_result import ProvisioningResult, unplaced
 from dra_scheduling.state.assignments import OutOfBudget, Refused
@@ -63,7 +63,7 @@ def with_stuck_gangs_refused(
 
 def awaits_node(cluster: Cluster, pod: Pod, not_before: Mapping[str, float], now: float) -> bool:
     """Whether the pod's new node is in flight, has only just come up, or is to be launched again."""
-    return not_before.get(pod.metadata.uid, 0.0) > now or keeper_of(cluster, pod) is not None
+    return not_before.get(pod.metadata.uid, 0.0) > now or nominated_nodeclaim(cluster, pod) is not None
 
 
 def node_holds(

@@ -6,7 +6,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.plan_refusals import PlanRefusals
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight, keeper_of
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight, nominated_nodeclaim
 from dra_scheduling.provisioning.who_provisions import (
     LEFT_TO_KARPENTER,
     is_left,
@@ -40,7 +40,7 @@ class LeftPods:
         left: list[Pod] = []
         for pod in pods:
             uid = pod.metadata.uid
-            if not is_left(cluster.pod(pod.key) or pod, pools) or keeper_of(cluster, pod):
+            if not is_left(cluster.pod(pod.key) or pod, pools) or nominated_nodeclaim(cluster, pod):
                 self.since.pop(uid, None)
                 continue
             known = self._refusals.get(uid)

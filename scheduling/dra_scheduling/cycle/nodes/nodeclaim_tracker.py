@@ -12,7 +12,7 @@ from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
-from dra_scheduling.provisioning import has_failed, is_double, is_in_flight, was_never_launched
+from dra_scheduling.provisioning import has_failed, is_duplicate, is_in_flight, was_never_launched
 from dra_scheduling.state.assignments import Unschedulable
 
 ARRIVAL_SECONDS = 10.0
@@ -64,13 +64,13 @@ class NodeClaimTracker:
 
     def doubt(self, claim: NodeClaim) -> None:
         """Take note of a NodeClaim that may have been made for pods which wait for an older one."""
-        if is_double(self._cluster, claim):
+        if is_duplicate(self._cluster, claim):
             self._doubtful[claim.name] = None
 
     def take_doubles(self) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims that were made for pods which wait for older ones, each once."""
         known = (self._cluster.inventory.claims.get(name) for name in self._doubtful)
-        doubles = tuple(claim for claim in known if claim is not None and is_double(self._cluster, claim))
+        doubles = tuple(claim for claim in known if claim is not None and is_duplicate(self._cluster, claim))
         self._doubtful.clear()
         return doubles
 

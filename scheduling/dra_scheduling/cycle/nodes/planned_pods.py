@@ -13,7 +13,7 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning import ProvisioningResult, keeper_of
+from dra_scheduling.provisioning import ProvisioningResult, nominated_nodeclaim
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.topology.pod_selectors import PodSelector, SelectorIndex
 from dra_scheduling.topology.pod_terms import terms_of
@@ -96,7 +96,7 @@ class PlannedPods:
                 yield uid
 
     def _node_of(self, pod: Pod) -> str:
-        if keeper_of(self._cluster, pod) is not None:
+        if nominated_nodeclaim(self._cluster, pod) is not None:
             return ""
         made = [(one.metadata.creation_timestamp, state.node.name) for one, state in self._cluster.nodes_made_for(pod)]
         return self.chosen.get(pod.metadata.uid, max(made)[1] if made else "")
@@ -105,7 +105,7 @@ class PlannedPods:
         owner = pod.metadata.controller
         if owner is not None and owner.kind == DAEMON_SET:
             return False
-        related = (one for one in self._related(pod) if keeper_of(self._cluster, one) or self._node_of(one))
+        related = (one for one in self._related(pod) if nominated_nodeclaim(self._cluster, one) or self._node_of(one))
         # A planned pod keeps to its own place. A new one does not wait for less important pods: they are planned again.
         is_planned, job_of = pod.metadata.uid in self._pods, self._cluster.jobs.job_of
         return any(is_planned or job_of(one).priority >= job_of(pod).priority for one in related)

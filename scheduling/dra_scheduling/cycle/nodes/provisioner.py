@@ -41,13 +41,7 @@ from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.provisioning import (
-    Nomination,
-    PlanOptions,
-    ProvisioningResult,
-    keeper_of,
-    plan_in_steps,
-)
+from dra_scheduling.provisioning import Nomination, PlanOptions, ProvisioningResult, nominated_nodeclaim, plan_in_steps
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.gangs.waiting_gangs import gang_of, has_node_for_victims, needing_victims
 from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
@@ -207,9 +201,9 @@ class Provisioner:
         uid = outcome.pod.metadata.uid
         is_planned = isinstance(outcome, Refused) and is_for_nodes(self._cluster, outcome)
         # A pod over its limit has a NodeClaim if victims are to make room in its queue once the node is there.
-        if (is_planned or is_over_limit(outcome)) and (keeper := keeper_of(self._cluster, outcome.pod)):
+        if (is_planned or is_over_limit(outcome)) and (nominated := nominated_nodeclaim(self._cluster, outcome.pod)):
             self._drop(uid)
-            return nominated_to_nodeclaim(outcome.pod, keeper)
+            return nominated_to_nodeclaim(outcome.pod, nominated)
         if not isinstance(outcome, Refused) or not is_planned:
             self.forget(uid)
             return outcome

@@ -57,7 +57,7 @@ def _may_allocate(name: str, host: ResourceHost) -> bool:
     except CompileError:
         # A broken class rules out no driver.
         served = selection(())
-    wanted = [ask.alternative.wish.selection for asks in query.asks for ask in asks if not ask.alternative.is_admin]
+    wanted = [ask.alternative.criteria.selection for asks in query.asks for ask in asks if not ask.alternative.is_admin]
     return any(one.may_select(driver) for driver in filter(served.may_select, host.drivers()) for one in wanted)
 
 

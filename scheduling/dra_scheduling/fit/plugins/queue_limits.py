@@ -78,7 +78,7 @@ class LimitedClaims:
 
     def _least(self, alternative: Alternative) -> Amounts:
         resources = () if alternative.is_admin else self._headroom.measure.counting(alternative.class_name)
-        is_share = bool(alternative.wish.capacity)
+        is_share = bool(alternative.criteria.capacity)
         return {
             one.name: 1 if is_share and one.capacity else bounds_of(one, alternative.wanted)[0] for one in resources
         }

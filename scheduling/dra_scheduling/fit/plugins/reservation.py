@@ -61,7 +61,7 @@ def _shares_pool(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, s
     if need.query is None:
         return False
     pools = (pool for pool in nodes.sources.pools.on_node(state.place) if str(pool.key) in room.pools)
-    return any(pool.verdict(wish).usable for pool in pools for wish in need.query.wishes)
+    return any(pool.verdict(criteria).usable for pool in pools for criteria in need.query.all_criteria)
 
 
 def _is_left_over(need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:

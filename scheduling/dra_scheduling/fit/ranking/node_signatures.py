@@ -111,7 +111,7 @@ class SignatureIndex:
     def tell_apart(self, labels: Iterable[str], wishes: Iterable[DeviceCriteria]) -> bool:
         """Let kinds differ in these labels and in what these selectors read; return False if that is too much."""
         reads: set[Read] = set(self._states.reads)
-        for program in (program for wish in wishes for program in wish.selection.programs):
+        for program in (program for criteria in wishes for program in criteria.selection.programs):
             if program.reads is None:
                 return False
             reads.update(read for read in program.reads if read[0] == "attributes")

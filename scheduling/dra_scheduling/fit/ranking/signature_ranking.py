@@ -65,7 +65,9 @@ class SignatureRanking:
         needs = self._needs_by_offer()
         for need, _ in needs:
             if isinstance(need, ExtendedNeed) and (query := need.query) not in scores.told_apart:
-                if (query and not query.is_plain) or not kinds.tell_apart(scores.labels, query.wishes if query else ()):
+                if (query and not query.is_plain) or not kinds.tell_apart(
+                    scores.labels, query.all_criteria if query else ()
+                ):
                     raise _UndecidedError
                 scores.told_apart += (query,)
         if kinds.is_behind:

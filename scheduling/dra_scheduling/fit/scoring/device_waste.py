@@ -13,7 +13,7 @@ from dra_scheduling.basics.resources import CPU, Resources
 from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.pool_shares import ONE, PoolShares
-from dra_scheduling.devices.selections import DeviceCriteria, SelectorText, selection, wish
+from dra_scheduling.devices.selections import DeviceCriteria, SelectorText, device_criteria, selection
 from dra_scheduling.model.base import Value
 from dra_scheduling.queues.amounts import MEMORY
 from dra_scheduling.state.node_state import NodeState
@@ -67,7 +67,7 @@ BySource = tuple[tuple[int, int], ...]
 
 def criteria_of(expressions: Sequence[str]) -> DeviceCriteria:
     """Return what the expressions select together. Raises `CompileError`."""
-    return wish(selection(tuple(SelectorText("", text) for text in expressions)))
+    return device_criteria(selection(tuple(SelectorText("", text) for text in expressions)))
 
 
 class DeviceWaste:
@@ -164,7 +164,7 @@ class DeviceWaste:
         for asks, number in zip(query.asks, chosen.choice, strict=True):
             asked = asks[number].alternative
             for shares in () if asked.is_admin else pools:
-                if amount := shares.taken(asked.wish, asked.wanted, shares.pool.free_devices(self._ledger).free):
+                if amount := shares.taken(asked.criteria, asked.wanted, shares.pool.free_devices(self._ledger).free):
                     taken += amount
                     price += amount * self._pressure_on(shares) * PRICE // (ONE * ONE)
                     break

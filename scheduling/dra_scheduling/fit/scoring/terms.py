@@ -86,7 +86,7 @@ def joined_devices(query: ClaimQuery, chosen: Chosen, pools: Iterable[PoolOnNode
             continue
         for asks, number in zip(query.asks, chosen.choice, strict=True):
             asked = asks[number].alternative
-            roomy = 0 if asked.is_admin else pool.available_for(asked.wish, free) & free.charged
+            roomy = 0 if asked.is_admin else pool.available_for(asked.criteria, free) & free.charged
             taken = [_taken(whole, free.rooms[device]) for device, whole in whole_rooms(pool.sizes, roomy)]
             worth += sum(FULL + part for part in sorted(filter(None, taken), reverse=True)[: asked.wanted])
     return worth

@@ -7,7 +7,7 @@ from dra_scheduling.model.ids import ObjectKey
 class DecidedEviction(Value, frozen=True, kw_only=True):
     """An eviction that is not complete. Each of `units` has the UIDs of pods that go together.
 
-    If it `counts`, the brake counts it once a pod has gone.
+    If it `counts`, the eviction back-off counts it once a pod has gone.
     """
 
     time: str = ""

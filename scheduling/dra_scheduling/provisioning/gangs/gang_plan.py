@@ -20,7 +20,7 @@ from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.provisioning.gangs.gang_domains import MOST_DOMAINS, NEW_HOST, Confinement, GangDomains
 from dra_scheduling.provisioning.gangs.gang_retries import MOST_PROMOTED, PlanRetry, other_hosts, smaller_sizes
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts
-from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import keeper_of
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
 from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_pod import PendingPod
@@ -72,9 +72,9 @@ class GangPlan:
         for pod in cluster.jobs.placed(job):
             self._anchors.setdefault(leaf_of(pod), []).append(cluster.placements.node_of(pod.key))
         for pod in filter(cluster.is_pending, cluster.jobs.members(job)):
-            if keeper := keeper_of(cluster, pod):
+            if nominated := nominated_nodeclaim(cluster, pod):
                 self._counts[leaf_of(pod)] += 1
-                self._anchors.setdefault(leaf_of(pod), []).append(keeper.name)
+                self._anchors.setdefault(leaf_of(pod), []).append(nominated.name)
 
     def run(self) -> Verdicts:
         """Return the verdict on each member. If the minimum has no hosts, the plan is as it was."""

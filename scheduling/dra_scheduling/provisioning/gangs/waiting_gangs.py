@@ -9,7 +9,7 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import keeper_of
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 
 NEEDS_VICTIMS = "dra-scheduler.dev/needs-victims"
@@ -33,7 +33,7 @@ def pending_members(cluster: Cluster, job: Job) -> list[Pod]:
 
 def awaits_nodes(cluster: Cluster, job: Job) -> bool:
     """Whether a NodeClaim for one of the gang's members is in flight."""
-    return any(keeper_of(cluster, pod) for pod in pending_members(cluster, job))
+    return any(nominated_nodeclaim(cluster, pod) for pod in pending_members(cluster, job))
 
 
 def needing_victims(claim: NodeClaim) -> NodeClaim:
@@ -60,13 +60,13 @@ def early_members(
     for job in gangs_of(cluster, filter(None, nominees)):
         for pod in pending_members(cluster, job):
             nodes = [state.node.name for _, state in cluster.nodes_made_for(pod)]
-            is_early = nodes and pod.key not in known and keeper_of(cluster, pod) is None
+            is_early = nodes and pod.key not in known and nominated_nodeclaim(cluster, pod) is None
             if is_early and isinstance(asked := ask(cluster, pod), PendingPod):
                 found[asked] = nodes[-1]
     return found
 
 
-def in_turns(cluster: Cluster, pods: Sequence[PendingPod]) -> Iterator[tuple[Job | None, list[PendingPod]]]:
+def by_priority(cluster: Cluster, pods: Sequence[PendingPod]) -> Iterator[tuple[Job | None, list[PendingPod]]]:
     """Yield gangs with their members, and between them the other pods, by priority.
 
     Within a priority gangs come first, and of these the ones that have NodeClaims: they count on existing room.

@@ -229,12 +229,12 @@ def _emptying(cluster: Cluster, situation: PendingChanges) -> Iterator[PlannedNo
     for name in sorted(situation.emptying - situation.closed):
         state = cluster.nodes.get(name)
         if state is not None and not state.node.is_being_set_up:
-            host = there(state, situation.going)
+            host = host_of_node(state, situation.going)
             host.is_plain &= not any(pool.pinned for pool in cluster.pools.on_node(state.place))
             yield host
 
 
-def there(state: NodeState, going: frozenset[str] | None = None) -> PlannedNode:
+def host_of_node(state: NodeState, going: frozenset[str] | None = None) -> PlannedNode:
     """Return a node that exists as it will be without the pods that go: all that are being deleted, or only these."""
     used: dict[str, int] = {}
     ports: list[HostPort] = []

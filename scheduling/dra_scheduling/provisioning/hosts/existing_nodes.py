@@ -6,7 +6,7 @@ from itertools import chain
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.provisioning.hosts.evaluate_host import evaluate_host
-from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, there
+from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.host_spec import Origin
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod
@@ -61,7 +61,7 @@ class ExistingNodes:
             state = self._cluster.nodes[name]
             if state.node.is_being_set_up:
                 return None
-            host = self._there[name] = there(state)
+            host = self._there[name] = host_of_node(state)
         return host
 
     def _placement(self, host: PlannedNode, asked: PendingPod) -> HostPlacement | None:

@@ -39,12 +39,12 @@ def is_in_flight(cluster: Cluster, claim: NodeClaim) -> bool:
     return state.node.is_being_set_up
 
 
-def keeper_of(cluster: Cluster, pod: Pod) -> NodeClaim | None:
+def nominated_nodeclaim(cluster: Cluster, pod: Pod) -> NodeClaim | None:
     """Return the NodeClaim that is going to be the pod's node, if there is one."""
     return next((claim for claim in cluster.inventory.nominated_to(pod) if is_in_flight(cluster, claim)), None)
 
 
-def is_double(cluster: Cluster, claim: NodeClaim) -> bool:
+def is_duplicate(cluster: Cluster, claim: NodeClaim) -> bool:
     """Whether every pod that waits for the NodeClaim waits for an older one too, and it has no machine yet.
 
     So it is where two replicas have planned for the same pods, the later one before it knew of the other's plan.

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.victims.lost_work import loss_of, stop_loss
-from dra_scheduling.victims.occupants import Occupant, Occupants, Standing
+from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.units import FREE, Cost, Tier
 
 Part = tuple[Cost, list[Occupant]]
@@ -14,7 +14,7 @@ Part = tuple[Cost, list[Occupant]]
 class LeastCosts:
     """The bounds of one search. All pods that it is asked about have a tier."""
 
-    def __init__(self, occupants: Occupants, tiers: Mapping[Standing, Tier]) -> None:
+    def __init__(self, occupants: Occupants, tiers: Mapping[VictimAttributes, Tier]) -> None:
         self._occupants, self._tiers = occupants, tiers
         self._gangs: dict[JobKey, Cost | None] = {}
 
@@ -34,7 +34,7 @@ class LeastCosts:
         _, _, losses, sizes, jobs, priorities, ages = (
             sorted(one)[:count] for one in zip(*(c for c, _ in parts), strict=True)
         )
-        tier = self._tiers[pods[-1].standing]
+        tier = self._tiers[pods[-1].attributes]
         return Cost(0, tier, max(loss, sum(losses)), sum(sizes), sum(jobs), sum(priorities), ages[-1])
 
     def _parts(self, pods: Iterable[Occupant]) -> list[Part]:
@@ -47,13 +47,13 @@ class LeastCosts:
         return list(parts.values())
 
     def _of_pod(self, one: Occupant) -> Cost:
-        tier, occupants = self._tiers[one.standing], self._occupants
+        tier, occupants = self._tiers[one.attributes], self._occupants
         if tier == FREE:
             return Cost()
         jobs = int(not occupants.has_other_members(one))
         if one.least_cost[0] != (terms := (tier, jobs, occupants.now)):
             loss = loss_of((one,), occupants.now) + (stop_loss((one,), occupants.now) if jobs else 0)
-            one.least_cost = terms, Cost(0, tier, loss, 1, jobs, one.standing.priority, one.age)
+            one.least_cost = terms, Cost(0, tier, loss, 1, jobs, one.attributes.priority, one.age)
         cost: Cost = one.least_cost[1]
         return cost
 
@@ -66,8 +66,8 @@ class LeastCosts:
             if pods := self._occupants.inseparable(one.job):
                 now = self._occupants.now
                 loss, age = loss_of(pods, now) + stop_loss(pods, now), max([each.age for each in pods])
-                priorities = sum([each.standing.priority for each in pods])
-                self._gangs[key] = Cost(0, self._tiers[one.standing], loss, len(pods), 1, priorities, age)
+                priorities = sum([each.attributes.priority for each in pods])
+                self._gangs[key] = Cost(0, self._tiers[one.attributes], loss, len(pods), 1, priorities, age)
         return self._gangs[key]
 
 

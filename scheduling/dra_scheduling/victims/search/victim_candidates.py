@@ -40,7 +40,7 @@ class Candidates:
         """Whether no possible victim is left out."""
         self.steps = 0
         self._rooms = [DemandRooms(occupants, demand) for demand in preemptor.demands]
-        self._anywhere = [one for one in self._holders_for_any_node() if one.standing in self._tiers]
+        self._anywhere = [one for one in self._holders_for_any_node() if one.attributes in self._tiers]
         self._on_shared_pools = self._holders_of_shared_pools()
         remote = [*self._anywhere, *self._on_shared_pools]
         self._costs = LeastCosts(occupants, rights.tiers)
@@ -67,7 +67,7 @@ class Candidates:
     def units(self, nodes: Domain) -> list[Unit]:
         """Return the units that could make room on these nodes, the first victim first."""
         pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes)))
-        return units_of(self._occupants, [(one, self._tiers[one.standing]) for one in pods])
+        return units_of(self._occupants, [(one, self._tiers[one.attributes]) for one in pods])
 
     def _nodes(self) -> Iterator[tuple[Cost, str]]:
         """Yield single nodes. Each is counted only once a rougher or older bound is the lowest of all.
@@ -116,11 +116,11 @@ class Candidates:
         self._check()
         self.steps += COUNT_STEPS * len(nodes)
         bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
-        pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.standing])
+        pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.attributes])
         if bound.is_met:
             return least_of([*([self._costs.of_any(pods)] if pods else ()), *self._first_remote])
         paid: list[Occupant] = []
-        for tier, group in groupby(pods, key=lambda one: tiers[one.standing]):
+        for tier, group in groupby(pods, key=lambda one: tiers[one.attributes]):
             self._check()
             some = list(group)
             bound.release(some)
@@ -131,7 +131,7 @@ class Candidates:
         return bound.shortage()
 
     def _local(self, nodes: Domain) -> list[Occupant]:
-        return [one for node in nodes for one in self._occupants.on[node] if one.standing in self._tiers]
+        return [one for node in nodes for one in self._occupants.on[node] if one.attributes in self._tiers]
 
     def _remote(self, nodes: Domain) -> Iterator[Occupant]:
         yield from self._anywhere
@@ -160,9 +160,9 @@ class Candidates:
         """Yield the first victims, with and without devices, that count towards the same limits as the job."""
         path, tiers = self._cluster.queues.path, self._tiers
         root = path(self._preemptor.job.queue)[-1:]
-        related = {standing for standing in tiers if path(standing.queue)[-1:] == root}
-        pods = [one for one in self._occupants.by_uid.values() if one.standing in related]
-        pods.sort(key=lambda one: (tiers[one.standing], not one.is_starting, -one.started, one.pod.metadata.uid))
+        related = {attributes for attributes in tiers if path(attributes.queue)[-1:] == root}
+        pods = [one for one in self._occupants.by_uid.values() if one.attributes in related]
+        pods.sort(key=lambda one: (tiers[one.attributes], not one.is_starting, -one.started, one.pod.metadata.uid))
         most = LIMIT_VICTIMS * self._preemptor.count
         self.is_complete = len(pods) <= most
         yield from pods[:most]

@@ -88,7 +88,7 @@ class NodesWithVictims:
         tiers = {one: tier for one, tier in rights.tiers.items() if tier.state is OccupantState.RUNNING}
         if not tiers:
             return []
-        pods = [(one, tiers[one.standing]) for one in self._on_useful_nodes() if one.standing in tiers]
+        pods = [(one, tiers[one.attributes]) for one in self._on_useful_nodes() if one.attributes in tiers]
         protections = Protections(self._occupants, self._preemptor, rights, self._now, brake=self._settings.brake)
         units = protections.unprotected([one for one in units_of(self._occupants, pods) if not one.is_substitute])
         self._retry(protections.retry_at)

@@ -72,7 +72,7 @@ def configured(opaque: OpaqueDeviceConfiguration, *requests: str) -> DeviceClaim
 
 def test_selectors_of_the_class_come_before_those_of_the_request() -> None:
     claim = parsed(claim_spec(request("gpu", GPU_CLASS, "false")))
-    assert only(claim).wish.selection.origins == (
+    assert only(claim).criteria.selection.origins == (
         "selector 1 of class gpu.example.com",
         "selector 1 of the request",
     )
@@ -81,8 +81,8 @@ def test_selectors_of_the_class_come_before_those_of_the_request() -> None:
 def test_requests_of_the_same_content_share_their_selection() -> None:
     one = parsed(claim_spec(request("a", GPU_CLASS, "false"), request("b", GPU_CLASS, "false")))
     other = parsed(claim_spec(request("c", GPU_CLASS, "false")))
-    assert only(one).wish is only(one, 1).wish
-    assert only(one).wish is only(other).wish
+    assert only(one).criteria is only(one, 1).criteria
+    assert only(one).criteria is only(other).criteria
 
 
 def test_counts_default_as_the_server_defaults_them() -> None:
@@ -101,7 +101,7 @@ def test_a_rule_without_requests_binds_all_of_them() -> None:
 
 def test_tolerations_go_with_the_request() -> None:
     toleration = Toleration(key="x", operator="Exists")
-    assert only(parsed(claim_spec(exact(tolerations=(toleration,))))).wish.tolerations == (toleration,)
+    assert only(parsed(claim_spec(exact(tolerations=(toleration,))))).criteria.tolerations == (toleration,)
 
 
 def test_a_class_configures_once_for_the_requests_that_use_it_and_the_claim_follows() -> None:
