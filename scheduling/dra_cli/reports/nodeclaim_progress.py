@@ -196,7 +196,7 @@ def gate_of(snapshot: Snapshot, claim: NodeClaim) -> dict[str, str]:
     drivers = gate_drivers(claim, _launched_type(snapshot, claim))
     if state is None:
         return dict.fromkeys(drivers, "the node is not registered")
-    return {one: shut.message if (shut := shut_by((one,), state.node.name, slices)) else "" for one in drivers}
+    return {one: shut.message if (shut := gate_reason((one,), state.node.name, slices)) else "" for one in drivers}
 
 
 def _launched_type(snapshot: Snapshot, claim: NodeClaim) -> Expanded | None:
