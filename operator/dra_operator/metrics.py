@@ -56,6 +56,12 @@ BACKGROUND_SEARCHES = _counter(
 CYCLE_SECONDS = _histogram(
     "cycle_seconds", "Duration of a scheduling cycle.", (0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10)
 )
+STEP_SECONDS = _histogram(
+    "step_seconds",
+    "Duration of each step of the scheduling loop when it has work. preempt is a part of allocate or provision.",
+    (0.001, 0.01, 0.1, 1, 10),
+    "step",
+)
 OUTCOMES = _counter("outcomes", "Decisions about pods, by kind of outcome.", "outcome")
 QUEUE = _gauge("queue_pods", "Pending pods in the scheduling queue, by state.", "state")
 PENDING = _gauge("pending_pods", "Pending pods, by the first reason of their last refusal.", "reason")

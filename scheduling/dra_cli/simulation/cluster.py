@@ -29,7 +29,7 @@ from dra_scheduling.cycle.events import (
 from dra_scheduling.cycle.gang_health.unready_gangs import LONGEST_BACKOFF
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
-from dra_scheduling.cycle.reporter import CycleReporter, SilentReporter
+from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.disruption import Step
@@ -74,7 +74,7 @@ class Watcher(Protocol):
         """These pods have a node to come."""
 
 
-class _Reporter(SilentReporter):
+class _Reporter(CycleReporter):
     """Passes on to watchers what the loop does, and counts search steps."""
 
     def __init__(self, watchers: Sequence[Watcher], now: str) -> None:

@@ -1,4 +1,4 @@
-"""What the loop asks of each of its stateful parts. A part implements the methods that it needs."""
+"""The hooks of the loop's stateful parts. They only keep state: what is decided is in the `STEPS` of `scheduler.py`."""
 
 from collections.abc import Mapping
 from typing import NamedTuple
@@ -21,7 +21,7 @@ class ObservedChange(NamedTuple):
 
 
 class LoopPart:
-    """A method that returns a `ClusterEvent` wakes the pods that wait for it; None wakes nobody."""
+    """A part, which overrides the hooks that it needs. A returned `ClusterEvent` wakes the pods that wait for it."""
 
     __slots__ = ()
 
@@ -41,7 +41,7 @@ class LoopPart:
         """Get ready for a call of `decide` by the leader; not while a plan is being made."""
 
     def update(self, now: float) -> None:
-        """Act on what has changed, once all parts have begun and before any job has its turn."""
+        """Act on what has changed. This is no hook: only a step that names the part calls it."""
 
     def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
         """Observe what that call is about to return, and return it with the part's own changes."""
@@ -49,6 +49,10 @@ class LoopPart:
 
     def next_time(self) -> float | None:
         """Return when there is something to decide if nothing happens, None for never."""
+
+    def is_due(self, now: float) -> bool:
+        """Whether the `next_time` has come."""
+        return (when := self.next_time()) is not None and when <= now
 
     def saved(self) -> Mapping[str, object]:
         """Return the part's fields of `SchedulerState`."""
@@ -65,7 +69,6 @@ class LoopParts:
         self.observing = self._with("observe_event")
         self.advancing = self._with("advance")
         self.beginning = self._with("begin")
-        self.updating = self._with("update")
         self.settling = self._with("settled")
         self.timed = self._with("next_time")
 

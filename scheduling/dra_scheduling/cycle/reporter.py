@@ -3,14 +3,16 @@
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 from enum import Enum
-from typing import Protocol
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import ProvisioningResult
 from dra_scheduling.state.assignments import Nominated, Outcome
 from dra_scheduling.victims.search.victim_search import Victims
+
+_UNTIMED = nullcontext()
 
 
 class Phase(Enum):
@@ -21,17 +23,22 @@ class Phase(Enum):
     DISRUPT = "disrupt"
 
 
-class CycleReporter(Protocol):
-    """Is called while decisions are made; must not change anything that they depend on."""
+class CycleReporter:
+    """A reporter that does nothing, and the base of others. None may change what decisions depend on."""
 
     def timed(self, phase: Phase) -> AbstractContextManager[object]:
         """Return a context that lasts as long as one piece of work of this phase."""
+        return nullcontext(phase)
+
+    def timed_step(self, name: str) -> AbstractContextManager[object]:  # noqa: ARG002  for subclasses
+        """Return a context that lasts as long as one of the loop's `STEPS`. Steps without work are left out."""
+        return _UNTIMED
 
     def allocating(self, pod: Pod) -> None:
         """Take note that the pod is the next one to be decided."""
 
     def allocated(self, outcome: Outcome, steps: int) -> None:
-        """Take note of what the nodes say to the pod, and how many search steps that took."""
+        """Take note of the outcome of trying the pod on the nodes, and how many search steps that took."""
 
     def decided(self, outcome: Outcome | Nominated) -> None:
         """Take note of a decision about a pod."""
@@ -61,45 +68,7 @@ class CycleReporter(Protocol):
         """Take note of a defect that kept an event from being taken in."""
 
 
-class SilentReporter:
-    """For whoever reports nothing. A base for reporters that are interested in some things only."""
-
-    def timed(self, phase: Phase) -> AbstractContextManager[object]:
-        """Return a context that does nothing."""
-        return nullcontext(phase)
-
-    def allocating(self, pod: Pod) -> None:
-        """Do nothing."""
-
-    def allocated(self, outcome: Outcome, steps: int) -> None:
-        """Do nothing."""
-
-    def decided(self, outcome: Outcome | Nominated) -> None:
-        """Do nothing."""
-
-    def planning(self, pods: Sequence[Pod], now: str) -> None:
-        """Do nothing."""
-
-    def planned(self, result: ProvisioningResult) -> None:
-        """Do nothing."""
-
-    def nominated(self, pods: int) -> None:
-        """Do nothing."""
-
-    def evicting(self, found: Victims) -> None:
-        """Do nothing."""
-
-    def evicted_in_vain(self, pods: int) -> None:
-        """Do nothing."""
-
-    def disrupting(self, decision: Decision) -> None:
-        """Do nothing."""
-
-    def failed(self, phase: Phase, error: Exception, pods: Sequence[Pod]) -> None:
-        """Do nothing."""
-
-    def not_observed(self, event: Event, error: Exception) -> None:
-        """Do nothing."""
+SILENT = CycleReporter()
 
 
-SILENT = SilentReporter()
+keep_old_names(__name__)

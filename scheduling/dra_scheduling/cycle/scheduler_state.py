@@ -13,10 +13,9 @@ from dra_scheduling.cycle.attempts.mix_learning import MixState
 from dra_scheduling.cycle.background.searches import BackgroundState
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
 from dra_scheduling.cycle.evictions.faulty_devices import FaultState
-from dra_scheduling.cycle.gang_health.gang_moves import GangMoveState
 from dra_scheduling.cycle.gang_health.held_replacements import DEFAULT_SECONDS, ReplacementsState
 from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
-from dra_scheduling.cycle.gang_health.spare_search import SpareState
+from dra_scheduling.cycle.gang_health.repair import GangMoveState, SpareState
 from dra_scheduling.cycle.gang_health.stale_gangs import StaleState
 from dra_scheduling.cycle.gang_health.unready_gangs import NO_TIMEOUT, UnreadyState
 from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT, ReserveState

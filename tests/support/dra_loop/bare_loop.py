@@ -12,8 +12,7 @@ from dra_scheduling.cycle.events import (
     ObjectRemoved,
     WriteResult,
 )
-from dra_scheduling.cycle.loop import UNLIMITED
-from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject

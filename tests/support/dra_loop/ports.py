@@ -3,10 +3,10 @@
 from contextlib import AbstractContextManager, nullcontext
 
 from dra_scheduling.allocation.deadline import IsLate, never
-from dra_scheduling.cycle.reporter import Phase, SilentReporter
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
 
 
-class Raising(SilentReporter):
+class Raising(CycleReporter):
     """Raises the defects that the loop would only report."""
 
     def failed(self, phase, error: Exception, pods) -> None:
@@ -16,7 +16,7 @@ class Raising(SilentReporter):
         raise error
 
 
-class CountingReporter(SilentReporter):
+class CountingReporter(CycleReporter):
     """Counts decisions about pods, those that nobody is told of included, and plans."""
 
     def __init__(self) -> None:

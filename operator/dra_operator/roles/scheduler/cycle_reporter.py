@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from functools import cache
 
 from dra_operator.host import monotonic
 from dra_operator.logs import log
@@ -18,14 +19,15 @@ from dra_operator.metrics import (
     QUEUE,
     RESERVED_NODES,
     RESERVING_JOBS,
+    STEP_SECONDS,
     VICTIMS_IN_VAIN,
 )
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.background.searches import TooLongError
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import Event
-from dra_scheduling.cycle.loop import Backlog
-from dra_scheduling.cycle.reporter import Phase, SilentReporter
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.scheduler import Backlog
 from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Nominated, Outcome
@@ -35,9 +37,10 @@ SHOWN = 20
 LONGEST_EVENT = 1_000
 
 _log = log("cycle")
+_step_seconds = cache(STEP_SECONDS.labels)
 
 
-class MetricsReporter(SilentReporter):
+class MetricsReporter(CycleReporter):
     """Counts and measures what the loop does, and logs what goes wrong."""
 
     plan_began: float | None = None
@@ -46,6 +49,10 @@ class MetricsReporter(SilentReporter):
     def timed(self, phase: Phase) -> AbstractContextManager[object]:
         """Return a context that measures its time."""
         return self._timed_plan() if phase is Phase.PLAN else SECONDS[phase].time()
+
+    def timed_step(self, name: str) -> AbstractContextManager[object]:
+        """Return a context that measures its time."""
+        return _step_seconds(name).time()
 
     @contextmanager
     def _timed_plan(self) -> Iterator[None]:

@@ -40,11 +40,10 @@ from dra_scheduling.basics.close_attributes import close_attributes_named
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, SearchEnded, WriteResult
-from dra_scheduling.cycle.loop import SchedulingLoop
 from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
-from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler import Scheduler, SchedulingLoop
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest

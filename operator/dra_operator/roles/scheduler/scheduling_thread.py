@@ -13,7 +13,7 @@ from dra_operator.rate_limiting import TokenBucket
 from dra_operator.roles.scheduler.cycle_reporter import measure
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import DecideDuration, Event, ObjectChanged, ObjectRemoved
-from dra_scheduling.cycle.loop import SchedulingLoop
+from dra_scheduling.cycle.scheduler import SchedulingLoop
 from dra_scheduling.wire import KubernetesObject
 
 # Seconds. With the default of 5 ms the event loop waits that long for the interpreter at every step of a cycle.

@@ -22,10 +22,9 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event
-from dra_scheduling.cycle.loop import UNLIMITED
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.reporter import CycleReporter
-from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup

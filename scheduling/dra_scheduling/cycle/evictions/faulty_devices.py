@@ -1,12 +1,14 @@
-"""Evicts the pods whose devices have one of the listed taints, so that their controllers replace them."""
+"""Evicts the pods whose devices have one of the listed taints, so that their controllers replace them.
+
+A taint must be a few seconds old, since many taints at once are more likely a broken monitor than broken devices, and
+then nobody is evicted. A pod that the last check spares is judged again when something that spared it has changed.
+"""
 
 from collections.abc import Mapping
 
-from msgspec.structs import replace
-
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
+from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
@@ -100,14 +102,14 @@ class FaultEvictions(LoopPart):
         if may_matter:
             self._next_look = change.now + max(LOOK_SECONDS, len(faults.spared) / LOOKS_PER_SECOND)
 
-    def update(self, now: float) -> None:
-        """Judge the pods that have changed or are due."""
+    def decide(self, now: float) -> tuple[EvictionRequest, ...]:
+        """Judge the pods that have changed or are due, and return their evictions."""
         if self._next_look is not None and self._next_look <= now:
             self._next_look = None
             self._changed.update(self._faults.spared)
         keys = sorted(self._changed.union(key for key, when in self._due.items() if when <= now))
         if not keys:
-            return
+            return ()
         waves = FaultWaves(self._cluster, self._settings)
         others = (self._cluster.pod(key) for key in sorted(self._faults.evicting.difference(keys)))
         under_way = [pod for pod in others if pod is not None and not pod.metadata.is_deleting]
@@ -122,11 +124,8 @@ class FaultEvictions(LoopPart):
             elif self._judge(OnFaultyDevice(pod, waves, under_way), now):
                 under_way.append(pod)
         self._changed.clear()
-
-    def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
-        """Return the decisions with the evictions of this call."""
         decided, self._decided = tuple(self._decided), []
-        return replace(decisions, stale=decisions.stale + decided) if decided else decisions
+        return decided
 
     def _touch(self, key: ObjectKey) -> None:
         self._changed.add(key)

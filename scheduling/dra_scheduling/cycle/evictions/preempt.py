@@ -1,6 +1,7 @@
 """The part of the loop that searches victims for a job that no node takes."""
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from functools import cached_property
 from math import inf
 
@@ -16,6 +17,7 @@ from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, De
 from dra_scheduling.cycle.evictions.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
+from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
 from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.jobs.job import Job
@@ -43,7 +45,7 @@ FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchAtt
 class Preemption(LoopPart):
     """Searches victims, and has their places promised."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913, PLR0917 - the parts of the loop
         self,
         cluster: Cluster,
         settings: EvictionSettings,
@@ -51,8 +53,9 @@ class Preemption(LoopPart):
         paused: Mapping[str, PausedSearch],
         evictions: DecidedEvictions | None = None,
         end_holds: Callable[[float], object] | None = None,
+        timed_step: Callable[[str], AbstractContextManager[object]] = SILENT.timed_step,
     ) -> None:
-        self._end_holds = end_holds or promises.moves.expire
+        self._end_holds, self._timed_step = end_holds or promises.moves.expire, timed_step
         self._cluster, self.settings, self.promises = cluster, settings, promises
         self._evictions = evictions or DecidedEvictions(cluster, settings, DecidedState())
         self.pauses = SearchPauses(paused)
@@ -200,7 +203,8 @@ class Preemption(LoopPart):
             self.pauses.forget(preemptor.uid)
             return replace(self._results[key], steps=0)
         turn = self.pauses.next_attempt(preemptor, now)
-        result = self.checked(preemptor, now, is_late, turn, find)
+        with self._timed_step("preempt"):
+            result = self.checked(preemptor, now, is_late, turn, find)
         if result.victims is not None:
             self.pauses.forget(preemptor.uid)
             return result

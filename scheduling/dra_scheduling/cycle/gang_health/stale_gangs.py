@@ -1,4 +1,8 @@
-"""Times gangs that have lost a member, and decides to evict them when their grace period is over."""
+"""Evicts a gang that has fallen below its minimum, once its grace period is over: its other members do no work.
+
+Each subgroup has its own period. It does not run while the owner is replacing the lost member, and a gang is spared
+beyond it if members that are being bound, or that wait for victims or a new node, will complete it.
+"""
 
 import math
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
@@ -12,8 +16,9 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.holds.held_moves import is_moving
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
@@ -45,17 +50,14 @@ class StaleState(Value, frozen=True):
     is_leading: bool = False
 
 
-class StaleGangs(LoopPart):
-    """`grace` is for gangs that have none of their own; with None nothing is evicted. The loop keeps `now` current."""
+class StaleGangs(GangTimers):
+    """The grace periods of gangs. `grace` is for those that have none of their own; with None nothing is evicted."""
 
     def __init__(
         self, cluster: Cluster, grace: float | None, state: StaleState, awaits_node: AwaitsNode | None
     ) -> None:
-        self._awaits_node = awaits_node
-        self._cluster = cluster
-        self._grace = grace
-        self.now = 0.0
-        self._due = dict(state.due)
+        super().__init__(state.due)
+        self._cluster, self._grace, self._awaits_node = cluster, grace, awaits_node
         self._changed = dict(state.changed)
         self._since = dict(state.since)
         """By gang and part, since when its grace period runs."""
@@ -64,7 +66,6 @@ class StaleGangs(LoopPart):
         self._reached = cluster.reached_minimums
         self._reached |= dict.fromkeys(state.completing, ReachedMinimums({"": 0}, ("",))) | dict(state.reached)
         self._is_leading = state.is_leading
-        self._next = min(self._due.values(), default=math.inf)
         self._touched_groups: set[JobKey] = set()
         cluster.jobs.watchers.append(partial(self.touch, is_regrouped=True))
         cluster.jobs.group_watchers.append(self._touched_groups.add)
@@ -81,17 +82,9 @@ class StaleGangs(LoopPart):
             is_leading=self._is_leading,
         )
 
-    def next_time(self) -> float | None:
-        """Return when a gang is to be looked at next."""
-        return self._next if self._due else None
-
     def saved(self) -> Mapping[str, object]:
         """Return the clocks."""
         return {"stale": self.state}
-
-    def advance(self, now: float) -> None:
-        """Take note of the time."""
-        self.now = now
 
     def before_change(self, change: ObservedChange) -> None:
         """Note a pod that is about to be removed, while its job is still known."""
@@ -106,7 +99,7 @@ class StaleGangs(LoopPart):
         while self._touched_groups:
             key = self._touched_groups.pop()
             if not self._is_leading and jobs.get(key) is None:
-                # A standby never looks.
+                # A standby never checks.
                 self._due.pop(key, None)
                 self._changed.pop(key, None)
             if key in self._reached and key not in self._due and jobs.get(key) is None and not jobs.size(Job(key=key)):
@@ -126,8 +119,8 @@ class StaleGangs(LoopPart):
                 continue
             if pod.spec.node_name or job.key in self._held_back or job.key in self._since:
                 self._changed[job.key] = self.now
-                self._look_by(job.key, self.now + LOOK_SECONDS)
-            # A start or a completion may be over before the next look.
+                self._check_by(job.key, self.now + LOOK_SECONDS)
+            # A start or a completion may be over before the next check.
             if self._is_leading and pod.spec.node_name and job.key not in noted and self._is_news(job, pod):
                 noted.add(job.key)
                 # Pods that become a gang while they run were not placed by its minimum.
@@ -141,33 +134,20 @@ class StaleGangs(LoopPart):
         self._reached.clear()
         self._held_back.clear()
         self._since.clear()
-        # What a standby noted is overdue, and would evict a gang before its repair has had a turn.
+        # What a standby noted is overdue, and would evict a gang before its repair has been tried.
         self._due.clear()
         self._changed.clear()
         self._next = math.inf
         jobs = self._cluster.jobs
         for job in (one for one in jobs if is_leading and self._grace_of(one) < math.inf):
             if self._note_reached(job) is not None:
-                self._look_by(job.key, self.now + LOOK_SECONDS)
+                self._check_by(job.key, self.now + LOOK_SECONDS)
                 self._changed[job.key] = self.now
                 if since := noted_since(jobs, job):
                     self._since[job.key] = since
 
-    def decide(self) -> tuple[EvictionRequest, ...]:
-        """Return the gangs and subgroups whose time is up."""
-        if self.now < self._next:
-            return ()
-        due = sorted(key for key, when in self._due.items() if when <= self.now)
-        found = tuple(one for key in due for one in self._look_at(key))
-        self._next = min(self._due.values(), default=math.inf)
-        return found
-
     def _grace_of(self, job: Job) -> float:
         return math.inf if self._grace is None or not job.is_gang else grace_of(job, self._grace)
-
-    def _look_by(self, key: JobKey, when: float) -> None:
-        self._due[key] = min(self._due.get(key, math.inf), when)
-        self._next = min(self._next, when)
 
     def _is_news(self, job: Job, pod: Pod) -> bool:
         known = self._reached.get(job.key)
@@ -181,8 +161,7 @@ class StaleGangs(LoopPart):
         exchange(self._reached, job.key, reached)
         return reached
 
-    def _look_at(self, key: JobKey) -> Iterator[EvictionRequest]:
-        del self._due[key]
+    def _check(self, key: JobKey) -> Iterator[EvictionRequest]:
         cluster, changed = self._cluster, self._changed.pop(key, self.now)
         before, held_back = self._since.pop(key, {}), self._held_back.pop(key, {})
         job = cluster.jobs.get(key)
@@ -201,7 +180,7 @@ class StaleGangs(LoopPart):
             return
         self._since[key] = since
         ends = {part: start + grace for part, start in since.items()}
-        self._look_by(key, min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values()))
+        self._check_by(key, min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values()))
         # A part is spared if members that are being bound, or that wait for victims or new nodes, will complete it.
         coming = [pod for pod in placed if not pod.spec.node_name]
         coming += (pod for pod in cluster.jobs.members(job) if cluster.placements.promise_of(pod.metadata.uid))
@@ -213,13 +192,13 @@ class StaleGangs(LoopPart):
                 yield EvictionRequest(key, tuple(pods), message, EvictionCause.STALE)
 
     def _awaited(self, key: JobKey, losses: Losses, stale: Container[str], held_back: dict[str, float]) -> set[str]:
-        """Return the parts whose replacements are on their way, and look again when that ends by itself."""
+        """Return the parts whose replacements are on their way, and check again when that ends by itself."""
         if held_back:
             self._held_back[key] = held_back
         ends = {part: since + LAUNCH_SECONDS for part, since in held_back.items() if self.now < since + LAUNCH_SECONDS}
         gone = (seconds_of(pod.metadata.deletion_timestamp) for pod in losses.terminating(self.now))
         for end in (*ends.values(), *gone):
-            self._look_by(key, end)
+            self._check_by(key, end)
         return ends.keys() | losses.being_replaced(self.now, stale)
 
     def _planned(self, job: Job, parts: set[str]) -> Iterator[Pod]:

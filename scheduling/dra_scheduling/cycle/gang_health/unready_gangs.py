@@ -16,7 +16,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
+from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.jobs.failed_starts import group_of_record
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.reached_minimums import running_members
@@ -47,15 +48,13 @@ class UnreadyState(Value, frozen=True):
     since: dict[str, float] = field(default_factory=dict)
 
 
-class UnreadyGangs(LoopPart):
-    """A member has `seconds` to get ready. If that is not positive, nobody is freed and earlier back-offs end."""
+class UnreadyGangs(GangTimers):
+    """The `seconds` that members have to get ready. Unless they are positive, nobody is freed and back-offs end."""
 
     def __init__(self, cluster: Cluster, seconds: float, evictions: DecidedEvictions, state: UnreadyState) -> None:
+        super().__init__(state.due)
         self._cluster, self._evictions = cluster, evictions
         self._seconds = seconds if evictions.is_on else NO_TIMEOUT
-        self._now = 0.0
-        self._due = dict(state.due)
-        self._next = min(self._due.values(), default=math.inf)
         self._ready = dict(state.ready)
         """The UIDs of the groups that have been ready."""
         self._since = dict(state.since)
@@ -67,19 +66,11 @@ class UnreadyGangs(LoopPart):
         """Return the clocks."""
         return {"unready": UnreadyState(tuple(self._due.items()), tuple(self._ready.items()), dict(self._since))}
 
-    def next_time(self) -> float | None:
-        """Return when a gang is to be looked at next."""
-        return self._next if self._due else None
-
-    def advance(self, now: float) -> None:
-        """Take note of the time."""
-        self._now = now
-
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Follow records, and members that are bound or get ready."""
         value = change.value
         if isinstance(value, EvictionRecord) and value.spec.readiness is not None:
-            self._look_by(group_of_record(value.key, value.spec.readiness), change.now + LOOK_SECONDS)
+            self._check_by(group_of_record(value.key, value.spec.readiness), change.now + LOOK_SECONDS)
         elif self._seconds > 0 and isinstance(value, Pod):
             if change.before is not None and (change.is_removed or change.before.metadata.uid != value.metadata.uid):
                 self._since.pop(change.before.metadata.uid, None)
@@ -87,25 +78,16 @@ class UnreadyGangs(LoopPart):
                 self._observe(value)
 
     def observe_event(self, event: Event, now: float) -> None:
-        """Look at all gangs when this replica begins to lead."""
+        """Check all gangs when this replica begins to lead."""
         if isinstance(event, LeadershipChanged) and event.is_leading and self._seconds > 0:
             for job in self._cluster.jobs:
-                self._look_by(job.key, now)
-
-    def decide(self) -> tuple[EvictionRequest, ...]:
-        """Return the gangs whose time is up and that pass the last check."""
-        if self._now < self._next:
-            return ()
-        due = sorted(key for key, when in self._due.items() if when <= self._now)
-        found = tuple(one for key in due for one in self._look_at(key))
-        self._next = min(self._due.values(), default=math.inf)
-        return found
+                self._check_by(job.key, now)
 
     def _observe(self, pod: Pod) -> None:
         job = self._cluster.jobs.group_of(pod)
         if job is not None and self._is_timed(job) and self._ready.get(job.key) != job.uid:
             self._touch(job.key)
-            # It may be unready again by the next look.
+            # It may be unready again by the next check.
             self._waited_for_since(pod)
 
     def _is_timed(self, job: Job) -> bool:
@@ -113,15 +95,11 @@ class UnreadyGangs(LoopPart):
 
     def _touch(self, key: JobKey) -> None:
         if self._cluster.jobs.get(key) is not None or self._stored(key) is not None:
-            self._look_by(key, self._now + LOOK_SECONDS)
+            self._check_by(key, self.now + LOOK_SECONDS)
         else:
-            # A standby replica never looks, and must not gather the groups that have come and gone.
+            # A standby replica never checks, and must not gather the groups that have come and gone.
             self._due.pop(key, None)
             self._ready.pop(key, None)
-
-    def _look_by(self, key: JobKey, when: float) -> None:
-        self._due[key] = min(self._due.get(key, math.inf), when)
-        self._next = min(self._next, when)
 
     def _stored(self, key: JobKey) -> GangReadiness | None:
         record = self._cluster.eviction_records.get(group_record_key(key))
@@ -129,10 +107,9 @@ class UnreadyGangs(LoopPart):
 
     def _store(self, key: JobKey, readiness: GangReadiness | None) -> None:
         if readiness != self._stored(key):
-            self._evictions.note_readiness(key, readiness, self._now)
+            self._evictions.note_readiness(key, readiness, self.now)
 
-    def _look_at(self, key: JobKey) -> Iterator[EvictionRequest]:
-        del self._due[key]
+    def _check(self, key: JobKey) -> Iterator[EvictionRequest]:
         job, known = self._cluster.jobs.get(key), self._stored(key)
         if job is None or not self._is_timed(job):
             self._ready.pop(key, None)
@@ -152,16 +129,16 @@ class UnreadyGangs(LoopPart):
         yield from self._judge(job, known)
 
     def _remaining(self, key: JobKey, known: GangReadiness) -> GangReadiness:
-        """Return the record without what has ended, and look again when the rest does."""
+        """Return the record without what has ended, and check again when the rest does."""
         retry, avoided = seconds_of(known.retry_at), seconds_of(known.avoided_until)
-        for end in (one for one in (retry, avoided) if one > self._now):
-            self._look_by(key, end)
-        known = known if retry > self._now else replace(known, retry_at="")
-        return known if avoided > self._now else replace(known, nodes=(), avoided_until="")
+        for end in (one for one in (retry, avoided) if one > self.now):
+            self._check_by(key, end)
+        known = known if retry > self.now else replace(known, retry_at="")
+        return known if avoided > self.now else replace(known, nodes=(), avoided_until="")
 
     def _waited_for_since(self, pod: Pod) -> float:
-        uid, started = pod.metadata.uid, min(seconds_of(pod.status.start_time), self._now)
-        known = self._since.get(uid, started or self._now)
+        uid, started = pod.metadata.uid, min(seconds_of(pod.status.start_time), self.now)
+        known = self._since.get(uid, started or self.now)
         self._since[uid] = math.inf if has_been_ready(pod) else max(known, started)
         return self._since[uid]
 
@@ -176,14 +153,14 @@ class UnreadyGangs(LoopPart):
             self._ready[job.key] = job.uid
             self._store(job.key, GangReadiness(kind=known.kind, name=known.name, uid=job.uid, was_ready=True))
             return
-        if (following := min((end for _, end in ends if end > self._now), default=math.inf)) < math.inf:
-            self._look_by(job.key, following)
-        late = [pod for pod, end in ends if end <= self._now]
+        if (following := min((end for _, end in ends if end > self.now), default=math.inf)) < math.inf:
+            self._check_by(job.key, following)
+        late = [pod for pod, end in ends if end <= self.now]
         tally = jobs.tally(job)
         in_time = tally.counts - Counter(jobs.leaf_of(job, pod) for pod in late)
         if not late or job.root.is_satisfied(in_time):
             return
-        self._look_by(job.key, self._now + RETRY_SECONDS)
+        self._check_by(job.key, self.now + RETRY_SECONDS)
         # A gang below its minimum may be waiting for its lost member. That is a matter of staleness.
         if job.root.is_satisfied(tally.counts) and not tally.victims and not tally.being_bound:
             yield from self._free(job, pods, late, known)
@@ -196,16 +173,16 @@ class UnreadyGangs(LoopPart):
         names = in_short([f"{pod.metadata.name} on {pod.spec.node_name}" for pod in stuck], SHOWN)
         message = f"{job.key} was not ready within {self._seconds:g}s, because of {names}"
         gang = EvictionRequest(job.key, tuple(pods), message, EvictionCause.NEVER_READY)
-        if not self._evictions.passes(gang, self._now):
+        if not self._evictions.passes(gang, self.now):
             return
         is_repeated = all(self._since[pod.metadata.uid] < seconds_of(known.freed_at) - 1 for pod in late)
         failures = max(known.failures + (not is_repeated), 1)
-        gone = self._now + min(max(pod.grace_seconds for pod in pods), LONGEST_BACKOFF)
+        gone = self.now + min(max(pod.grace_seconds for pod in pods), LONGEST_BACKOFF)
         retry = gone + doubling_pause(failures, FIRST_BACKOFF, LONGEST_BACKOFF)
         freed = replace(
             known,
             failures=failures,
-            freed_at=time_of(self._now),
+            freed_at=time_of(self.now),
             message=message,
             retry_at=time_of(retry),
             nodes=tuple(dict.fromkeys((*(pod.spec.node_name for pod in stuck), *known.nodes)))[:MOST_NODES],

@@ -194,9 +194,14 @@ class Reservations(LoopPart):
         first = min(max(due, self._busy_until), inf if joins is None else joins)
         return None if first == inf else first
 
+    @property
+    def has_work(self) -> bool:
+        """Whether a job has a reservation or may get one."""
+        return bool(self._lines.pods or self._reserved.terms) or self._due != inf
+
     def update(self, now: float) -> None:
         """Review the first job of each line, if anything has changed and reviews have not taken too much time."""
-        if not self._lines.pods and not self._reserved.terms and self._due == inf:
+        if not self.has_work:
             return
         self._adopt(now)
         if self._lines.advance(now):

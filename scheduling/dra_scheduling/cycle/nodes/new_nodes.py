@@ -47,7 +47,7 @@ class NewNodes(LoopPart):
 
     def next_time(self) -> float | None:
         """Return when a plan is due, or at once if a NodeClaim may be needless."""
-        if self._provisioner.has_doubtful or self._searches.has_plan:
+        if self._provisioner.has_suspects or self._searches.has_plan:
             return 0.0
         return None if self._searches.is_running else self._provisioner.next_time()
 

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.nomination_messages import not_launched
 from dra_scheduling.cycle.pending.scheduling_queue import backoff
@@ -29,13 +30,16 @@ class TrackerState(Value, frozen=True, kw_only=True):
     arriving: dict[str, float] = msgspec.field(default_factory=dict)
     unlaunched: dict[str, int] = msgspec.field(default_factory=dict)
     doubtful: tuple[str, ...] = ()
+    """The NodeClaims that may be duplicates."""
     answers: dict[str, str] = msgspec.field(default_factory=dict)
 
 
 class NodeClaimTracker:
     """Follows the NodeClaims of a cluster. `arriving` says by pod until when no other node is made for it."""
 
-    __slots__ = ("_answers", "_cluster", "_doubtful", "_over", "_unlaunched", "arriving")
+    __slots__ = ("_answers", "_cluster", "_over", "_suspects", "_unlaunched", "arriving")
+    has_doubtful, take_doubles = OldAttribute("has_suspects"), OldAttribute("take_duplicates")
+    doubt = OldAttribute("check_duplicate")
 
     def __init__(self, cluster: Cluster, state: TrackerState = TrackerState()) -> None:  # noqa: B008  it is frozen
         self._cluster = cluster
@@ -43,7 +47,7 @@ class NodeClaimTracker:
         self.arriving = dict(state.arriving)
         # What a provider cannot launch it may refuse for hours, while its types are still said to be available.
         self._unlaunched = dict(state.unlaunched)
-        self._doubtful = dict.fromkeys(state.doubtful)
+        self._suspects = dict.fromkeys(state.doubtful)
         self._answers = dict(state.answers)
 
     @property
@@ -53,26 +57,26 @@ class NodeClaimTracker:
             over=tuple(sorted(self._over)),
             arriving=dict(self.arriving),
             unlaunched=dict(self._unlaunched),
-            doubtful=tuple(self._doubtful),
+            doubtful=tuple(self._suspects),
             answers=dict(self._answers),
         )
 
     @property
-    def has_doubtful(self) -> bool:
-        """Whether there are NodeClaims that nobody may need."""
-        return bool(self._doubtful)
+    def has_suspects(self) -> bool:
+        """Whether a NodeClaim may be a duplicate."""
+        return bool(self._suspects)
 
-    def doubt(self, claim: NodeClaim) -> None:
+    def check_duplicate(self, claim: NodeClaim) -> None:
         """Take note of a NodeClaim that may have been made for pods which wait for an older one."""
         if is_duplicate(self._cluster, claim):
-            self._doubtful[claim.name] = None
+            self._suspects[claim.name] = None
 
-    def take_doubles(self) -> tuple[NodeClaim, ...]:
+    def take_duplicates(self) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims that were made for pods which wait for older ones, each once."""
-        known = (self._cluster.inventory.claims.get(name) for name in self._doubtful)
-        doubles = tuple(claim for claim in known if claim is not None and is_duplicate(self._cluster, claim))
-        self._doubtful.clear()
-        return doubles
+        known = (self._cluster.inventory.claims.get(name) for name in self._suspects)
+        duplicates = tuple(claim for claim in known if claim is not None and is_duplicate(self._cluster, claim))
+        self._suspects.clear()
+        return duplicates
 
     def forget(self, uid: str) -> None:
         """Forget a pod that is placed, or gone."""

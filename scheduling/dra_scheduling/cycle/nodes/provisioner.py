@@ -8,6 +8,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
@@ -81,6 +82,8 @@ FindPlan = Callable[[Cluster, Sequence[Pod], PlanOptions], Generator[int, None, 
 class Provisioner:
     """Plans for the pods of a cluster; everything it knows besides the cluster is in its `state`."""
 
+    has_doubtful, take_doubles = OldAttribute("has_suspects"), OldAttribute("take_duplicates")
+
     def __init__(
         self,
         cluster: Cluster,
@@ -146,7 +149,7 @@ class Provisioner:
                 self.planned.observe_claim(value)
                 names = (value.name,)
                 if not self._settings.is_trial:
-                    self._tracker.doubt(value)
+                    self._tracker.check_duplicate(value)
             case InstanceType():
                 self._backoff.changed(value.name, self._cluster.inventory.instance_type(value.name), now)
             case NodePool() if change and self._is_beside_karpenter:
@@ -248,16 +251,16 @@ class Provisioner:
         """Look at all NodeClaims: another replica may have planned for the same pods, and pods may be seen last."""
         if not self._settings.is_trial:
             for claim in self._cluster.inventory.claims.values():
-                self._tracker.doubt(claim)
+                self._tracker.check_duplicate(claim)
 
     @property
-    def has_doubtful(self) -> bool:
-        """Whether there are NodeClaims that nobody may need."""
-        return self._tracker.has_doubtful
+    def has_suspects(self) -> bool:
+        """Whether a NodeClaim may be a duplicate."""
+        return self._tracker.has_suspects
 
-    def take_doubles(self) -> tuple[NodeClaim, ...]:
+    def take_duplicates(self) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims that were made for pods which wait for older ones, each once."""
-        return self._tracker.take_doubles()
+        return self._tracker.take_duplicates()
 
     def next_time(self) -> float | None:
         """Return when the next plan is due; None while there is nothing to plan, or the last one is being written."""

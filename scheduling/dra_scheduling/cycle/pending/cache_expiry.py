@@ -12,6 +12,10 @@ class CacheExpiry(LoopPart):
         self._cluster, self._queue, self._seconds = cluster, queue, seconds
         self._period = -1.0
 
+    def is_due(self, now: float) -> bool:
+        """Whether a period is over."""
+        return now // self._seconds != self._period
+
     def update(self, now: float) -> None:
         """End a period if it is over."""
         before, self._period = self._period, now // self._seconds

@@ -6,7 +6,6 @@ from typing import Protocol
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
-from dra_scheduling.cycle.loop import UNLIMITED, Backlog
 from dra_scheduling.cycle.recording.file_format import (
     DecideCall,
     LateCall,
@@ -16,7 +15,7 @@ from dra_scheduling.cycle.recording.file_format import (
     header_line,
     lines_of,
 )
-from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler import UNLIMITED, Backlog, Scheduler
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import KubernetesObject, key_of

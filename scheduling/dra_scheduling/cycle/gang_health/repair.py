@@ -1,0 +1,238 @@
+"""Repairs a gang that has lost a member whose place is of no use: a free spare, else victims, else a move.
+
+`HeldReplacements` says which gangs want a spare, and `spare_search` looks for one. A gang for which there is none is
+`blocked`, and `gang_moves` looks for new places for all of it. This file decides when each search runs: periodically,
+and at once when room may have become free, so that no other job takes that room first.
+
+A replacement may not exist yet, so no BindRequest can carry a promise. The loop therefore evicts by itself, and holds
+the places. A replacement that comes while the victims terminate is promised its held place.
+"""
+
+import math
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import groupby
+
+from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import RELEASED
+from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
+from dra_scheduling.cycle.evictions.preempt import MAY_EVICT
+from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request
+from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
+from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
+from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.search_policy import POD_STEPS
+from dra_scheduling.cycle.timers import SearchDeadlines
+from dra_scheduling.gangs.lost_places import former_of
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.staleness import grace_of
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import MOVE, Hold
+from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
+from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, is_leaving
+from dra_scheduling.victims.search.victim_search import Victims
+
+VICTIMS_SECONDS = 5.0
+"""Between two searches for the victims of one gang. A free spare is looked for before any other job is tried."""
+MOST_PROMPT_MEMBERS = 64
+"""A gang that has lost more members is not searched for between these times: each search places them all."""
+DELETION_SECONDS = 1.0
+"""Nobody is evicted for so long after a user has deleted a member: the whole workload may be following it."""
+EVICTION_SECONDS = 10.0
+"""A victim that has not begun to terminate after this time counts as refused."""
+MOVE_SECONDS = 10.0
+"""Between two searches for the move of one gang if nothing is released, and after the last check has refused."""
+MOVE_RETRY_SECONDS = 120.0
+"""After a move whose evictions did not happen. Otherwise a webhook that refuses them would keep the places for ever."""
+SMALL_GANG, SECONDS_A_MEMBER = 16, 0.01
+"""The move of a small gang is searched for after each release. A larger one pauses by its size."""
+MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CHARGES
+
+
+class SpareState(Value, frozen=True):
+    """By gang, when victims are sought next; by UID, until when a pod counts as a victim."""
+
+    due: tuple[tuple[JobKey, float], ...] = ()
+    evicting: tuple[tuple[str, float], ...] = ()
+    is_stirred: bool = False
+    """Whether a spare may have become free since the last search."""
+
+
+class GangMoveState(Value, frozen=True):
+    """By gang, when a move is sought next, and from when on a release brings that forward."""
+
+    times: tuple[tuple[JobKey, float, float], ...] = ()
+
+
+class GangRepair(LoopPart):
+    """The controller of repairs. `grace` is as for `StaleGangs`: a gang that is never stale is not moved either."""
+
+    def __init__(  # noqa: PLR0913 - the parts of the loop
+        self,
+        cluster: Cluster,
+        replacements: HeldReplacements,
+        search: SpareSearch,
+        evictions: DecidedEvictions,
+        state: tuple[SpareState, GangMoveState],
+        *,
+        grace: float | None,
+        deadlines: SearchDeadlines,
+        reporter: CycleReporter,
+    ) -> None:
+        self._cluster, self._replacements, self._search, self._evictions = cluster, replacements, search, evictions
+        self._preemption, self._grace, self._deadlines, self._reporter = search.preemption, grace, deadlines, reporter
+        spares, moves = state
+        self._victims_due, self._is_dirty = dict(spares.due), spares.is_stirred
+        self._moves_due = {key: (due, earliest) for key, due, earliest in moves.times}
+        self._evicting: dict[str, float] = {}
+        for uid, until in spares.evicting:
+            self._count_as_victim(uid, until)
+        cluster.holds.wake_watchers.append(self._mark_dirty)
+        cluster.repairs.watchers.append(self._blocked)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the times of searches and evictions."""
+        due, evicting = tuple(sorted(self._victims_due.items())), tuple(sorted(self._evicting.items()))
+        moves = tuple((key, *times) for key, times in self._moves_due.items())
+        return {"spares": SpareState(due, evicting, self._is_dirty), "gang_moves": GangMoveState(moves)}
+
+    def next_time(self) -> float | None:
+        """Return when a gang is searched for, or an eviction should have begun."""
+        wanting = self._replacements.wanting
+        if not (wanting or self._evicting or self._moves_due):
+            return None
+        spares = (0.0 if self._is_dirty else self._victims_due.get(key, 0.0) for key in wanting)
+        return min((*spares, *self._evicting.values(), *(due for due, _ in self._moves_due.values())))
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Note that room may have become free."""
+        if self._replacements.wanting and wake & MAY_EVICT:
+            self._mark_dirty()
+        if self._moves_due and wake & MAY_FIT:
+            self._moves_due = {key: (earliest, earliest) for key, (_, earliest) in self._moves_due.items()}
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Leave the evictions that have not begun to the next leader."""
+        if isinstance(event, LeadershipChanged):
+            self._victims_due.clear()
+            for uid in list(self._evicting):
+                self._count_as_victim(uid, None)
+
+    def advance(self, now: float) -> None:
+        """Give up on the victims that still run, so that others are chosen."""
+        at = self._cluster.placements
+        for uid in [uid for uid, until in self._evicting.items() if until <= now] if self._evicting else ():
+            self._count_as_victim(uid, None)
+            if at.takes_room(uid) and not is_leaving(self._cluster, uid):
+                self._cluster.refused_evictions.note(uid, "it has not begun to terminate", now)
+                self._replacements.stays(uid)
+
+    @property
+    def has_work(self) -> bool:
+        """Whether any gang is under repair or moving, or was so at the last call."""
+        has_timers = self._victims_due or self._moves_due or self._is_dirty
+        return bool(self._replacements.wanting or has_timers or self._cluster.holds.count_of(MOVE))
+
+    def decide(self, now: float) -> Decisions:
+        """Hold spares, and return the evictions that this takes; if there are none, those of the gangs that move."""
+        cluster, wanting = self._cluster, self._replacements.wanting
+        is_dirty, self._is_dirty = self._is_dirty, False
+        if wanting or self._victims_due:
+            self._victims_due = {key: when for key, when in self._victims_due.items() if key in wanting}
+            due = [key for key in wanting if is_dirty or self._victims_due.get(key, 0.0) <= now]
+            decisions = self._preemption.promises.added_to(self._for_each(due, self._hold_spares, now))
+            if not decisions.is_empty:
+                return decisions
+        if cluster.holds.count_of(MOVE):
+            # While a gang is tried some of its holds are lent, and would outlast the others.
+            cluster.holds.end(*needless_moves(cluster))
+        blocked = cluster.repairs.blocked
+        self._moves_due = {key: due for key, due in self._moves_due.items() if key in blocked and cluster.jobs.get(key)}
+        return self._for_each([key for key, (when, _) in self._moves_due.items() if when <= now], self._move, now)
+
+    def _for_each(
+        self, gangs: Iterable[JobKey], repair: Callable[[Job, float], Iterable[EvictionRequest]], now: float
+    ) -> Decisions:
+        """Return the evictions of one way of repair for these gangs, those of higher priority first."""
+        evictions: list[EvictionRequest] = []
+        for job in sorted(filter(None, map(self._cluster.jobs.get, gangs)), key=lambda one: one.rank):
+            try:
+                evictions += repair(job, now)
+            except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
+                self._victims_due[job.key] = now + VICTIMS_SECONDS
+                self._reporter.failed(Phase.ALLOCATE, error, ())
+        return Decisions(stale=tuple(evictions))
+
+    def _hold_spares(self, job: Job, now: float) -> list[EvictionRequest]:
+        cluster, holds = self._cluster, self._replacements.reviewed(job.key)
+        if may_evict := self._victims_due.get(job.key, 0.0) <= now:
+            is_new = job.key not in self._victims_due
+            may_evict = not (is_new and any(_was_deleted(former_of(cluster, one)) for one in holds))
+            self._victims_due[job.key] = now + (VICTIMS_SECONDS if may_evict else DELETION_SECONDS)
+        elif len(holds) > MOST_PROMPT_MEMBERS:
+            return []
+        if job.key not in self._replacements.wanting:
+            return []
+        spares, found = self._search.find(job, holds, self._budget, now, may_evict=may_evict)
+        evictions = [] if found is None else list(self._evict_for_spares(holds, found, now))
+        # With places for only some members, the gang is searched for again, and finds those that it has.
+        if any(cluster.holds.get(one.key) != one for one in spares):
+            self._replacements.move(job.key, spares)
+        return evictions
+
+    def _evict_for_spares(self, holds: Sequence[Hold], found: Victims, now: float) -> Iterator[EvictionRequest]:
+        cluster, lost = self._cluster, {one.id for one in holds}
+        cleared = self._preemption.promises.clear_way(found, now).pods
+        running = [one for one in cleared if one.pod.spec.node_name and not is_leaving(cluster, one.uid)]
+        running = sorted((one for one in running if one.uid not in lost), key=lambda one: (one.job.key, one.pod.key))
+        for one in running:
+            self._count_as_victim(one.uid, now + EVICTION_SECONDS + len(running) // EVICTIONS_A_SECOND)
+        self._preemption.follow(found, now)
+        member = min(one.former_pod for one in holds if one.former_pod)
+        message = f"Preempted by the replacement of pod {member} (reason: {found.reason})"
+        for key, same in groupby(running, key=lambda one: one.job.key):
+            yield EvictionRequest(key, tuple(one.pod for one in same), message, EvictionCause(found.reason), member)
+
+    def _move(self, job: Job, now: float) -> Iterator[EvictionRequest]:
+        cluster, size = self._cluster, self._cluster.jobs.size(job)
+        self._moves_due[job.key] = (now + MOVE_SECONDS, now + (size > SMALL_GANG) * size * SECONDS_A_MEMBER)
+        may_search = self._has_staleness(job) and may_move(cluster, job)
+        if may_search and (found := find_move(cluster, job, self._replacements.reviewed(job.key), self._budget())):
+            self._moves_due[job.key] = (now + MOVE_SECONDS, now + MOVE_SECONDS)
+            if self._evictions.passes(request := move_request(job, found), now):
+                cluster.holds.put(*move_holds(cluster, job, found, now))
+                yield request
+        if is_moving(cluster, job.key):
+            self._moves_due[job.key] = (now + MOVE_RETRY_SECONDS, now + MOVE_RETRY_SECONDS)
+
+    def _budget(self) -> SearchBudget:
+        return SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
+
+    def _mark_dirty(self) -> None:
+        self._is_dirty = bool(self._replacements.wanting)
+
+    def _blocked(self, key: JobKey) -> None:
+        if (job := self._cluster.jobs.get(key)) is not None and self._has_staleness(job):
+            self._moves_due[key] = (0.0, 0.0)
+
+    def _has_staleness(self, job: Job) -> bool:
+        return self._grace is not None and grace_of(job, self._grace) < math.inf
+
+    def _count_as_victim(self, uid: str, until: float | None) -> None:
+        was = self._evicting.pop(uid, None)
+        if until is not None:
+            self._evicting[uid] = until
+        self._cluster.placements.plans.count_victim(uid, (until is not None) - (was is not None))
+
+
+def _was_deleted(pod: Pod | None) -> bool:
+    """Whether the pod terminates although it was neither evicted nor has failed."""
+    if pod is None or not pod.metadata.is_deleting or pod.is_finished:
+        return False
+    return not any(one.type == DISRUPTION_TARGET for one in pod.status.conditions)

@@ -1,0 +1,170 @@
+"""What each of the `STEPS` of `scheduler.py` does, and when it has anything to do."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS
+from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
+from dra_scheduling.cycle.wiring import Wiring
+
+
+@dataclass(slots=True)
+class Cycle:
+    """One call of `decide`: its limits, and what its steps have decided."""
+
+    now: float
+    search_steps: int
+    most_pods: int
+    """Not positive once pods may not be placed: while too many decisions are unwritten, and after a plan."""
+    decisions: Decisions = NO_DECISIONS
+    faulty: tuple[EvictionRequest, ...] = ()
+    """These go out with the `decisions` of any other step, and keep none from running."""
+
+
+class CycleStep(NamedTuple):
+    """A step. It is run and timed only `when` it has work; asking that may wake pods, but decides nothing."""
+
+    name: str
+    when: Callable[[Wiring, Cycle], object]
+    run: Callable[[Wiring, Cycle], None]
+    adds: bool
+    """Whether it adds to the decisions of earlier steps. Otherwise these end the call before it."""
+
+
+def _step(
+    when: Callable[[Wiring, Cycle], object], *, adds: bool = False
+) -> Callable[[Callable[[Wiring, Cycle], None]], CycleStep]:
+    return lambda run: CycleStep(run.__name__, when, run, adds)
+
+
+@_step(lambda loop, cycle: loop.faults is not None and loop.faults.is_due(cycle.now))
+def evict_for_faults(loop: Wiring, cycle: Cycle) -> None:
+    """Decide which pods on faulty devices are evicted."""
+    cycle.faulty = () if loop.faults is None else loop.faults.decide(cycle.now)
+
+
+@_step(lambda loop, _: loop.replacements.next_time() is not None)
+def hold_for_replacements(loop: Wiring, cycle: Cycle) -> None:
+    """Count the members that are about to be evicted for a fault as lost."""
+    loop.replacements.update(cycle.now)
+
+
+@_step(lambda loop, _: loop.leaders.next_time() is not None)
+def admit_leaders(loop: Wiring, cycle: Cycle) -> None:
+    """Bring the stand-ins and holds of groups with a leader up to date."""
+    loop.leaders.update(cycle.now)
+    # Stand-ins count among the unwritten decisions.
+    cycle.most_pods = loop.most_pods
+
+
+@_step(lambda loop, _: loop.reservations.has_work)
+def reserve(loop: Wiring, cycle: Cycle) -> None:
+    """Review the reservations. `allocate` does so again whenever a job with one has started."""
+    loop.reservations.update(cycle.now)
+
+
+def _is_untidy(loop: Wiring, cycle: Cycle) -> object:
+    return loop.cluster.holds.has_freed or loop.searches.by_key or (loop.cache and loop.cache.is_due(cycle.now))
+
+
+@_step(_is_untidy)
+def tidy_up(loop: Wiring, cycle: Cycle) -> None:
+    """Expire caches, let the next background search start, and wake pods for the holds that have ended."""
+    if loop.cache is not None:
+        loop.cache.update(cycle.now)
+    loop.searches.update(cycle.now)
+    loop.wake(loop.cluster.holds.take_freed(), cycle.now)
+
+
+@_step(lambda loop, cycle: loop.stale.is_due(cycle.now) or loop.evictions.is_due(cycle.now))
+def evict_stale_gangs(loop: Wiring, cycle: Cycle) -> None:
+    """Evict the gangs whose grace period is over, and the rest of half-evicted ones."""
+    cycle.decisions = Decisions(stale=loop.evictions.permitted(loop.stale.decide(), cycle.now))
+
+
+@_step(lambda loop, cycle: loop.unready.is_due(cycle.now), adds=True)
+def evict_unready_gangs(loop: Wiring, cycle: Cycle) -> None:
+    """Evict the gangs that were not ready in time."""
+    cycle.decisions = Decisions(stale=cycle.decisions.stale + loop.unready.decide())
+
+
+@_step(lambda loop, _: loop.repair.has_work)
+def repair_gangs(loop: Wiring, cycle: Cycle) -> None:
+    """Hold spares for lost members, or move their gangs."""
+    cycle.decisions = loop.repair.decide(cycle.now)
+
+
+@_step(lambda loop, cycle: loop.provisioner is not None and cycle.most_pods > 0 and loop.provisioner.has_suspects)
+def withdraw_duplicates(loop: Wiring, cycle: Cycle) -> None:
+    """Delete the NodeClaims that were made for pods which wait for older ones."""
+    _wake_preemptors(loop, cycle.now)
+    cycle.most_pods = 0
+    cycle.decisions = Decisions(withdrawn=() if loop.provisioner is None else loop.provisioner.take_duplicates())
+
+
+def _is_plan_due(loop: Wiring, cycle: Cycle) -> bool:
+    provisioner, searches, now = loop.provisioner, loop.searches, cycle.now
+    if loop.plan is None and provisioner is not None and cycle.most_pods > 0:
+        _wake_preemptors(loop, now)
+        loop.pods.queue.wake(provisioner.backoff_ended(now), now)
+        loop.wake(provisioner.hold_gang_nodes(now), now)
+        if searches.has_plan or (not searches.is_running and provisioner.is_due(now)):
+            # A generator: none of it runs before the step.
+            loop.plan = loop.attempts.planned(provisioner, loop.vanished, now)
+    return loop.plan is not None
+
+
+@_step(_is_plan_due)
+def provision(loop: Wiring, cycle: Cycle) -> None:
+    """Work on the plan for new nodes until it is made, or the search steps are spent."""
+    cycle.most_pods = spent = 0
+    while loop.plan is not None and spent < cycle.search_steps:
+        try:
+            spent += max(next(loop.plan), LEAST_STEPS)
+        except StopIteration as end:
+            loop.plan, cycle.decisions = None, end.value
+
+
+@_step(lambda _, cycle: cycle.most_pods > 0)
+def allocate(loop: Wiring, cycle: Cycle) -> None:
+    """Try the jobs that are ready, in the order of their queues."""
+    _wake_preemptors(loop, cycle.now)
+    cycle.decisions = loop.attempts.allocate_ready(cycle.now, cycle.most_pods, cycle.search_steps)
+
+
+def _is_disruption_due(loop: Wiring, cycle: Cycle) -> bool:
+    if loop.disruptor is None:
+        return False
+    wake_for_decisions(loop, cycle.now)
+    return loop.disruptor.is_due(cycle.now)
+
+
+@_step(_is_disruption_due)
+def disrupt(loop: Wiring, cycle: Cycle) -> None:
+    """Go on removing nodes. No new removal begins while pods wait for a decision."""
+    queue, is_planning = loop.pods.queue, loop.provisioner is not None and bool(loop.provisioner.depth)
+    is_quiet = not (queue.depth.ready or queue.sets.is_dirty or is_planning or loop.searches.by_key)
+    if loop.disruptor is not None:
+        cycle.decisions = Decisions(
+            disruption=loop.disruptor.steps(cycle.now, loop.vanished.awaited, is_quiet=is_quiet)
+        )
+
+
+def wake_for_decisions(loop: Wiring, now: float) -> None:
+    """Wake the pods for which a decision about others has opened a group of nodes, or ended a hold."""
+    cluster = loop.cluster
+    if cluster.holds:
+        loop.holds.end_outdated(now)
+        if loop.provisioner is not None and cluster.gang_nodes.holds:
+            loop.wake(loop.provisioner.hold_gang_nodes(now), now)
+    loop.wake(cluster.holds.take_freed(), now)
+    if (openings := cluster.topology.openings) != loop.openings:
+        loop.openings = openings
+        loop.pods.queue.wake(ClusterEvent.DOMAINS, now)
+
+
+def _wake_preemptors(loop: Wiring, now: float) -> None:
+    """Wake the jobs that may have new rights to evict."""
+    loop.wake(loop.shares.look() | loop.victims.take(now), now)

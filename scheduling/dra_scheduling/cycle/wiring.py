@@ -1,0 +1,215 @@
+"""Builds the parts of a loop from its settings and an earlier loop's state, and puts their hooks in order."""
+
+from collections.abc import Callable, Generator, Sequence
+from typing import Any
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import StatementDecisions
+from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
+from dra_scheduling.cycle.attempts.mix_learning import MixLearning
+from dra_scheduling.cycle.background.searches import Background, BackgroundSearches
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.events import Event
+from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
+from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
+from dra_scheduling.cycle.evictions.preempt import Preemption
+from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
+from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
+from dra_scheduling.cycle.gang_health.leader_admission import Leaders
+from dra_scheduling.cycle.gang_health.repair import GangRepair
+from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
+from dra_scheduling.cycle.gang_health.stale_gangs import StaleGangs
+from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyGangs
+from dra_scheduling.cycle.holds.backfill_reservations import Reservations
+from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
+from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
+from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
+from dra_scheduling.cycle.nodes.disrupt import Disruptor
+from dra_scheduling.cycle.nodes.new_nodes import NewNodes
+from dra_scheduling.cycle.nodes.provisioner import Provisioner
+from dra_scheduling.cycle.part import LoopParts
+from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
+from dra_scheduling.cycle.pending.pending_pods import PendingPods
+from dra_scheduling.cycle.pending.share_changes import ShareChanges
+from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
+from dra_scheduling.cycle.pending.victim_changes import VictimChanges
+from dra_scheduling.cycle.reporter import SILENT, CycleReporter
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.timers import CooldownTimers, SearchDeadlines
+from dra_scheduling.fit.rule import Rule
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.victims.settings import EvictionMode
+from dra_scheduling.wire import KubernetesObject
+
+
+class Wiring:
+    """The cluster of one loop and the parts around it. A part that the settings turn off is None."""
+
+    def __init__(  # noqa: PLR0913, PLR0915 - the ports, and one statement a part
+        self,
+        settings: SchedulerSettings,
+        objects: Sequence[KubernetesObject],
+        state: SchedulerState | None,
+        *,
+        rules: tuple[Rule[Any], ...],
+        observe: Callable[[Event, float], None],
+        deadlines: SearchDeadlines,
+        reporter: CycleReporter,
+        background: Background,
+    ) -> None:
+        known, eviction = SchedulerState() if state is None else state, settings.eviction
+        grace = settings.staleness_seconds if eviction.mode is EvictionMode.ON else None
+        self._cycle_pods = settings.cycle_pods
+        # A reporter that was written for an earlier release lacks this method.
+        self.timed_step = getattr(reporter, "timed_step", SILENT.timed_step)
+        self.plan: Generator[int, None, Decisions] | None = None
+        """The plan for new nodes that is being made. It may take several calls of `decide`."""
+
+        self.cooldown = CooldownTimers(settings.cooldown_seconds)
+        self.cluster = cluster = settings.new_cluster(self.cooldown, rules)
+        cluster.jobs.kept_queues.remembered.update(known.kept_queues)
+        for value in (*objects, *known.leaders.objects):
+            cluster.apply(value)
+        if state is not None:
+            _count_decided(cluster, state)
+        self.cooldown.restart(known.cooldown)
+        self.holds = HoldEnds(cluster, None if state is None else state.holds, is_writing=known.writes_holds)
+        forced = CooldownHolds(cluster, settings.cooldown_seconds, known.forced_deletions)
+        cluster.ledger.restore_charges(known.charges)
+        cluster.charges.restore(known.last_charges)
+
+        self.vanished = VanishedSlices(cluster, settings.republish_seconds, known.vanished_pools)
+        self.pods = pods = PendingPods(cluster, self._forget_pod, known.pending)
+        pods.restore(value for value in objects if isinstance(value, BindRequest))
+        self.shares = ShareChanges(cluster, known.shares, pods.queue)
+        self.victims = VictimChanges(cluster, pods.queue, known.victim_changes)
+        self.searches = BackgroundSearches(cluster, pods.queue, background, settings.patience_seconds, known.background)
+        self.cache = CacheExpiry(cluster, pods.queue, settings.cache_seconds) if settings.cache_seconds else None
+
+        self.provisioner = self.disruptor = None
+        if (plan := settings.plan) is not None:
+            self.provisioner = Provisioner(cluster, plan, deadlines=deadlines, reporter=reporter, state=known.provision)
+        if (interval := settings.disruption_seconds) is not None:
+            self.disruptor = Disruptor(cluster, interval, deadlines=deadlines, reporter=reporter, state=known.disrupt)
+
+        promises = PromisedJobs(cluster, pods, reporter, known.moves, known.heirs)
+        self.evictions = DecidedEvictions(cluster, eviction, known.evictions)
+        self.preemption = Preemption(
+            cluster, eviction, promises, known.paused_searches, self.evictions, self.holds.end_outdated, self.timed_step
+        )
+        self.reservations = Reservations(
+            cluster,
+            pods.queue,
+            lambda: self.preemption.occupants,
+            settings.reservation_seconds,
+            known.reserve,
+            reporter=reporter,
+        )
+        self.attempts = JobAttempts(
+            cluster,
+            pods,
+            self.provisioner,
+            forced,
+            self.preemption,
+            reservations=self.reservations,
+            searches=self.searches,
+            deadlines=deadlines,
+            reporter=reporter,
+        )
+
+        awaits_node = None if self.provisioner is None else self.provisioner.awaits_node
+        self.stale = StaleGangs(cluster, grace, known.stale, awaits_node)
+        self.unready = UnreadyGangs(cluster, settings.ready_seconds, self.evictions, known.unready)
+        self.openings = cluster.topology.openings
+        """How many topology domains had opened when pods were last woken for that."""
+        self.leaders = Leaders(cluster, pods, observe, known.leaders, reporter=reporter, is_leading=known.is_leading)
+        self.replacements = HeldReplacements(
+            cluster, settings.replacement_seconds, known.replacements, is_leading=known.is_leading
+        )
+        self.repair = GangRepair(
+            cluster,
+            self.replacements,
+            SpareSearch(cluster, self.preemption, makes_nodes=self.provisioner is not None),
+            self.evictions,
+            (known.spares, known.gang_moves),
+            grace=grace,
+            deadlines=deadlines,
+            reporter=reporter,
+        )
+        cooldown = settings.cooldown_seconds
+        unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None
+        self.faults = FaultEvictions(cluster, eviction, self.evictions, known.faults) if eviction.fault_taints else None
+
+        self.hooks = LoopParts(
+            # First, so that a pod is in the queue before another part wakes it.
+            pods,
+            self.stale,
+            self.unready,
+            self.victims,
+            self.shares,
+            forced,
+            unseen,
+            self.faults,
+            # Before `repair`, which asks it for the gangs that want a spare.
+            self.replacements,
+            self.repair,
+            None if self.provisioner is None else NewNodes(self.provisioner, pods, reporter, self.searches),
+            self.vanished,
+            promises,
+            self.preemption,
+            self.evictions,
+            self.disruptor,
+            # The last to change what a call returns: no stand-in may be left in it.
+            self.leaders,
+            self.reservations,
+            # After all parts that end holds, so that it wakes the pods for all of them.
+            self.holds,
+            None if settings.patience_seconds is None else self.searches,
+            MixLearning(cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None,
+        )
+
+    def saved(self, *, is_leading: bool) -> SchedulerState:
+        """Return the state from which an equal loop can be built."""
+        cluster = self.cluster
+        of_parts: dict[str, Any] = {name: value for part in self.hooks.all for name, value in part.saved().items()}
+        return SchedulerState(
+            is_leading=is_leading,
+            cooldown=self.cooldown.state,
+            charges=cluster.ledger.charges,
+            kept_queues=dict(cluster.jobs.kept_queues.remembered),
+            last_charges=cluster.charges.state,
+            assignments=cluster.placements.assumed(),
+            allocations=cluster.claims.assumed(),
+            node_claims=cluster.inventory.assumed(),
+            **of_parts,
+        )
+
+    @property
+    def most_pods(self) -> int:
+        """How many pods a call may decide. Decisions that cannot be written as fast as they are made only grow old."""
+        return min(self._cycle_pods, 2 * self._cycle_pods - len(self.pods.in_flight))
+
+    def wake(self, change: ClusterEvent | None, now: float) -> None:
+        """Let the pods that wait for such a change try again; earlier refusals hold no longer."""
+        if change:
+            self.attempts.refused.clear()
+            self.pods.queue.wake(change, now)
+
+    def _forget_pod(self, uid: str) -> None:
+        self.preemption.pauses.forget(uid)
+        if self.provisioner is not None:
+            self.provisioner.forget(uid)
+
+
+def _count_decided(cluster: Cluster, state: SchedulerState) -> None:
+    for promise in cluster.placements.promised():
+        # Its BindRequest may be on its way out.
+        cluster.forget(promise.assignment.pod.metadata.uid)
+    StatementDecisions(
+        assignments=state.assignments,
+        promises=state.promises,
+        allocations=state.allocations,
+        node_claims=state.node_claims,
+    ).count_in(cluster.placements, cluster.claims, cluster.inventory)
