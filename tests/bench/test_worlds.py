@@ -6,7 +6,7 @@ from dra_bench.fleets import Fleet, fleets, pod_with_claim, wish
 from dra_bench.pod_workloads import WORKLOADS, Workload
 from dra_bench.searches import solve
 from dra_bench.worlds import World, worlds
-from dra_scheduling.allocation.allocation_outcomes import Allocated
+from dra_scheduling.allocation.outcomes import Allocated
 from dra_scheduling.wire import read
 
 SMALL = fleets(nodes=3, wide_nodes=3)

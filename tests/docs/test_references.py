@@ -66,7 +66,7 @@ def reasons() -> Iterator[str]:
     sources = {name: path.read_text() for name, path in paths.items() if name.split("/")[0] not in NOT_OF_PODS}
     for text in sources.values():
         yield from REASON.findall(text)
-    for name in ("allocation/allocation_refusals.py", "allocation/claims/validation.py"):
+    for name in ("allocation/refusals.py", "allocation/claims/validation.py"):
         yield from CONSTANT.findall(sources[name])
     yield from (*REMEDIES, *POD_REMEDIES)
 

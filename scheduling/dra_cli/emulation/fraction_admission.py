@@ -2,8 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from dra_scheduling.cluster.fraction_templates import SharedGpus
-from dra_scheduling.cluster.gpu_sharing import fraction_template_keys, gpu_requests
+from dra_scheduling.cluster.gpu_fractions import SharedGpus, fraction_template_keys, gpu_requests
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import ObjectKey

@@ -15,19 +15,17 @@ from dra_scheduling.fit.rules import resource_refusals
 from dra_scheduling.instancetypes import InstanceTypeFault, expand
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.hosts.evaluate_host import evaluate_host, volume_variants
-from dra_scheduling.provisioning.hosts.evaluate_new_host import detours
-from dra_scheduling.provisioning.hosts.host_refusals import values_text
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin
+from dra_scheduling.provisioning.hosts.evaluation import detours, evaluate_host, volume_variants
 from dra_scheduling.provisioning.hosts.instance_types_host import InstanceTypesHost, conflicts
-from dra_scheduling.provisioning.hosts.merge_refusals import REQUIREMENTS_CONFLICT
+from dra_scheduling.provisioning.hosts.refusals import REQUIREMENTS_CONFLICT, values_text
+from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.offering_backoff import TypeBackoffs, refusal_of
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.provisioning.pod_requirements import Variant
-from dra_scheduling.provisioning.provisioning_result import Nomination
+from dra_scheduling.provisioning.result import Nomination
 from dra_scheduling.provisioning.topology.open_domains import in_open_domains
 
 PASSING = frozenset({"LimitReached", "DevicesNotPublished", "NoOffering"})

@@ -9,8 +9,8 @@ from dra_cli.terminal.output import Table
 from dra_scheduling.model.crds.bindrequests import VolumeBinding
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.volumes.volume_book import VolumeBook
-from dra_scheduling.volumes.volume_topology import access_text, volume_access
+from dra_scheduling.volumes.book import VolumeBook
+from dra_scheduling.volumes.topology import access_text, volume_access
 
 HEADERS = ("POD", "VOLUME", "CLAIM", "CLASS", "STATE", "PERSISTENT VOLUME", "ACCESSIBLE FROM")
 

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from dra_cli.terminal.output import counted
-from dra_scheduling.allocation.allocation_refusals import CONSTRAINT, COUNTERS, NO_CHOICE, NO_MATCH, NOT_ALL, NOT_ENOUGH
+from dra_scheduling.allocation.refusals import CONSTRAINT, COUNTERS, NO_CHOICE, NO_MATCH, NOT_ALL, NOT_ENOUGH
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED

@@ -34,7 +34,7 @@ from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
-from dra_scheduling.provisioning.hosts.host_labels import with_aliases
+from dra_scheduling.provisioning.hosts.labels import with_aliases
 
 PROVIDER = "simulated://"
 PHASES = (LAUNCHED, REGISTERED, INITIALIZED, READY)

@@ -9,7 +9,7 @@ from collections.abc import Hashable, Sequence
 from typing import TextIO
 
 from dra_cli.reports.explain.explain_pod import class_of
-from dra_scheduling.allocation.allocation_outcomes import Exhausted, Impossible
+from dra_scheduling.allocation.outcomes import Exhausted, Impossible
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement

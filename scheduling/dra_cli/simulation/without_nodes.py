@@ -11,8 +11,8 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import Refusal, one_line
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import Move, WhatIf, WhatIfOptions, simulate_without
-from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.simulate_scheduling import Stuck
+from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask

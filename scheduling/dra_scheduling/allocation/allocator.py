@@ -6,17 +6,17 @@ from typing import TypeVar
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_outcomes import Allocated, Answer, Chosen, Exhausted, Impossible
-from dra_scheduling.allocation.allocation_refusals import not_in_time
-from dra_scheduling.allocation.allocation_results import allocation
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.query import ClaimQuery, NodeDevices
 from dra_scheduling.allocation.claims.requests import ParsedClaim
 from dra_scheduling.allocation.cooldown import avoid_cooldown
-from dra_scheduling.allocation.deadline import IsLate, never
-from dra_scheduling.allocation.missing_slices import with_missing_slices
+from dra_scheduling.allocation.outcomes import Allocated, Answer, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.preferred_devices import occupancy_of, preferred
 from dra_scheduling.allocation.prioritized_list import choose
-from dra_scheduling.allocation.solver.search_reporter import Reporter
+from dra_scheduling.allocation.refusals import not_in_time, with_missing_slices
+from dra_scheduling.allocation.results import allocation
+from dra_scheduling.allocation.search_budget import DEFAULT_BUDGET, IsLate, never
+from dra_scheduling.allocation.solver.reporter import Reporter
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
 from dra_scheduling.devices.bits import packed, unpacked
@@ -25,8 +25,6 @@ from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID
 
 Given = TypeVar("Given", Answer, Impossible | Exhausted)
-DEFAULT_BUDGET = 100_000
-"""Steps for one pod on one node, of about two microseconds each; counted, so that no result depends on the machine."""
 
 
 def allocate(
@@ -182,3 +180,6 @@ def _allocations(
         written.append(allocation(claim, chosen[start:end], picks[start:end], board, node))
         start = end
     return tuple(written)
+
+
+keep_old_names(__name__)

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from math import gcd
 
 from dra_scheduling.devices.bits import smallest, union
-from dra_scheduling.devices.device_layout import DeviceLayout
+from dra_scheduling.devices.layout import DeviceLayout
 
 Needs = Mapping[int, int]
 """Disjoint sets of devices, and how many of each are needed."""

@@ -7,15 +7,15 @@ from operator import or_
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_refusals import (
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestKey
+from dra_scheduling.allocation.claims.requests import ConstraintKind, ConstraintRule
+from dra_scheduling.allocation.refusals import (
     attribute_missing,
     bundles_missing,
     constraint_not_met,
     too_few_values,
     with_unread_lists,
 )
-from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestKey
-from dra_scheduling.allocation.claims.requests import ConstraintKind, ConstraintRule
 from dra_scheduling.allocation.solver.backtracking import NORMAL, Demand
 from dra_scheduling.allocation.solver.constraints import (
     Agreement,

@@ -6,7 +6,7 @@ Answers about a trial are taken back with it, and those that it made obsolete co
 from collections.abc import Callable
 from functools import partial
 
-from dra_scheduling.allocation.allocation_outcomes import Chosen, Impossible
+from dra_scheduling.allocation.outcomes import Chosen, Impossible
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.state.change_log import ChangeLog, Everything
 

@@ -18,7 +18,7 @@ from dra_scheduling.allocation.solver.backtracking import NO_TWIN, Found
 from dra_scheduling.allocation.solver.constraints import equivalent
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices.bits import members, union
-from dra_scheduling.devices.device_layout import DeviceLayout
+from dra_scheduling.devices.layout import DeviceLayout
 from dra_scheduling.devices.ledger import Cooldown
 from dra_scheduling.model.ids import DeviceID
 

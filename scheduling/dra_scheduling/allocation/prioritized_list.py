@@ -32,19 +32,19 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_outcomes import Answer, Chosen, Exhausted, Impossible
-from dra_scheduling.allocation.allocation_refusals import gave_up, not_in_time
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestFrame, frame_of
 from dra_scheduling.allocation.claims.query import ClaimQuery
-from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.match_attribute import AttributeConflict, Need
+from dra_scheduling.allocation.outcomes import Answer, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.partitionable_devices import sheet_of
+from dra_scheduling.allocation.refusals import gave_up, not_in_time
+from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.allocation.solver.alternatives_tried import AlternativesTried
 from dra_scheduling.allocation.solver.attempt import AttemptState, BudgetSpent, FailedAttempt, attempt
 from dra_scheduling.allocation.solver.backtracking import Found
 from dra_scheduling.allocation.solver.device_masks import candidates_of
 from dra_scheduling.allocation.solver.relaxation import Relaxation
-from dra_scheduling.allocation.solver.search_reporter import NamedSteps, Reporter
+from dra_scheduling.allocation.solver.reporter import NamedSteps, Reporter
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
 

@@ -1,14 +1,20 @@
-"""How long an answer may take: search steps first, the clock as a second guard."""
+"""How long a search may take: steps first, and as a second guard a deadline, which is a callback."""
 
 from collections.abc import Callable
 
 import msgspec
 
-from dra_scheduling.allocation.allocator import DEFAULT_BUDGET
-from dra_scheduling.allocation.deadline import IsLate, never
-
+DEFAULT_BUDGET = 100_000
+"""Steps for one pod on one node, of about two microseconds each; counted, so that no result depends on the machine."""
 STEPS_PER_POD = 1_000_000
 SECONDS_PER_POD = 5.0
+IsLate = Callable[[], bool]
+"""Whether what has not been found yet comes too late."""
+
+
+def never() -> bool:
+    """Return that there is time, whatever the clock says."""
+    return False
 
 
 class SearchBudget(msgspec.Struct, frozen=True, kw_only=True):

@@ -29,10 +29,9 @@ from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, cla
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.claim_book import ClaimBook
-from dra_scheduling.state.commitments import Commitments
+from dra_scheduling.state.commitments import Commitment, Commitments
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import NodeState
-from dra_scheduling.state.pod_commitment import Commitment
 
 NOBODY = ChargeEntry(Payer("", Stage.PENDING), ChargeRange())
 """For a claim that may be charged once its group is known."""

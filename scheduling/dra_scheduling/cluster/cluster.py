@@ -21,7 +21,7 @@ from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.cluster.faulty_pods import FaultyPods
-from dra_scheduling.cluster.gpu_sharing import GpuSharing
+from dra_scheduling.cluster.gpu_fractions import GpuSharing
 from dra_scheduling.cluster.served_nodes import ServedNodes
 from dra_scheduling.cluster.statement import Statement, StatementParts
 from dra_scheduling.devices import PoolIndex
@@ -79,7 +79,7 @@ from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.state.refused_evictions import RefusedEvictions
 from dra_scheduling.state.stored_holds import StoredHolds
 from dra_scheduling.topology.cluster_topology import ClusterTopology
-from dra_scheduling.volumes.volume_book import VolumeBook
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
 
 DEFAULT_SCHEDULER_NAME = "dra-scheduler"

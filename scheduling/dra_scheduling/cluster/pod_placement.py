@@ -4,8 +4,8 @@ from collections.abc import Callable, Collection, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_results import with_share_ids
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.results import with_share_ids
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
@@ -30,8 +30,8 @@ from dra_scheduling.state.assignments import (
     Unschedulable,
     Waiting,
 )
+from dra_scheduling.volumes.matching import find_bindings
 from dra_scheduling.volumes.pod_volumes import with_claim_names
-from dra_scheduling.volumes.volume_matching import find_bindings
 
 
 class NodeHints(msgspec.Struct, frozen=True, kw_only=True):

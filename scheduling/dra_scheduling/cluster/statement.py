@@ -19,7 +19,6 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import exchange
-from dra_scheduling.cluster.successors import claim_for_successor, owned_by_successor, successor_of
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -28,11 +27,12 @@ from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.inventory.nominations import Nominee, with_nominees
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
-from dra_scheduling.model.pods import Node, Pod, claim_keys
+from dra_scheduling.model.pods import Node, Pod, PodStatus, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.state.change_log import ChangeLog, LogMark
@@ -41,13 +41,14 @@ from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.state.planned_placements import PlannedPlacement, as_promise
 from dra_scheduling.topology.cluster_topology import ClusterTopology
-from dra_scheduling.volumes.volume_book import VolumeBook
+from dra_scheduling.volumes.book import VolumeBook
 
 EVICTED_AT = "9999-12-31T23:59:59Z"
 """The deletion timestamp of a pod that a statement evicts: no deadline of its has passed."""
 
 _Key = TypeVar("_Key")
 _Value = TypeVar("_Value")
+SUFFIX = " recreated"
 
 
 class EvictedAs(Enum):
@@ -393,3 +394,26 @@ class Statement:
             return
         self._journal.note(lambda: self._claims.apply(before))
         self._claims.apply(replace(before, status=replace(before.status, reserved_for=users, allocation=allocation)))
+
+
+def successor_of(pod: Pod) -> Pod:
+    """Return the pod that a controller would create for an evicted one: the same name and spec, another UID."""
+    return Pod(
+        replace(pod.metadata, uid=pod.metadata.uid + SUFFIX, deletion_timestamp=""),
+        replace(pod.spec, node_name=""),
+        PodStatus(resource_claim_statuses=pod.status.resource_claim_statuses),
+    )
+
+
+def claim_for_successor(claim: ResourceClaim, pod: Pod) -> ResourceClaim | None:
+    """Return the claim as it is made for the pod's successor; None if it was not made for the pod."""
+    metadata = owned_by_successor(claim.metadata, pod)
+    return None if metadata is None else ResourceClaim(metadata=metadata, spec=claim.spec)
+
+
+def owned_by_successor(metadata: ObjectMeta, pod: Pod) -> ObjectMeta | None:
+    """Return the metadata with the pod's successor as its owner; None if the pod does not own the object."""
+    owner = metadata.controller
+    if owner is None or owner.uid != pod.metadata.uid:
+        return None
+    return replace(metadata, owner_references=(replace(owner, uid=owner.uid + SUFFIX),))

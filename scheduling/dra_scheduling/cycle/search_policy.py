@@ -20,9 +20,7 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.allocation.allocator import DEFAULT_BUDGET
-from dra_scheduling.allocation.deadline import IsLate, never
-from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
+from dra_scheduling.allocation.search_budget import DEFAULT_BUDGET, SECONDS_PER_POD, IsLate, SearchBudget, never
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cycle.timers import SearchDeadlines

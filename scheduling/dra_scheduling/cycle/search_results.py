@@ -7,7 +7,7 @@ from msgspec import field
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.provisioning.provisioning_result import ProvisioningResult
+from dra_scheduling.provisioning.result import ProvisioningResult
 from dra_scheduling.victims.units import Tier
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator
 from typing import Protocol
 
-from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
 from dra_scheduling.model.ids import DeviceID

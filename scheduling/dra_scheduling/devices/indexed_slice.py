@@ -1,11 +1,11 @@
-"""A ResourceSlice with what is worked out about its devices once and for all of its life."""
+"""A ResourceSlice with what is computed once about its devices: which nodes reach them, and what selectors select."""
 
 from collections.abc import Iterable
 from functools import lru_cache
-from typing import NamedTuple
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import (
     BINDING_CONDITIONS,
     COMPATIBILITY_GROUPS,
@@ -17,23 +17,22 @@ from dra_scheduling.basics.features import (
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.devices.cel_views import Views, device_view
 from dra_scheduling.devices.compatibility_groups import Memberships, memberships_of
-from dra_scheduling.devices.evaluation_budget import EvaluationBudget
 from dra_scheduling.devices.ledger import Charge
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.devices.required_features import unmet_needs
+from dra_scheduling.devices.selections import EvaluationBudget
+from dra_scheduling.devices.taints import SliceTaints, blocking_taints, may_taint
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.ids import DeviceID, PoolKey
-from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm, Taint, Toleration
+from dra_scheduling.model.ids import PoolKey
+from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm, Toleration
 from dra_scheduling.model.slices import Device, ResourceSlice
 from kube_cel import EvaluationError, Program, error_text
 
-BLOCKING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
-"""A device with such a taint is for those who tolerate it; other effects, unknown ones too, mean nothing here."""
 NOTHING_KNOWN = (0, 0, 0)
 MAX_KEPT_ANSWERS = 256
+"""Answers are kept for this many programs a slice. Users write selectors, so their number has no bound of its own."""
 FEW_ANSWERS = 8
 """So many are not worth forgetting."""
-"""Answers are kept for this many programs a slice. Users write selectors, so their number has no bound of its own."""
 
 
 class NodePlace(msgspec.Struct, frozen=True):
@@ -117,18 +116,6 @@ def reached_from(placements: Placements, place: NodePlace) -> int:
     return mask
 
 
-class SliceTaints(NamedTuple):
-    """A taint of a device, and the DeviceTaintRule that it comes from; an empty name where the slice says so."""
-
-    taint: Taint
-    rule: str = ""
-
-    def __str__(self) -> str:
-        key, value, effect = self.taint.key, self.taint.value, self.taint.effect
-        text = f"{key}={value}:{effect}" if value else f"{key}:{effect}"
-        return f"{text} of DeviceTaintRule {self.rule}" if self.rule else text
-
-
 class IndexedSlice:
     """A slice. Masks number its devices from bit 0 on, in the order in which the slice lists them."""
 
@@ -185,23 +172,11 @@ class IndexedSlice:
 
     def follow(self, rules: Iterable[DeviceTaintRule]) -> None:
         """Let the devices have their own taints and those of the rules that select them, and no others."""
-        self.taints = {}
-        if not self._features.has(DEVICE_TAINTS):
-            return
-        mine = [rule for rule in rules if self.is_selected_by(rule)]
-        for number, device in enumerate(self.devices):
-            taints = [SliceTaints(taint) for taint in device.taints]
-            if mine:
-                id_ = DeviceID(*self.key, device.name)
-                taints += [SliceTaints(rule.spec.taint, rule.metadata.name) for rule in mine if _selects(rule, id_)]
-            blocking = tuple(one for one in taints if one.taint.effect in BLOCKING_EFFECTS)
-            if blocking:
-                self.taints[number] = blocking
+        self.taints = blocking_taints(self.key, self.devices, rules) if self._features.has(DEVICE_TAINTS) else {}
 
     def is_selected_by(self, rule: DeviceTaintRule) -> bool:
         """Whether the rule may taint devices of the pool."""
-        selector, pool = rule.spec.device_selector, self.key
-        return selector is not None and selector.driver in {None, pool.driver} and selector.pool in {None, pool.pool}
+        return may_taint(rule, self.key)
 
     def closed_to(self, tolerations: tuple[Toleration, ...]) -> dict[SliceTaints, int]:
         """Return the taints that none of the tolerations covers, with the devices that have them."""
@@ -346,6 +321,4 @@ def _mask_of(truths: Iterable[bool]) -> int:
     return mask
 
 
-def _selects(rule: DeviceTaintRule, device: DeviceID) -> bool:
-    selector = rule.spec.device_selector
-    return selector is not None and selector.selects(device)
+keep_old_names(__name__)

@@ -13,16 +13,17 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, LIST_ATTRIBUTES, Fe
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
 from dra_scheduling.devices.bits import mask_among, members
 from dra_scheduling.devices.compatibility_groups import CounterSetMembers, Memberships, apart, companies_of
-from dra_scheduling.devices.consumable_capacity import Amounts, room_left
-from dra_scheduling.devices.device_sizes import Sizes, portions_of, sizes_of, too_small, whole_rooms
-from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
-from dra_scheduling.devices.indexed_slice import (
-    FEW_ANSWERS,
-    MAX_KEPT_ANSWERS,
-    DevicePlacement,
-    SliceOnNode,
-    SliceTaints,
+from dra_scheduling.devices.consumable_capacity import (
+    Amounts,
+    Sizes,
+    portions_of,
+    room_left,
+    sizes_of,
+    too_small,
+    whole_rooms,
 )
+from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
+from dra_scheduling.devices.indexed_slice import FEW_ANSWERS, MAX_KEPT_ANSWERS, DevicePlacement, SliceOnNode
 from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger, TakenDevices
 from dra_scheduling.devices.old_methods import OldNodePool
 from dra_scheduling.devices.partitionable_devices import CounterState
@@ -34,6 +35,7 @@ from dra_scheduling.devices.pool_signature import (
     signature_of,
 )
 from dra_scheduling.devices.selections import DeviceCriteria, Selection, SelectorMasks
+from dra_scheduling.devices.taints import SliceTaints
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.slices import Device
 

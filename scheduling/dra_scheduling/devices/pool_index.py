@@ -10,7 +10,6 @@ from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.close_attributes import CloseAttributes
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
 from dra_scheduling.basics.requirements import matches
-from dra_scheduling.devices.device_layout import DeviceLayout, layout_of
 from dra_scheduling.devices.generations import INCOMPLETE, INVALID, Pool, number_of
 from dra_scheduling.devices.indexed_slice import (
     EVERY_NODE,
@@ -21,6 +20,7 @@ from dra_scheduling.devices.indexed_slice import (
     Reach,
     ignored_selectors,
 )
+from dra_scheduling.devices.layout import DeviceLayout, layout_of
 from dra_scheduling.devices.ledger import CounterKey, Ledger
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem, in_search_order
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule

@@ -10,7 +10,7 @@ from functools import lru_cache
 
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import marks
-from dra_scheduling.devices.device_sizes import Sizes, whole_rooms
+from dra_scheduling.devices.consumable_capacity import Sizes, whole_rooms
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_view import PoolOnNode

@@ -1,5 +1,6 @@
-"""Selectors over the devices of a slice: what is asked of a device, and what they select, as bits."""
+"""What a request asks of a device, what that selects as bits, and the budget for evaluating its CEL selectors."""
 
+from collections.abc import Callable
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -9,6 +10,11 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.model.node_selectors import Toleration
 from kube_cel import Program, compile_selector
+
+COST_PER_READING = 4_096
+"""So much is evaluated between two readings of the clock: some hundred devices, or one where it takes long."""
+COST_OF_EVALUATION = 16
+"""What an evaluation costs at least."""
 
 
 class SelectorText(NamedTuple):
@@ -88,6 +94,29 @@ class SelectorMasks(msgspec.Struct, frozen=True, kw_only=True):
             self.tainted.bit_count(),
             self.taints,
         )
+
+
+def _never() -> bool:
+    return False
+
+
+class EvaluationBudget:
+    """Reads the clock now and then; once it `was_late`, nothing more is evaluated."""
+
+    __slots__ = ("_is_late", "_left", "was_late")
+
+    def __init__(self, is_late: Callable[[], bool] = _never) -> None:
+        self._is_late = is_late
+        self._left = COST_PER_READING
+        self.was_late = False
+
+    def is_over(self, cost: int) -> bool:
+        """Whether it is too late to evaluate something of this estimated cost."""
+        self._left -= max(cost, COST_OF_EVALUATION)
+        if self._left < 0 and not self.was_late:
+            self._left = COST_PER_READING
+            self.was_late = self._is_late()
+        return self.was_late
 
 
 keep_old_names(__name__)

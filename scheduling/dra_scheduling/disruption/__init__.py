@@ -2,9 +2,10 @@
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, still_replaced, survey
+from dra_scheduling.disruption.conditions import ConditionInputs, deletion_reason_step, with_conditions_step
 from dra_scheduling.disruption.decision_annotations import DecisionRecord, record_of
-from dra_scheduling.disruption.disruption_conditions import ConditionInputs, deletion_reason_step, with_conditions_step
-from dra_scheduling.disruption.disruption_steps import (
+from dra_scheduling.disruption.drift import Difference, Drift
+from dra_scheduling.disruption.execution import (
     AbandonDecision,
     Close,
     Create,
@@ -13,14 +14,15 @@ from dra_scheduling.disruption.disruption_steps import (
     Reopen,
     Stay,
     Step,
+    first_steps,
+    is_under_way,
+    next_steps,
 )
-from dra_scheduling.disruption.disruption_view import DisruptionView
-from dra_scheduling.disruption.drift import Difference, Drift
-from dra_scheduling.disruption.execution import first_steps, is_under_way, next_steps
 from dra_scheduling.disruption.methods import Decision, consolidation
 from dra_scheduling.disruption.next_decision import next_decision
 from dra_scheduling.disruption.replacement_pods import Successors
 from dra_scheduling.disruption.simulate_scheduling import Move, Stuck, WhatIf, WhatIfOptions, simulate_without
+from dra_scheduling.disruption.view import DisruptionView
 
 __all__ = [
     "AbandonDecision",

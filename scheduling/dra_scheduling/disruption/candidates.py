@@ -9,8 +9,8 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_of
-from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.protection import gang_protection, is_protected, pod_protection
+from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
@@ -18,7 +18,7 @@ from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT, INITIALIZED, is_own
-from dra_scheduling.provisioning.gangs.waiting_gangs import awaits_nodes, gang_of
+from dra_scheduling.provisioning.gangs.waiting import awaits_nodes, gang_of
 
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 PRIORITY_SCALE = 2.0**25

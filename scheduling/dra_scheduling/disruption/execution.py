@@ -1,30 +1,22 @@
 """Derives the next steps of a disruption from the API objects alone, so that it resumes after a crash.
 
-What stands in for a node is made first. Then the node says that it goes, takes no pods any more, waits until everything
-that stands in for it is initialized, and is looked at once more. Only then is its NodeClaim deleted.
+Every step is one write, which is idempotent and independent of earlier ones.
 """
 
 from collections.abc import Iterator
+
+import msgspec
 
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import awaited_use, cannot_be_moved, is_being_bound_to, still_replaced
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, as_replacement, record_of
-from dra_scheduling.disruption.disruption_steps import (
-    AbandonDecision,
-    Close,
-    Create,
-    MarkNodeClaim,
-    Remove,
-    Reopen,
-    Step,
-)
-from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, Decision
 from dra_scheduling.disruption.next_decision import expired
 from dra_scheduling.disruption.protection import is_protected
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
+from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
@@ -41,6 +33,60 @@ PAUSE_SECONDS = 300.0
 """So long a node is left alone after that."""
 WRITING_SECONDS = 60.0
 """After so long a replacement whose nodes do not say that they go is one that was given up half-way."""
+
+
+class Create(msgspec.Struct, frozen=True, kw_only=True):
+    """A NodeClaim is to be made that stands in for others."""
+
+    claim: NodeClaim
+
+
+class MarkNodeClaim(msgspec.Struct, frozen=True, kw_only=True):
+    """The NodeClaim is to say that it goes; `notice` is for people."""
+
+    claim: NodeClaim
+    record: DecisionRecord
+    notice: str
+
+
+class Close(msgspec.Struct, frozen=True, kw_only=True):
+    """The node is to take no pods any more."""
+
+    node: str
+    uid: str
+
+
+class Reopen(msgspec.Struct, frozen=True, kw_only=True):
+    """The node is to take pods again."""
+
+    node: str
+    uid: str
+
+
+class AbandonDecision(msgspec.Struct, frozen=True, kw_only=True):
+    """The NodeClaim is not to go after all, nor be tried again before `retry_after` (RFC 3339, UTC)."""
+
+    claim: NodeClaim
+    retry_after: str
+    notice: str
+
+
+class Remove(msgspec.Struct, frozen=True, kw_only=True):
+    """The NodeClaim is to be deleted."""
+
+    claim: NodeClaim
+    reason: str
+    notice: str
+
+
+class Stay(msgspec.Struct, frozen=True, kw_only=True):
+    """Nothing is to be written but a `notice` for people: why the node of the NodeClaim does not go."""
+
+    claim: NodeClaim
+    notice: str
+
+
+Step = Create | MarkNodeClaim | Close | Reopen | AbandonDecision | Remove | Stay
 
 
 def first_steps(decision: Decision, now: str) -> tuple[Step, ...]:

@@ -9,11 +9,11 @@ from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
-from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.drift import Drift
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
 from dra_scheduling.disruption.prices import keep_cheaper, price_of
 from dra_scheduling.disruption.simulate_scheduling import SchedulingSimulation, WhatIfOptions, simulation
+from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 
 EMPTY = "Empty"

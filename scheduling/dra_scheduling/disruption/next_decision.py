@@ -6,7 +6,6 @@ from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, survey
-from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.methods import (
     Decision,
     Search,
@@ -18,6 +17,7 @@ from dra_scheduling.disruption.methods import (
 )
 from dra_scheduling.disruption.nodepool_budgets import tallies
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes
+from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.nodeclaims.conditions_and_steps import is_own
 

@@ -1,10 +1,14 @@
-"""Whether the Eviction API lets pods go. Source: `pkg/registry/core/pod/storage/eviction.go` of Kubernetes."""
+"""Whether PodDisruptionBudgets allow an eviction, for the removal of nodes and for preemption alike.
+
+Source: `pkg/registry/core/pod/storage/eviction.go` of Kubernetes.
+"""
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import ALWAYS_ALLOW, PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
@@ -87,6 +91,15 @@ class PodBudgets:
             promised = sum(is_covered(pod, budget) and takes_disruption(pod, budget) for pod in self._promised)
             self._left[key] = _allowed(budget) - promised
         return self._left[key]
+
+
+def budgets_left(cluster: Cluster) -> PodBudgets:
+    """Return the budgets as they will be once the victims of all promises are evicted.
+
+    These are read only when needed, so ask while nobody is evicted by trial.
+    """
+    at = cluster.placements
+    return PodBudgets(cluster.budgets, filter(None, map(at.pod_with, at.plans.victims)))
 
 
 def _allowed(budget: PodDisruptionBudget) -> int:

@@ -5,7 +5,7 @@ import msgspec
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.candidates import SETTLING_SECONDS
-from dra_scheduling.disruption.disruption_view import DisruptionView
+from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod

@@ -13,8 +13,8 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.prices import price_of
+from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
@@ -22,7 +22,7 @@ from dra_scheduling.provisioning import PlanOptions
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import PlanContext, PlannedNode
 from dra_scheduling.provisioning.planner import Planner, planning_order
-from dra_scheduling.provisioning.provisioning_result import Nomination
+from dra_scheduling.provisioning.result import Nomination
 
 
 class WhatIfOptions(msgspec.Struct, frozen=True, kw_only=True):

@@ -4,10 +4,10 @@ from collections.abc import Mapping
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_outcomes import Allocated, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.outcomes import Allocated, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.allocation.solver.search_reporter import Reporter
+from dra_scheduling.allocation.solver.reporter import Reporter
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices, NodeHost

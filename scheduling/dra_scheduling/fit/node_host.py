@@ -5,13 +5,13 @@ from typing import Self
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_outcomes import Allocated, Answer, Chosen, Exhausted, Impossible
-from dra_scheduling.allocation.allocation_refusals import out_of_time
 from dra_scheduling.allocation.allocator import allocate, fulfil, known_answer, survey
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.node_answers import NodeAnswers
+from dra_scheduling.allocation.outcomes import Allocated, Answer, Chosen, Exhausted, Impossible
+from dra_scheduling.allocation.refusals import out_of_time
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.allocation.solver.search_reporter import Reporter
+from dra_scheduling.allocation.solver.reporter import Reporter
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import PODS, Resources
 from dra_scheduling.devices import PoolIndex

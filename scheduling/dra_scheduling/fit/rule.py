@@ -30,7 +30,7 @@ from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.topology.domains import Domains, DomainScore
-from dra_scheduling.volumes.volume_book import VolumeBook
+from dra_scheduling.volumes.book import VolumeBook
 
 Prepared = TypeVar("Prepared")
 """What a rule found out once for a class of pods."""

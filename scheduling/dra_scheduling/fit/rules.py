@@ -42,7 +42,7 @@ from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.topology.cluster_topology import ClusterTopology
-from dra_scheduling.volumes.volume_book import VolumeBook
+from dra_scheduling.volumes.book import VolumeBook
 
 NODE_RULES: tuple[Rule[Any], ...] = (
     NodeInitialized(),

@@ -8,9 +8,9 @@ Later alternatives of `firstAvailable` come up when earlier ones lack devices.
 from collections import deque
 from collections.abc import Container, Hashable, Iterator
 
-from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted
 from dra_scheduling.allocation.allocator import written
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.outcomes import Chosen, Exhausted
 from dra_scheduling.allocation.prioritized_list import ATTEMPT_COST, choose
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal

@@ -7,10 +7,10 @@ from bisect import bisect_left
 from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
-from dra_scheduling.allocation.allocation_outcomes import Impossible
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ConstraintKind
+from dra_scheduling.allocation.outcomes import Impossible
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.cluster import Cluster

@@ -7,7 +7,7 @@ import msgspec
 from dra_scheduling.devices.attributes import values_of
 from dra_scheduling.instancetypes.device_checks import MOST_NAMED_VALUES, is_qualified_name, qualified
 from dra_scheduling.instancetypes.device_groups import INDEX, DriverPool, at_index
-from dra_scheduling.instancetypes.instance_type_faults import Findings
+from dra_scheduling.instancetypes.faults import Findings
 from dra_scheduling.model.crds.instancetypes import AttributeBinding, BoundDevices, InstanceDevices
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.slices import Device, DeviceAttribute

@@ -1,17 +1,25 @@
-"""Validates the devices of an InstanceType beyond its schema."""
+"""Validates the devices of an InstanceType beyond its schema, by the rules that the API server has for slices."""
 
 import re
 from collections.abc import Iterator, Mapping
 
+from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN
 from dra_scheduling.basics.resources import PODS
+from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.extended_resources.resource_names import is_extended_name
-from dra_scheduling.instancetypes.binding_conditions import check_binding_conditions
-from dra_scheduling.instancetypes.consumable_capacity import check_policies
 from dra_scheduling.instancetypes.device_groups import INDEX, at_index
-from dra_scheduling.instancetypes.instance_type_faults import Findings
-from dra_scheduling.instancetypes.node_allocatable_resources import check_node_resources
+from dra_scheduling.instancetypes.faults import Findings
 from dra_scheduling.model.crds.instancetypes import DeviceGroup, InstanceDevices
-from dra_scheduling.model.slices import Counter, DeviceCounterConsumption
+from dra_scheduling.model.slices import (
+    CapacityRange,
+    CapacityRequestPolicy,
+    Counter,
+    Device,
+    DeviceCapacity,
+    DeviceCounterConsumption,
+    NodeAllocatableMapping,
+    NodeAllocatableResource,
+)
 from kube_cel.quantity import Quantity
 
 MOST_DEVICES = 2048
@@ -26,10 +34,14 @@ IDENTIFIER = re.compile(r"[A-Za-z_][A-Za-z0-9_]{0,31}")
 
 Names = dict[tuple[str, str], str]
 Counters = dict[tuple[str, str], Mapping[str, Counter]]
+FieldFaults = Iterator[tuple[str, str]]
+MOST_CONDITIONS = 4
+CONDITION = re.compile(rf"({DNS_SUBDOMAIN.pattern}/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?")
+LONGEST_CONDITION = 316
 
 
 def check_devices(devices: InstanceDevices, findings: Findings) -> None:
-    """Note what no driver could publish. Where nothing is noted, the devices can be told one by one."""
+    """Note what no driver could publish. Where nothing is noted, the devices can be expanded one by one."""
     counts = [*(group.count for group in devices.groups), *(sets.count for sets in devices.shared_counters)]
     total = sum(count for count in counts if count > 0)
     if total > MOST_DEVICES:
@@ -162,3 +174,120 @@ def is_qualified_name(name: str) -> bool:
 def qualified(name: str, driver: str) -> str:
     """Return the attribute's name with its domain, which is the driver where none is written."""
     return name if "/" in name else f"{driver}/{name}"
+
+
+def check_binding_conditions(group: DeviceGroup | Device, path: str, findings: Findings) -> None:
+    """Note conditions that no driver could publish; those of success and of failure go together."""
+    ready, failed = group.binding_conditions, group.binding_failure_conditions
+    _check_condition_names(ready, f"{path}.bindingConditions", findings)
+    _check_condition_names(failed, f"{path}.bindingFailureConditions", findings)
+    if bool(ready) != bool(failed):
+        lacking = "bindingFailureConditions" if ready else "bindingConditions"
+        findings.fault(f"{path}.{lacking}", "there are none, expected some of both kinds")
+    for number, name in enumerate(failed):
+        if name in ready:
+            findings.fault(f"{path}.bindingFailureConditions[{number}]", f"{name} is one of bindingConditions already")
+
+
+def _check_condition_names(names: tuple[str, ...], path: str, findings: Findings) -> None:
+    if len(names) > MOST_CONDITIONS:
+        findings.fault(path, f"{len(names)} conditions, expected {MOST_CONDITIONS} at most")
+    for number, name in enumerate(names):
+        if len(name) > LONGEST_CONDITION or CONDITION.fullmatch(name) is None:
+            findings.fault(f"{path}[{number}]", f"{name!r} is no condition, expected one such as example.com/attached")
+        if name in names[:number]:
+            findings.fault(f"{path}[{number}]", f"{name} is there twice")
+
+
+def check_node_resources(group: DeviceGroup, path: str, findings: Findings) -> None:
+    """Note resources that nodes do not offer themselves, and amounts that nobody could compute."""
+    for name, resource in group.node_allocatable_resources.items():
+        where = f'{path}["{name}"]'
+        if is_extended_name(name):
+            findings.fault(where, "is no resource that nodes offer themselves, expected one such as cpu")
+        if resource.mapping is None and resource.overhead is None:
+            findings.fault(where, "expected mapping or overhead")
+        if resource.mapping is not None:
+            _check_mapping(group, resource.mapping, f"{where}.mapping", findings)
+        for field, amount in _amounts(resource).items():
+            if amount is not None and amount.nano < 0:
+                findings.fault(f"{where}.{field}", f"is {amount}, expected 0 or more")
+
+
+def _check_mapping(group: DeviceGroup, mapping: NodeAllocatableMapping, path: str, findings: Findings) -> None:
+    if bool(mapping.capacity_key) == (mapping.device_multiplier is not None):
+        findings.fault(path, "expected either capacityKey or deviceMultiplier")
+    if mapping.capacity_multiplier is not None and not mapping.capacity_key:
+        findings.fault(f"{path}.capacityMultiplier", "means nothing without capacityKey")
+    if not mapping.capacity_key:
+        return
+    if full_name(mapping.capacity_key, group.driver) not in {full_name(name, group.driver) for name in group.capacity}:
+        findings.fault(f"{path}.capacityKey", f"the devices have no capacity {mapping.capacity_key}")
+    if not group.allow_multiple_allocations:
+        findings.fault(f"{path}.capacityKey", "nothing is consumed without allowMultipleAllocations")
+
+
+def _amounts(resource: NodeAllocatableResource) -> Mapping[str, Quantity | None]:
+    found: dict[str, Quantity | None] = {}
+    if resource.mapping is not None:
+        found["mapping.capacityMultiplier"] = resource.mapping.capacity_multiplier
+        found["mapping.deviceMultiplier"] = resource.mapping.device_multiplier
+    if resource.overhead is not None:
+        found["overhead.perPod"] = resource.overhead.per_pod
+        found["overhead.perContainer"] = resource.overhead.per_container
+    return found
+
+
+def check_policies(capacity: Mapping[str, DeviceCapacity], path: str, findings: Findings) -> None:
+    """Note request policies with which no driver could publish its devices (KEP-5075)."""
+    for name, one in capacity.items():
+        if one.request_policy is not None:
+            for field, message in _policy_faults(one.request_policy, one.value):
+                findings.fault(f'{path}["{name}"].requestPolicy{field}', message)
+
+
+def _policy_faults(policy: CapacityRequestPolicy, whole: Quantity) -> FieldFaults:
+    values, span, default = policy.valid_values, policy.valid_range, policy.default
+    if values and span is not None:
+        yield "", "expected validValues or validRange, not both"
+    elif default is None:
+        if values or span is not None:
+            yield ".default", "expected an amount, since validValues or validRange is given"
+    elif values:
+        yield from _value_faults(values, default, whole)
+    elif span is not None:
+        yield from _range_faults(span, default, whole)
+
+
+def _value_faults(values: tuple[Quantity, ...], default: Quantity, whole: Quantity) -> FieldFaults:
+    for number, value in enumerate(values):
+        if value > whole:
+            yield f".validValues[{number}]", f"{value} is more than the capacity of {whole}"
+        if number and value <= values[number - 1]:
+            yield f".validValues[{number}]", f"expected more than {values[number - 1]}, got {value}"
+    if default not in values:
+        yield ".default", f"{default} is not one of validValues"
+
+
+def _range_faults(span: CapacityRange, default: Quantity, whole: Quantity) -> FieldFaults:
+    if span.min > whole:
+        yield ".validRange.min", f"{span.min} is more than the capacity of {whole}"
+    if span.max is not None and span.max > whole:
+        yield ".validRange.max", f"{span.max} is more than the capacity of {whole}"
+    if span.max is not None and span.max < span.min:
+        yield ".validRange.max", f"{span.max} is less than min, which is {span.min}"
+    if default < span.min or (span.max is not None and default > span.max):
+        yield ".default", f"{default} is outside of validRange"
+    if span.step is not None:
+        yield from ((".validRange.step", message) for message in _step_faults(span, span.step, default, whole))
+
+
+def _step_faults(span: CapacityRange, step: Quantity, default: Quantity, whole: Quantity) -> Iterator[str]:
+    if step.nano <= 0:
+        yield f"expected more than 0, got {step}"
+        return
+    if span.min.nano + step.nano > whole.nano:
+        yield f"one step of {step} from {span.min} is more than the capacity of {whole}"
+    for name, amount in (("default", default), ("max", span.max)):
+        if amount is not None and (amount.nano - span.min.nano) % step.nano:
+            yield f"{name} is {amount}, no multiple of {step} from {span.min}"

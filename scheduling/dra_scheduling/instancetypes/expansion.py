@@ -14,7 +14,7 @@ from dra_scheduling.basics.times import duration_of
 from dra_scheduling.instancetypes.bound_attributes import BoundAttribute, bound_attributes
 from dra_scheduling.instancetypes.device_checks import check_amounts, check_devices, check_whole
 from dra_scheduling.instancetypes.device_groups import DriverPool, pools_of
-from dra_scheduling.instancetypes.instance_type_faults import Findings, InstanceTypeFault
+from dra_scheduling.instancetypes.faults import Findings, InstanceTypeFault
 from dra_scheduling.instancetypes.offerings import (
     certain_labels,
     offering_requirements,

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL, Requirement, Requirements, under_present_name
-from dra_scheduling.instancetypes.instance_type_faults import Findings
+from dra_scheduling.instancetypes.faults import Findings
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, InstanceOffering, InstanceTypeSpec
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from kube_cel.quantity import Quantity

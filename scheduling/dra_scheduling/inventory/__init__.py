@@ -2,7 +2,7 @@
 
 from dra_scheduling.inventory.inventory import Inventory, InventoryObject
 from dra_scheduling.inventory.machine import Machine, MachineOffering
-from dra_scheduling.inventory.machines import MachineTable
+from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate
 from dra_scheduling.inventory.nominations import Nominee, nominees_of, place_in, requested_drivers
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.instancetypes.expansion import NOWHERE
 from dra_scheduling.inventory.machine import Machine, MachineOffering
-from dra_scheduling.inventory.machines import MachineTable
+from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 

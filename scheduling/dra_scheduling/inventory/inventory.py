@@ -15,7 +15,7 @@ from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, reque
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.known_daemonsets import DaemonSets
 from dra_scheduling.inventory.machine import Machine, machine_of
-from dra_scheduling.inventory.machines import MachineTable
+from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.inventory.nominations import (
@@ -23,7 +23,6 @@ from dra_scheduling.inventory.nominations import (
     nominees_of,
     with_nominees,
 )
-from dra_scheduling.inventory.tainted_devices import TaintedDevices
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -32,9 +31,40 @@ from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.template_devices import AttributeBindings
+from dra_scheduling.template_devices import AttributeBindings, DeviceHostType, TemplateDevices
 
 InventoryObject = NodePool | InstanceType | NodeClaim | DaemonSet | ResourceClaimTemplate
+
+
+class TaintedDevices:
+    """The devices of instance types with the taints of DeviceTaintRules. Types with equal devices stay equal."""
+
+    __slots__ = ("_kept", "_rules")
+
+    def __init__(self) -> None:
+        self._rules: tuple[DeviceTaintRule, ...] = ()
+        self._kept: dict[TemplateDevices, TemplateDevices] = {}
+
+    def follow(self, rules: tuple[DeviceTaintRule, ...]) -> bool:
+        """Let these rules hold and no others; return whether that is news."""
+        is_new = _content(rules) != _content(self._rules)
+        self._rules = rules
+        if is_new:
+            self._kept.clear()
+        return is_new
+
+    def of(self, host: DeviceHostType) -> DeviceHostType:
+        """Return the type with its devices tainted."""
+        if not self._rules or not host.devices.pools:
+            return host
+        found = self._kept.get(host.devices)
+        if found is None:
+            found = self._kept[host.devices] = host.devices.tainted(self._rules)
+        return replace(host, devices=found)
+
+    def forget(self) -> None:
+        """Keep nothing of types that may be gone."""
+        self._kept.clear()
 
 
 class Inventory:
@@ -417,3 +447,7 @@ def _take_out(names: dict[str, dict[str, None]], key: str, name: str) -> None:
 def _with_decided(known: NodeClaim, decided: NodeClaim) -> NodeClaim:
     """Return the NodeClaim as the API has it, with the pods that it was decided to take since."""
     return with_nominees(known, nominees_of(decided), decided.metadata.annotations.get(REQUESTED_DRIVERS, ""))
+
+
+def _content(rules: tuple[DeviceTaintRule, ...]) -> list[tuple[str, object]]:
+    return [(one.metadata.name, one.spec) for one in rules]

@@ -10,18 +10,20 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster.served_nodes import awaited_resources
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory.delegation import REQUESTED_RESOURCES, listed_in
 from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import INITIALIZED_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     DRIVERS_TAINT,
     INITIALIZED,
     LAUNCHED,
     REGISTERED,
     ChangeNode,
+    ChangeStatus,
     ChangeType,
     Delete,
     Notice,
@@ -41,7 +43,8 @@ from dra_scheduling.nodeclaims.launch_failures import (
     launch_answer,
     succeeded,
 )
-from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, NodeClaimSituation, gate_begins
+from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, Deadlines, NodeClaimSituation, gate_begins
+from dra_scheduling.nodeclaims.termination import is_tied_to_node
 
 KARPENTER_REGISTRATION_SECONDS = 900.0
 """So long after its creation Karpenter deletes a NodeClaim without a node."""
@@ -53,6 +56,7 @@ REFUSED = Condition(
     reason="LaunchFailed",
     message="Karpenter deleted the NodeClaim, as it does on insufficient capacity; the NodeClaim's Events say why",
 )
+SERVED_BY_DRA = "ServedByDRA"
 
 
 def gate_step(at: NodeClaimSituation) -> Step:
@@ -183,3 +187,35 @@ def _outcome(at: NodeClaimSituation, node: Node) -> ChangeType | None:
         elif said is not None:
             found.append(succeeded(at.instance_type, at.claim, Failure.DEVICES))
     return next(filter(None, found), None)
+
+
+def finishing_step(at: NodeClaimSituation, pods: Iterable[Pod], *, was_used: bool) -> Step | None:
+    """Return the next write that initializes an empty node whose extended resource DRA serves; None for other nodes.
+
+    Karpenter never removes a node that is not initialized. Finished earlier, the node would seem to lack the resource:
+    Karpenter would launch another one for its pending pods, or try to replace it.
+
+    `pods` are those on the node. `was_used` says that a pod has had the resource on it. Otherwise a device plugin may
+    still come, or the rest of a gang, so the node is left as it is until the gate's deadline.
+    """
+    claim, node = at.claim, at.nodes[0]
+    said = claim.condition(INITIALIZED)
+    if said is not None and said.reason == SERVED_BY_DRA and node.is_being_set_up:
+        return ChangeNode(name=node.name, uid=node.metadata.uid, labels={INITIALIZED_LABEL: "true"})
+    awaited = awaited_resources(claim, node)
+    if not awaited or not all(pod.is_finished or is_tied_to_node(pod) for pod in pods):
+        return None
+    if not was_used:
+        if all(gate_reason((driver,), node.name, at.slices) for driver in at.slices.drivers(node.name)):
+            return None
+        deadline = gate_begins(claim, node) + (at.deadlines.gate or Deadlines().gate)
+        if not at.is_over(deadline):
+            return Wait(until=time_of(deadline))
+    message = f"node {node.name} is empty, and has DRA devices instead of {', '.join(awaited)} in allocatable"
+    done = Condition(
+        type=INITIALIZED, status="True", reason=SERVED_BY_DRA, message=message, last_transition_time=at.now
+    )
+    return ChangeStatus(
+        status=replace(claim.status, conditions=with_condition(claim.status.conditions, done)),
+        notices=(Notice(reason=SERVED_BY_DRA, message=message, is_warning=False),),
+    )

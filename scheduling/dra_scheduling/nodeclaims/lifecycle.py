@@ -10,16 +10,17 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.requirements import REGION_LABEL, ZONE_LABEL
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory.nodepool_validation import requirement_faults
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
-from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import REGISTERED_LABEL, Node
-from dra_scheduling.nodeclaims.cloud_labels import CLOUD_LABELS, label_mismatch
+from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, OPERATING_SYSTEM
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     DEVICES_AS_PROMISED,
     DRIVERS_TAINT,
@@ -58,6 +59,8 @@ from dra_scheduling.nodeclaims.nodepool_status import validation
 NOT_FOUND = "NodeNotFound"
 SEVERAL = "MultipleNodesFound"
 COUNTING_SECONDS = 600.0
+CLOUD_LABELS = (INSTANCE_TYPE_LABEL, ZONE_LABEL, REGION_LABEL, ARCHITECTURE, OPERATING_SYSTEM)
+"""Cloud and kubelet know these better than the NodeClaim, which has them from an InstanceType."""
 
 
 class Deadlines(msgspec.Struct, frozen=True, kw_only=True):
@@ -334,6 +337,20 @@ def _readiness(conditions: tuple[Condition, ...]) -> Condition:
 
 def _has(node: Node, taint: Taint) -> bool:
     return any((one.key, one.effect) == (taint.key, taint.effect) for one in node.spec.taints)
+
+
+def label_mismatch(claim: NodeClaim, node: Node) -> Condition | None:
+    """Return the condition that says where the node is not what was launched, None where it is."""
+    promised, there = claim.metadata.labels, node.metadata.labels
+    parts = [
+        f"{key}={there[key]} instead of {promised[key]}"
+        for key in CLOUD_LABELS
+        if key in promised and key in there and promised[key] != there[key]
+    ]
+    if not parts:
+        return None
+    message = f"node {node.name} has {' and '.join(parts)}: correct the InstanceType, or what its offering launches"
+    return Condition(type=LABELS_AS_PROMISED, status="False", reason="LabelsDiffer", message=message)
 
 
 keep_old_names(__name__)

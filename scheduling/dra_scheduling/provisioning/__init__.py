@@ -9,7 +9,7 @@ from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import (
     was_never_launched,
 )
 from dra_scheduling.provisioning.planner import PlanOptions, plan, plan_in_steps, provision
-from dra_scheduling.provisioning.provisioning_result import Nomination, ProvisioningResult
+from dra_scheduling.provisioning.result import Nomination, ProvisioningResult
 
 __all__ = [
     "Nomination",

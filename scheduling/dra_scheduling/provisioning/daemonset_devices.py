@@ -17,7 +17,7 @@ from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodResourceClaim
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec
+from dra_scheduling.provisioning.hosts.spec import HostSpec
 from dra_scheduling.provisioning.node_allocatable_resources import NodeResourceLookup, beyond
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.node_state import DAEMON_SET

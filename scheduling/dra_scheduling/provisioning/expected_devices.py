@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_refusals import ANY_DEVICE_CHANGE
+from dra_scheduling.allocation.refusals import ANY_DEVICE_CHANGE
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.statement import Statement

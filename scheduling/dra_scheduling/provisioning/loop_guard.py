@@ -18,8 +18,8 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
-from dra_scheduling.provisioning.gangs.waiting_gangs import gang_of
-from dra_scheduling.provisioning.hosts.evaluate_host import evaluate_host
+from dra_scheduling.provisioning.gangs.waiting import gang_of
+from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised, unused_nodes_for
 from dra_scheduling.provisioning.pending_pod import PendingPod

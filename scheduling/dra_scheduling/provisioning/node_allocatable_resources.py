@@ -16,7 +16,7 @@ from dra_scheduling.inventory.machine import Machine
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.slices import Device
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec
+from dra_scheduling.provisioning.hosts.spec import HostSpec
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.template_devices import Allotment, DeviceUse, TemplateAllocator, TemplateDevices
 from kube_cel.quantity import Quantity

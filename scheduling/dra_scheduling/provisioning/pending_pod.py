@@ -30,8 +30,7 @@ from dra_scheduling.model.claims import (
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.pod_requirements import Variant, variants
-from dra_scheduling.provisioning.topology.preferred_terms import preferred_terms
+from dra_scheduling.provisioning.pod_requirements import Variant, preferred_terms, variants
 from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)

@@ -24,15 +24,15 @@ from dra_scheduling.inventory.machine_room import MachineRoom
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.daemonset_devices import DaemonSetDevices, Reserved
-from dra_scheduling.provisioning.hosts.host_labels import HostLabels
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin, PlannedHost
+from dra_scheduling.provisioning.hosts.labels import HostLabels
+from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin, PlannedHost
 from dra_scheduling.provisioning.node_allocatable_resources import NodeResourceLookup
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.template_devices import Allotment, TemplateAllocator
-from dra_scheduling.volumes.volume_book import VolumeBook
+from dra_scheduling.volumes.book import VolumeBook
 
 
 class PlanEffort:

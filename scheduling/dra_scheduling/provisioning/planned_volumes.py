@@ -23,15 +23,15 @@ from dra_scheduling.fit.plugins.volume_restrictions import WantedDisks, restrict
 from dra_scheduling.fit.plugins.volume_zone import volume_zones, zone_refusal
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.hosts.host_labels import ALIASES, ZONE_ALIASES, sample_labels, with_aliases
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin
+from dra_scheduling.provisioning.hosts.labels import ALIASES, ZONE_ALIASES, sample_labels, with_aliases
+from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.pod_requirements import MAX_VARIANTS
 from dra_scheduling.state.assignments import VolumeUse
+from dra_scheduling.volumes.book import VolumeBook
+from dra_scheduling.volumes.matching import VolumeMatch, VolumeSite, bindings_of, find_bindings, match_volumes
 from dra_scheduling.volumes.pod_volumes import DelayedClaim, PodVolumes, pod_volumes, volume_refusal, volume_title
 from dra_scheduling.volumes.segment_offers import SegmentOffer, classes_of, offers_of
-from dra_scheduling.volumes.volume_book import VolumeBook
-from dra_scheduling.volumes.volume_matching import VolumeMatch, VolumeSite, bindings_of, find_bindings, match_volumes
-from dra_scheduling.volumes.volume_topology import Access, Labels, access_text
+from dra_scheduling.volumes.topology import Access, Labels, access_text
 
 Narrowing = tuple[Requirement, ...]
 

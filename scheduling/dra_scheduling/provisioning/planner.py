@@ -25,36 +25,34 @@ from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.cheaper_nodes import Joined, Parts, cheaper_parts, price_of
-from dra_scheduling.provisioning.delegated_nodeclaims import delegated
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
-from dra_scheduling.provisioning.gangs.gang_domains import NEW_HOST, Confinement
-from dra_scheduling.provisioning.gangs.gang_plan import NOT_ON_ONE_NODE, GangPlan
-from dra_scheduling.provisioning.gangs.waiting_gangs import by_priority, early_members, gang_of, gangs_of
-from dra_scheduling.provisioning.hosts.existing_hosts import Hosts
+from dra_scheduling.provisioning.gangs.domains import NEW_HOST, Confinement
+from dra_scheduling.provisioning.gangs.plan import NOT_ON_ONE_NODE, GangPlan
+from dra_scheduling.provisioning.gangs.waiting import by_priority, early_members, gang_of, gangs_of
+from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, KnownHosts
 from dra_scheduling.provisioning.hosts.existing_nodes import ExistingNodes
-from dra_scheduling.provisioning.hosts.host_labels import HostLabels
-from dra_scheduling.provisioning.hosts.host_spec import Origin
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
-from dra_scheduling.provisioning.hosts.known_hosts import KnownHosts
-from dra_scheduling.provisioning.hosts.merge_refusals import NODE_POOL, RefusalSource, TriedHosts
+from dra_scheduling.provisioning.hosts.labels import HostLabels
 from dra_scheduling.provisioning.hosts.new_hosts import FOR_KARPENTER, LIMIT_REACHED, NewHosts
+from dra_scheduling.provisioning.hosts.refusals import NODE_POOL, RefusalSource, TriedHosts
+from dra_scheduling.provisioning.hosts.spec import Origin
 from dra_scheduling.provisioning.loop_guard import awaits_tainted_node, would_repeat_failure
-from dra_scheduling.provisioning.nodeclaim_builder import extended, nodeclaim_of
+from dra_scheduling.provisioning.nodeclaim_builder import delegated, extended, nodeclaim_of
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
-from dra_scheduling.provisioning.planned_charges import within_limits
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
-from dra_scheduling.provisioning.provisioning_result import (
+from dra_scheduling.provisioning.queue_limits import within_limits
+from dra_scheduling.provisioning.result import (
     Nomination,
     ProvisioningResult,
     pools_without_nodes,
     unplaced,
     unusable_pools,
 )
-from dra_scheduling.provisioning.topology.plan_rounds import Rounds, Verdict, Verdicts
 from dra_scheduling.provisioning.topology.plan_topology import PoolDomains
 from dra_scheduling.provisioning.topology.planned_terms import BLOCKS_PLANNED_POD
+from dra_scheduling.provisioning.topology.rounds import Rounds, Verdict, Verdicts
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 from dra_scheduling.volumes.pod_volumes import with_claim_names
 

@@ -6,14 +6,19 @@ weights of those that are held is as large as it can be, which is how kube-sched
 
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import combinations, product
+from typing import NamedTuple
 
 import msgspec
 
 from dra_scheduling.basics.requirements import Requirement, merged, on_new_nodes, term_matches
+from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
+from dra_scheduling.fit.plugins.pod_topology_spread import SpreadDomains
+from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.node_selectors import NodeSelectorTerm, PreferredSchedulingTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.topology.preferred_terms import PreferredDomains
+from dra_scheduling.topology.domain_counts import SelectedPods
 from dra_scheduling.topology.domains import Domains
+from dra_scheduling.topology.pod_terms import terms_of
 
 MAX_VARIANTS = 32
 """So many are tried at most, unless more terms than that are required."""
@@ -22,6 +27,15 @@ WEIGHED = 4
 
 Terms = tuple[NodeSelectorTerm, ...]
 Held = tuple[NodeSelectorTerm | Domains, ...]
+SOFT_SPREAD_WEIGHT = 100
+"""A soft constraint has no weight in the API. It counts like the heaviest preference."""
+
+
+class PreferredDomains(NamedTuple):
+    """A preference for some domains, with a weight from 1 to 100."""
+
+    weight: int
+    preference: Domains
 
 
 class Variant(msgspec.Struct, frozen=True, kw_only=True):
@@ -84,3 +98,18 @@ def _variant(held: Held) -> Variant:
             return Variant(requirements=None, terms=terms, preferred=preferred)
         found += demanded
     return Variant(requirements=merged(found), terms=terms, preferred=preferred)
+
+
+def preferred_terms(pod_class: PodClass) -> Iterator[PreferredDomains]:
+    """Yield the pod's preferences. The system's default spread is left out: it would pin the zone of most nodes."""
+    pod, topology = pod_class.pod, pod_class.view.topology
+    for term in terms_of(pod).preferred:
+        if term.weight > 0:
+            yield PreferredDomains(term.weight, AffinityDomains(topology, term.key, pod, (term,)))
+        else:
+            yield PreferredDomains(
+                -term.weight, AntiAffinityDomains(topology, term.key, SelectedPods.of_affinity(term))
+            )
+    if pod.spec.topology_spread_constraints or topology.args.default_constraints:
+        soft = topology.spread_of(pod).soft_spread
+        yield from (PreferredDomains(SOFT_SPREAD_WEIGHT, SpreadDomains(topology, one, soft, pod_class)) for one in soft)

@@ -7,8 +7,7 @@ from math import inf
 import msgspec
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.allocation.deadline import IsLate, never
-from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.allocation.search_budget import IsLate, SearchBudget, never
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.victims.consolidation import Consolidate, may_move

@@ -8,18 +8,18 @@ from math import inf
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.gangs.node_counts import NodeCounter
+from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
-from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms
-from dra_scheduling.victims.search.spare_devices import SpareDevices
 from dra_scheduling.victims.units import Cost, Unit, occupants_of
 
 GAINED_SECONDS = 3_600.0
@@ -30,6 +30,42 @@ TOO_DEAR = Refusal(
     reason="NoVictims", message="a move would lose more work than it gains", wake=ClusterEvent.ROOM, found=-1
 )
 STUCK = Refusal(reason="NoVictims", message="too few pods have another place", wake=ClusterEvent.ROOM, found=-1)
+
+
+class SpareDevices:
+    """The most devices that each node could give, which rules out moves before anything is placed by trial.
+
+    It is any number where devices are shared, partitioned or attached.
+    """
+
+    def __init__(self, occupants: Occupants) -> None:
+        self._occupants = occupants
+        self._on: dict[str, float] = occupants.table(SpareDevices)
+        for node in occupants.on.keys() - self._on.keys() if len(self._on) < len(occupants.on) else ():
+            self._on[node] = self._count(node)
+        self._most = max(self._on.values(), default=0)
+        self.total = sum(self._on.values())
+
+    def may_take(self, one: Occupant, displaced_by: int) -> bool:
+        """Whether there may be devices for the pod's replacement, once a pod with so many has taken its place."""
+        return one.size <= self._most or self._on[one.node] >= displaced_by or not one.is_size_fixed
+
+    def after_moves(self, node: str, displaced_by: int) -> float:
+        """Return the most devices that the node has once every pod is gone that `may_take` allows to."""
+        pods = (one for one in self._occupants.on[node] if not one.is_leaving)
+        return self._on[node] + sum([_freed(one) for one in pods if self.may_take(one, displaced_by)])
+
+    def _count(self, node: str) -> float:
+        cluster = self._occupants.cluster
+        state = cluster.nodes[node]
+        pools = cluster.pools.on_node(state.place)
+        if node in self._occupants.shared_pools or any(one.shareable or one.profile is not NO_PROFILE for one in pools):
+            return inf
+        return (
+            sum(pool.free_devices(cluster.ledger).free.bit_count() for pool in pools)
+            + sum(max(amount, 0) for name, amount in state.free.items() if is_extended_name(name))
+            + sum(_freed(one) for one in self._occupants.on[node] if one.is_leaving)
+        )
 
 
 class Consolidate(Rights):
@@ -147,3 +183,7 @@ def _devices(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[i
     if (least := NodeCounter(cluster, classes, shared).least_need(offered)) is None:
         return 0
     return least.devices or sum(amount for name, amount in least.resources.items() if is_extended_name(name))
+
+
+def _freed(one: Occupant) -> int:
+    return sum([amount for name, amount in one.gain.items() if name == DEVICES or is_extended_name(name)])

@@ -11,12 +11,12 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.members.readiness import has_been_ready
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.budgets import budgets_left
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying

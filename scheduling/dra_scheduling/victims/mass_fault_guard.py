@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.indexed_slice import BLOCKING_EFFECTS
+from dra_scheduling.devices.taints import BLOCKING_EFFECTS
 from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.victims.settings import EvictionSettings

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.disruption.protection import stays_until
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, EVICTION_REFUSED
@@ -138,3 +139,26 @@ class Protections:
         if self._now < end:
             self.retry_at = min(self.retry_at, end)
         return self._now < end
+
+
+class Budgets:
+    """The PodDisruptionBudgets during one search, applied to victims after those of earlier promises."""
+
+    def __init__(self, occupants: Occupants) -> None:
+        self._budgets = budgets_left(occupants.cluster) if occupants.cluster.budgets else None
+
+    def is_about_to_guard(self, one: Occupant) -> bool:
+        """Whether the pod is bound and still pending, and a budget will count it once it runs."""
+        if self._budgets is None or one.pod.status.phase != "Pending":
+            return False
+        return bool(one.pod.spec.node_name and self._budgets.of(one.pod))
+
+    def violations(self, victims: Iterable[Occupant]) -> dict[Occupant, str]:
+        """Return the victims whose eviction, in this order, the API server would refuse, each with the reason."""
+        if self._budgets is None:
+            return {}
+        running = {
+            one.pod.key: one for one in victims if one.attributes.state is OccupantState.RUNNING and not one.hold
+        }
+        refusals = self._budgets.refusals(one.pod for one in running.values())
+        return {running[key]: str(refusal) for key, refusal in refusals.items()}

@@ -13,7 +13,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import CSIStorageCapacity
 from dra_scheduling.state.change_log import ChangeLog
-from dra_scheduling.volumes.volume_topology import (
+from dra_scheduling.volumes.topology import (
     Access,
     AccessingNodes,
     Labels,

@@ -12,14 +12,7 @@ from dra_scheduling.basics.requirements import BETA_REGION, BETA_ZONE, REGION_LA
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.volume_sources import InTreeSources, Volume
-from dra_scheduling.volumes.volume_topology import (
-    Access,
-    Labels,
-    is_accessible,
-    one_of,
-    volume_access,
-    zone_labels,
-)
+from dra_scheduling.volumes.topology import Access, Labels, is_accessible, one_of, volume_access, zone_labels
 
 
 class MigratedPlugin(NamedTuple):

@@ -21,15 +21,9 @@ from dra_scheduling.model.persistent_volumes import (
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import IMMEDIATE, WAIT_FOR_FIRST_CONSUMER, StorageClass
 from dra_scheduling.topology.term_faults import selector_faults
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import PLUGINS, in_tree_attachable, migrated_access
-from dra_scheduling.volumes.volume_book import VolumeBook
-from dra_scheduling.volumes.volume_topology import (
-    Access,
-    class_access,
-    is_accessible,
-    selector_access,
-    volume_access,
-)
+from dra_scheduling.volumes.topology import Access, class_access, is_accessible, selector_access, volume_access
 
 Reason = TypeVar("Reason", FoldedReason, Refusal)
 NO_CLASS = StorageClass(ObjectMeta())

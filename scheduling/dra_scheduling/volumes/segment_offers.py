@@ -5,10 +5,10 @@ from itertools import islice
 from typing import NamedTuple
 
 from dra_scheduling.model.storage import CSIStorageCapacity
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.class_supply import Segment
 from dra_scheduling.volumes.pod_volumes import DelayedClaim
-from dra_scheduling.volumes.volume_book import VolumeBook
-from dra_scheduling.volumes.volume_topology import Access, Labels
+from dra_scheduling.volumes.topology import Access, Labels
 
 FULL = 100
 MOST_COMBINED = 4

@@ -18,10 +18,9 @@ from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesWorkload
 from dra_scheduling.model.metadata.format_versions import json_problem
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, restored_decision, restored_minimums
-from dra_scheduling.wire.decode_errors import WireFault, fault_of, with_keys
+from dra_scheduling.wire.faults import WireFault, fault_of, faults, unknown_fields, with_keys
 from dra_scheduling.wire.guarded_fields import refused, with_guard, without_guard
 from dra_scheduling.wire.interning import share
-from dra_scheduling.wire.wire_faults import faults, unknown_fields
 from kube_cel.quantity import Quantity
 
 T = TypeVar("T", bound=Value)

@@ -4,7 +4,7 @@ import pytest
 
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.model.crds.nodeclaims import NodeRequirement
-from dra_scheduling.provisioning.hosts.host_refusals import conflict_refusal, values_text
+from dra_scheduling.provisioning.hosts.refusals import conflict_refusal, values_text
 
 
 @pytest.mark.parametrize(

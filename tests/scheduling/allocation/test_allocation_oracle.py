@@ -21,9 +21,9 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
-from dra_scheduling.allocation.allocation_outcomes import Allocated, Exhausted, Impossible
 from dra_scheduling.allocation.allocator import allocate
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.outcomes import Allocated, Exhausted, Impossible
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger, Source
 from dra_scheduling.model.claims import AllocationResult, ResourceClaimSpec

@@ -22,9 +22,9 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
-from dra_scheduling.allocation.allocation_outcomes import Allocated, Exhausted, Impossible
 from dra_scheduling.allocation.allocator import allocate
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.outcomes import Allocated, Exhausted, Impossible
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold
 from dra_scheduling.devices import NodePlace, PoolIndex

@@ -6,10 +6,10 @@ import pytest
 
 from dra_builders.shorthand import LABELS, Json, claim_of, classes_of, held_claims, ledger_of, slice_of, taint
 from dra_cases.case_files import load_yaml
-from dra_scheduling.allocation.allocation_outcomes import Allocated, Impossible
-from dra_scheduling.allocation.allocation_results import with_share_ids
 from dra_scheduling.allocation.allocator import allocate
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.outcomes import Allocated, Impossible
+from dra_scheduling.allocation.results import with_share_ids
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.devices import NodePlace, PoolIndex

@@ -16,10 +16,10 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
-from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.allocator import survey
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.solver.backtracking import STEPS_PER_READING
 from dra_scheduling.allocation.solver.search_space import SearchSpace

@@ -4,7 +4,7 @@ from uuid import uuid5
 
 import pytest
 
-from dra_scheduling.allocation.allocation_results import SHARE_NAMESPACE, with_share_ids
+from dra_scheduling.allocation.results import SHARE_NAMESPACE, with_share_ids
 from dra_scheduling.model.claims import AllocationResult, DeviceAllocationResult, DeviceRequestAllocationResult
 
 

@@ -9,7 +9,7 @@ from dra_builders.shorthand import Json
 from dra_cases.planning import Plan, given
 from dra_scheduling.model.claims import DeviceRequest
 from dra_scheduling.template_devices import Allotment, Denied, SearchBudget, UnfinishedSearch, within
-from dra_scheduling.template_devices.template_allocator import StaleAllotmentError
+from dra_scheduling.template_devices.allocator import StaleAllotmentError
 from dra_scheduling.wire.objects import InvalidObjectError, read_as
 
 TYPES: Json = {

@@ -15,9 +15,9 @@ from dra_builders.shorthand import Json
 from dra_cases.planning import Plan
 from dra_cases.planning import given as devices_of
 from dra_cases.sampling import sample_size
-from dra_scheduling.allocation.allocation_outcomes import Allocated
 from dra_scheduling.allocation.allocator import allocate
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.outcomes import Allocated
 from dra_scheduling.devices import NodePlace
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.template_devices import Allotment, CandidateAnswer, Denied, DeviceHost, UnfinishedSearch

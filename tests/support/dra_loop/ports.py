@@ -2,7 +2,7 @@
 
 from contextlib import AbstractContextManager, nullcontext
 
-from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 
 

@@ -4,11 +4,11 @@ import msgspec
 
 from dra_oracle.parts import Part
 from dra_oracle.world import GATES, Json, World
-from dra_scheduling.allocation.allocation_outcomes import Allocated, Exhausted
-from dra_scheduling.allocation.allocation_results import with_share_ids
 from dra_scheduling.allocation.allocator import allocate, fulfil, survey
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.outcomes import Allocated, Exhausted
+from dra_scheduling.allocation.results import with_share_ids
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices import NodePlace, PoolIndex

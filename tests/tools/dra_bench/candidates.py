@@ -36,7 +36,7 @@ from dra_scheduling.template_devices import (
     TemplateAllocator,
     TemplateDevices,
 )
-from dra_scheduling.template_devices.template_outcomes import Allotment
+from dra_scheduling.template_devices.outcomes import Allotment
 
 ABSENT = "tpu.example.com"
 CLASSES = {name: driver_class(name) for name in (GPU_DRIVER, NIC_DRIVER, ABSENT)}

@@ -13,7 +13,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, OPERATING_SYSTEM, USUAL_LABELS
 from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
-from dra_scheduling.provisioning.hosts.host_labels import with_aliases
+from dra_scheduling.provisioning.hosts.labels import with_aliases
 from dra_scheduling.wire import write_value
 
 PROVIDER = "kwok://"

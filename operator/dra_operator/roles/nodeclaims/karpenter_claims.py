@@ -16,9 +16,8 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims import NodeClaimSituation, Step, Wait, gate_step, is_own
-from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step
+from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step
 from dra_scheduling.nodeclaims.karpenter_protection import keeps_node, protection_step
-from dra_scheduling.nodeclaims.unfinished_nodes import finishing_step
 from dra_scheduling.wire import KubernetesObject, key_of
 
 

@@ -23,7 +23,7 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.disruption import ConditionInputs, Drift, deletion_reason_step, with_conditions_step
-from dra_scheduling.disruption.disruption_conditions import EVENT_SECONDS
+from dra_scheduling.disruption.conditions import EVENT_SECONDS
 from dra_scheduling.instancetypes import Expanded, expand, namesake_fault, status_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

@@ -7,7 +7,7 @@ import msgspec
 
 from dra_kube.api import Json
 from dra_kube.resources import Kind
-from dra_scheduling.instancetypes.instance_type_status import VALID as TYPE_IS_VALID
+from dra_scheduling.instancetypes.status import VALID as TYPE_IS_VALID
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.nodeclaims.conditions_and_steps import READY

@@ -7,7 +7,7 @@ from typing import TypeVar
 from dra_operator.host import HOST
 from dra_operator.logs import log
 from dra_operator.metrics import BACKGROUND_SEARCHES
-from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.cycle.events import SearchEnded
 from dra_scheduling.cycle.search_results import BackgroundResult
 

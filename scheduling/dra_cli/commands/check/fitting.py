@@ -38,10 +38,9 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.pods import Node, Pod, PodSpec
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.provisioning.hosts.host_refusals import most_specific
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.hosts.instance_types_host import InstanceTypesHost
-from dra_scheduling.provisioning.hosts.merge_refusals import NODE_POOL, RefusalSource, merge
+from dra_scheduling.provisioning.hosts.refusals import NODE_POOL, RefusalSource, merge, most_specific
+from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import PlanContext, PlannedNode
 from dra_scheduling.state.node_state import NodeState

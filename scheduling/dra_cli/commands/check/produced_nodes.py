@@ -28,7 +28,7 @@ from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device, ResourceSlice
 from dra_scheduling.nodeclaims.cheapest_offering import NOTHING
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
-from dra_scheduling.provisioning.hosts.host_refusals import values_text
+from dra_scheduling.provisioning.hosts.refusals import values_text
 
 Mismatches = Iterator[tuple[str, str]]
 """Paths in an InstanceType, each with what a node does instead."""

@@ -10,9 +10,9 @@ from dra_scheduling.model.persistent_volumes import PersistentVolume, Persistent
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import WAIT_FOR_FIRST_CONSUMER, CSIStorageCapacity, StorageClass
 from dra_scheduling.state.node_state import DAEMON_SET
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS, PLUGINS
-from dra_scheduling.volumes.volume_book import VolumeBook
-from dra_scheduling.volumes.volume_topology import is_accessible, selector_access
+from dra_scheduling.volumes.topology import is_accessible, selector_access
 from dra_scheduling.wire import KubernetesObject
 
 SHOWN_NAMES = 3

@@ -18,7 +18,7 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_cli.terminal.yaml_writing import write_yaml
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.instancetypes import Expanded, expand
-from dra_scheduling.instancetypes.instance_type_status import decimal_text
+from dra_scheduling.instancetypes.status import decimal_text
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice

@@ -22,7 +22,7 @@ from dra_scheduling.model.persistent_volumes import (
 )
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.storage import IMMEDIATE, CSINode, StorageClass
-from dra_scheduling.volumes.volume_topology import one_of
+from dra_scheduling.volumes.topology import one_of
 from dra_scheduling.wire import KubernetesObject
 
 TopologySegment = tuple[tuple[str, str], ...]

@@ -20,9 +20,9 @@ from dra_scheduling.model.persistent_volumes import (
 )
 from dra_scheduling.model.storage import IMMEDIATE, WAIT_FOR_FIRST_CONSUMER, StorageClass
 from dra_scheduling.state.change_log import ChangeLog
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.class_supply import Segment
 from dra_scheduling.volumes.pod_volumes import DelayedClaim, unbound_claim
-from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
 
 DEFAULT_CLASS = ("storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class")

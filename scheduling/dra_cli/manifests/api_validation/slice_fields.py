@@ -19,10 +19,14 @@ from dra_cli.manifests.api_validation.validators import (
     text,
     unique,
 )
-from dra_scheduling.instancetypes.binding_conditions import check_binding_conditions
-from dra_scheduling.instancetypes.consumable_capacity import check_policies
-from dra_scheduling.instancetypes.device_checks import MOST_NAMED_VALUES, MOST_TEXT, is_qualified_name
-from dra_scheduling.instancetypes.instance_type_faults import Findings
+from dra_scheduling.instancetypes.device_checks import (
+    MOST_NAMED_VALUES,
+    MOST_TEXT,
+    check_binding_conditions,
+    check_policies,
+    is_qualified_name,
+)
+from dra_scheduling.instancetypes.faults import Findings
 from dra_scheduling.instancetypes.slice_templates import MOST_COUNTER_SETS, most_in_a_slice
 from dra_scheduling.model.slices import Device, ResourceSlice
 from dra_scheduling.wire import WireFault, write

@@ -11,7 +11,7 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.device_states import DeviceState
+from dra_scheduling.devices.equivalent_nodes import DeviceState
 from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
 from dra_scheduling.fit.plugins.dynamic_resources import DynamicResources
 from dra_scheduling.fit.plugins.node_allocatable_resources import NodeAllocatableResources

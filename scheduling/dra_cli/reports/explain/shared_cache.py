@@ -6,7 +6,7 @@ from functools import cached_property
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.device_states import DeviceStates
+from dra_scheduling.devices.equivalent_nodes import DeviceStates
 from dra_scheduling.fit.ranking.node_signatures import MOST_READ
 from dra_scheduling.victims.occupants import Occupants
 

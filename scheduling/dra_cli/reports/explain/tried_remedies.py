@@ -10,12 +10,12 @@ import msgspec
 
 from dra_cli.reports.explain.node_rows import NodeView
 from dra_cli.reports.explain.remedies import REMEDIES
-from dra_scheduling.allocation.allocation_outcomes import Chosen
-from dra_scheduling.allocation.allocation_refusals import SHOWN_SELECTOR
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import Alternative, ParsedClaim, ParsedRequest
 from dra_scheduling.allocation.claims.validation import subject
+from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.allocation.prioritized_list import choose
+from dra_scheduling.allocation.refusals import SHOWN_SELECTOR
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster

@@ -6,21 +6,22 @@ from operator import attrgetter, getitem
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.allocation.allocation_outcomes import Answer
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestFrame, asks_of, frame_of
 from dra_scheduling.allocation.claims.requests import Alternative, ParsedClaim
-from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.allocation.node_answers import NodeAnswers
+from dra_scheduling.allocation.outcomes import Answer
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeKey
-from dra_scheduling.devices.evaluation_budget import EvaluationBudget
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.pool_signature import PoolSignature, claim_interest
-from dra_scheduling.devices.selector_evaluation import learn
+from dra_scheduling.devices.selections import DeviceCriteria, EvaluationBudget
 
 MAX_KEPT_FRAMES = 256
 MAX_KEPT_ANSWERS = 16_384
 _alternative_of = attrgetter("alternative")
+CRITERIA_AT_ONCE = 64
+"""More together could make a slice forget answers before they are used."""
 
 
 class NodeDevices(msgspec.Struct, frozen=True):
@@ -157,3 +158,31 @@ def _equalities(signatures: Iterable[PoolSignature]) -> tuple[int, ...]:
     values = [value for signature in signatures for column in signature.values for value in column]
     numbers: dict[AttributeKey, int] = {}
     return tuple(numbers.setdefault(value, len(numbers)) for value in values)
+
+
+def learn(pool: PoolOnNode, wishes: Sequence[DeviceCriteria], pace: EvaluationBudget) -> bool:
+    """Find out what the criteria select of the devices; return whether there was time for it.
+
+    Slice by slice, so that the views of its devices serve all expressions. What was found out is kept in any case.
+    """
+    if all(map(pool.knows, wishes)):
+        return True
+    new = [criteria for criteria in wishes if not pool.knows(criteria)]
+    for first in range(0, len(new), CRITERIA_AT_ONCE):
+        some = new[first : first + CRITERIA_AT_ONCE]
+        _evaluate(pool, some, pace)
+        if pace.was_late:
+            return False
+        for criteria in some:
+            pool.verdict(criteria)
+    return True
+
+
+def _evaluate(pool: PoolOnNode, all_criteria: Sequence[DeviceCriteria], pace: EvaluationBudget) -> None:
+    selections = dict.fromkeys(criteria.selection for criteria in all_criteria)
+    for slice_view in pool.slice_views:
+        views = slice_view.indexed_slice.views()
+        for selection in selections:
+            chosen = slice_view.visible
+            for program in selection.programs:
+                chosen &= slice_view.indexed_slice.learn(program, chosen, views, pace)[0]

@@ -4,9 +4,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_refusals import subject_of, too_few
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
+from dra_scheduling.allocation.refusals import subject_of, too_few
 from dra_scheduling.allocation.solver.device_masks import wanted_of
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal

@@ -5,11 +5,9 @@ from itertools import chain
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_refusals import capacity_short, counters_short, no_choice, too_few
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestFrame
 from dra_scheduling.allocation.claims.requests import ConstraintRule
 from dra_scheduling.allocation.consumable_capacity import capacity_shortage, share_rules
-from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.match_attribute import (
     AttributeConflict,
     Compared,
@@ -19,6 +17,8 @@ from dra_scheduling.allocation.match_attribute import (
     constraint_of,
 )
 from dra_scheduling.allocation.partitionable_devices import CounterRule, CounterSheet, Overdraft, least_draw, overdraft
+from dra_scheduling.allocation.refusals import capacity_short, counters_short, no_choice, too_few
+from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.allocation.solver.backtracking import (
     NO_TWIN,
     NORMAL,

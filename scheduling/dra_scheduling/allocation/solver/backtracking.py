@@ -28,7 +28,7 @@ from typing import Protocol
 
 import msgspec
 
-from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.allocation.solver.constraints import AdminOrNormal, Constraint, equivalent
 
 NO_TWIN = -1

@@ -4,10 +4,10 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_refusals import too_few
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.requests import ConstraintRule
 from dra_scheduling.allocation.match_attribute import AttributeConflict, bound_by, constraint_of
+from dra_scheduling.allocation.refusals import too_few
 from dra_scheduling.allocation.solver.backtracking import Demand
 from dra_scheduling.allocation.solver.device_masks import wanted_of
 from dra_scheduling.allocation.solver.search_space import SearchSpace

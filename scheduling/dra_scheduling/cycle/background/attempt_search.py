@@ -9,8 +9,7 @@ from typing import Protocol
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.deadline import IsLate
-from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.allocation.search_budget import IsLate, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod

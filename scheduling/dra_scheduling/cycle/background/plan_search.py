@@ -6,7 +6,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.background.result_checks import pods_basis

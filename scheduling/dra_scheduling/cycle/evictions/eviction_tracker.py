@@ -13,6 +13,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.crds.eviction_records import (
@@ -25,7 +26,6 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims import eviction_backoff
-from dra_scheduling.victims.budgets import budgets_left
 from dra_scheduling.victims.final_check import Stranded, eviction_refusal
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.whole_units import below_minimum

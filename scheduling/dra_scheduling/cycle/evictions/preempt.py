@@ -7,7 +7,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster

@@ -26,7 +26,7 @@ from dra_scheduling.jobs.staleness import Losses, grace_of, noted_since, stale_m
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.gangs.waiting_gangs import pending_members
+from dra_scheduling.provisioning.gangs.waiting import pending_members
 
 LOOK_SECONDS = 1.0
 """A gang is counted at most this often, however many of its members change."""

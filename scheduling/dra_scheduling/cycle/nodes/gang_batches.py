@@ -11,8 +11,8 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.gang_nodes import NodeHold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
-from dra_scheduling.provisioning.gangs.waiting_gangs import gangs_of, pending_members
-from dra_scheduling.provisioning.provisioning_result import ProvisioningResult, unplaced
+from dra_scheduling.provisioning.gangs.waiting import gangs_of, pending_members
+from dra_scheduling.provisioning.result import ProvisioningResult, unplaced
 from dra_scheduling.state.assignments import OutOfBudget, Refused
 
 NO_NODE_NEEDED = Refusal(reason="NoNodeNeeded", message="the existing nodes have room", wake=ClusterEvent.ROOM)

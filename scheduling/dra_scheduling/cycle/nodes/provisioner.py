@@ -9,7 +9,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET
+from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import time_of
@@ -44,9 +44,9 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning import Nomination, PlanOptions, ProvisioningResult, nominated_nodeclaim, plan_in_steps
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
-from dra_scheduling.provisioning.gangs.waiting_gangs import gang_of, has_node_for_victims, needing_victims
+from dra_scheduling.provisioning.gangs.waiting import gang_of, has_node_for_victims, needing_victims
 from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
-from dra_scheduling.provisioning.provisioning_result import unplaced
+from dra_scheduling.provisioning.result import unplaced
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.state.assignments import Nominated, Outcome, Refused
 from dra_scheduling.wire import KubernetesObject

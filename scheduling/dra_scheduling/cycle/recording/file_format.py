@@ -42,7 +42,7 @@ from dra_scheduling.wire import (
     write,
     write_value,
 )
-from dra_scheduling.wire.decode_errors import fault_of, missing_field
+from dra_scheduling.wire.faults import fault_of, missing_field
 
 FORMAT = "dra-scheduler/recording/v1"
 WORD = re.compile(r"[\w.:/+-]{0,253}")

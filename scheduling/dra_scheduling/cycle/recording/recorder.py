@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from typing import Protocol
 
-from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.recording.file_format import (

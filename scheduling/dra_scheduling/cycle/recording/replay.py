@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.cycle.recording.file_format import (
     DecideCall,
     InvalidRecordingError,

@@ -10,12 +10,12 @@ from dra_scheduling.fit.ranking.node_ranking import OnlyNodes
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
+from dra_scheduling.volumes.matching import VolumeMatch, bind_conflict, match_volumes, node_conflict, site_of
 from dra_scheduling.volumes.pod_volumes import PodVolumes, pod_volumes
 from dra_scheduling.volumes.segment_offers import FULL, SegmentOffer, classes_of, offers_at, offers_of
-from dra_scheduling.volumes.volume_book import VolumeBook
-from dra_scheduling.volumes.volume_matching import VolumeMatch, bind_conflict, match_volumes, node_conflict, site_of
-from dra_scheduling.volumes.volume_topology import ZONE_LABELS, anchors
+from dra_scheduling.volumes.topology import ZONE_LABELS, anchors
 
 FEW_NODES = 2
 """A volume that at most this many nodes can access is local: no other node is evaluated for its pod."""

@@ -7,10 +7,10 @@ from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import InlineDisk, inline_disks
 from dra_scheduling.volumes.node_volumes import NodeVolumes
 from dra_scheduling.volumes.pod_volumes import volume_refusal
-from dra_scheduling.volumes.volume_book import VolumeBook
 
 IN_USE = (
     "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"

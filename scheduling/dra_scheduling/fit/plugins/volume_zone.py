@@ -10,9 +10,9 @@ from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.pod_volumes import volume_refusal, volume_title
-from dra_scheduling.volumes.volume_book import VolumeBook
-from dra_scheduling.volumes.volume_topology import ZONE_LABELS, Labels, zone_labels
+from dra_scheduling.volumes.topology import ZONE_LABELS, Labels, zone_labels
 
 
 class ZoneLabel(NamedTuple):

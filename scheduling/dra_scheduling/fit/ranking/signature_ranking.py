@@ -9,9 +9,9 @@ import heapq
 from collections.abc import Iterator
 from typing import cast
 
-from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.allocator import survey
 from dra_scheduling.allocation.claims.query import MAX_KEPT_ANSWERS, ClaimQuery
+from dra_scheduling.allocation.outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold
 from dra_scheduling.devices.bits import members

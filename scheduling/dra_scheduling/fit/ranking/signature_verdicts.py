@@ -2,8 +2,8 @@
 
 from collections.abc import Hashable
 
-from dra_scheduling.allocation.allocation_outcomes import Chosen, Impossible
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.outcomes import Chosen, Impossible
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.scoring.device_waste import BySource
 from dra_scheduling.fit.scoring.profiles import Score

@@ -7,8 +7,8 @@ so has an unused node that large pods need, once such nodes are getting scarce.
 
 from collections.abc import Iterable, Sequence
 
-from dra_scheduling.allocation.allocation_outcomes import Chosen
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.basics.resources import CPU, Resources
 from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.ledger import Ledger

@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable, Mapping
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_outcomes import Chosen
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices import PoolIndex, PoolOnNode
-from dra_scheduling.devices.device_sizes import whole_rooms
+from dra_scheduling.devices.consumable_capacity import whole_rooms
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.node_state import NodeState

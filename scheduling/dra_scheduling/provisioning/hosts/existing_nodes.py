@@ -5,9 +5,9 @@ from itertools import chain
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.provisioning.hosts.evaluate_host import evaluate_host
+from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
-from dra_scheduling.provisioning.hosts.host_spec import Origin
+from dra_scheduling.provisioning.hosts.spec import Origin
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode

@@ -18,7 +18,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import is_own
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin
+from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.planned_node import PlannedNode
 from dra_scheduling.state.node_state import NodeState, PodCharge
 from dra_scheduling.template_devices import DeviceHostType

@@ -19,7 +19,7 @@ from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rules import refusals
-from dra_scheduling.provisioning.hosts.host_refusals import (
+from dra_scheduling.provisioning.hosts.refusals import (
     ANY_CHANGE_OR_ROOM,
     OUTSIDE_AFFINITY,
     WANTS_NODE_NAME,
@@ -28,7 +28,7 @@ from dra_scheduling.provisioning.hosts.host_refusals import (
     conflict_refusal,
     host_refusal,
 )
-from dra_scheduling.provisioning.hosts.host_spec import Origin
+from dra_scheduling.provisioning.hosts.spec import Origin
 from dra_scheduling.provisioning.node_allocatable_resources import beyond
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode

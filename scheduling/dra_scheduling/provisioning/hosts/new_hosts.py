@@ -9,12 +9,11 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.hosts.evaluate_host import evaluate_host, unsuited
-from dra_scheduling.provisioning.hosts.evaluate_new_host import evaluate_new_host
+from dra_scheduling.provisioning.hosts.evaluation import evaluate_host, evaluate_new_host, unsuited
 from dra_scheduling.provisioning.hosts.existing_hosts import Hosts
-from dra_scheduling.provisioning.hosts.host_labels import HostLabels, pinned
-from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin
-from dra_scheduling.provisioning.hosts.merge_refusals import NOT_FOR_THE_POD
+from dra_scheduling.provisioning.hosts.labels import HostLabels, pinned
+from dra_scheduling.provisioning.hosts.refusals import NOT_FOR_THE_POD
+from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodeclaim_builder import claim_name
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.offering_backoff import REASONS, TypeBackoffs

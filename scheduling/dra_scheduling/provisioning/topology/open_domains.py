@@ -9,9 +9,9 @@ from itertools import islice
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirement, on_new_nodes
-from dra_scheduling.provisioning.hosts.host_labels import HostLabels, pinned
-from dra_scheduling.provisioning.hosts.host_refusals import as_host_refusal
-from dra_scheduling.provisioning.hosts.host_spec import Origin
+from dra_scheduling.provisioning.hosts.labels import HostLabels, pinned
+from dra_scheduling.provisioning.hosts.refusals import as_host_refusal
+from dra_scheduling.provisioning.hosts.spec import Origin
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology

@@ -17,9 +17,9 @@ from dra_scheduling.fit.plugins.pod_topology_spread import SpreadDomains
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.provisioning.hosts.host_labels import HostLabels, present_name
-from dra_scheduling.provisioning.hosts.host_refusals import host_refusal
-from dra_scheduling.provisioning.hosts.host_spec import Origin
+from dra_scheduling.provisioning.hosts.labels import HostLabels, present_name
+from dra_scheduling.provisioning.hosts.refusals import host_refusal
+from dra_scheduling.provisioning.hosts.spec import Origin
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.topology.planned_terms import PlannedTerm, TermIndex, planned_term
 from dra_scheduling.topology.domains import Domains

@@ -13,7 +13,7 @@ from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains
 from dra_scheduling.fit.plugins.pod_topology_spread import SpreadDomains
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.provisioning.hosts.host_refusals import host_refusal
+from dra_scheduling.provisioning.hosts.refusals import host_refusal
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.topology.pod_selectors import SelectorIndex
 from dra_scheduling.topology.pod_terms import AffinityTerm, terms_of

@@ -5,8 +5,7 @@ from contextlib import contextmanager
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.deadline import never
-from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.allocation.search_budget import SearchBudget, never
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints

@@ -8,16 +8,15 @@ import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.victims.budgets import Budgets
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.protections import Budgets, Protections
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import NOT_HELPFUL
+from dra_scheduling.victims.search.candidates import Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
 from dra_scheduling.victims.search.trials import Trials
-from dra_scheduling.victims.search.victim_candidates import Candidates, Domain
 from dra_scheduling.victims.settings import BudgetPolicy
 from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, beyond_surplus, cost_of, counted_units, occupants_of
 

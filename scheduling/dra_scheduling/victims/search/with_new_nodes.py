@@ -11,16 +11,15 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planner import Planner
-from dra_scheduling.provisioning.provisioning_result import Nomination
+from dra_scheduling.provisioning.result import Nomination
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.actions import ineligible, rights_of
-from dra_scheduling.victims.budgets import Budgets
 from dra_scheduling.victims.consolidation import Consolidate
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.protections import Budgets, Protections
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings

@@ -10,7 +10,7 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_loop.bare_loop import START
 from dra_operating.recording import Chance, RecordedWorld
 from dra_operating.supply import cpu_pod
-from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.cycle.events import DecideDuration, ObjectChanged
 from dra_scheduling.cycle.recording.file_format import InvalidRecordingError, decisions_in_bytes
 from dra_scheduling.cycle.recording.replay import replay, with_decisions_of_now

@@ -9,7 +9,7 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_fleets import full, impossible_gang, scattered, single_jobs, with_gangs
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.cycle import search_policy
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult

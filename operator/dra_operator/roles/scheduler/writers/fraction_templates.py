@@ -20,7 +20,7 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.charges.gpu_setting import gpu_named
-from dra_scheduling.cluster.fraction_templates import SharedGpus
+from dra_scheduling.cluster.gpu_fractions import SharedGpus
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import ObjectKey

@@ -1,0 +1,51 @@
+"""The taints of a slice's devices: their own, and those that DeviceTaintRules put on them (KEP-5055)."""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.node_selectors import Taint
+from dra_scheduling.model.slices import Device
+
+BLOCKING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
+"""A device with such a taint is for those who tolerate it; other effects, unknown ones too, mean nothing here."""
+
+
+class SliceTaints(NamedTuple):
+    """A taint of a device, and the DeviceTaintRule that it comes from; an empty name where the slice says so."""
+
+    taint: Taint
+    rule: str = ""
+
+    def __str__(self) -> str:
+        key, value, effect = self.taint.key, self.taint.value, self.taint.effect
+        text = f"{key}={value}:{effect}" if value else f"{key}:{effect}"
+        return f"{text} of DeviceTaintRule {self.rule}" if self.rule else text
+
+
+def blocking_taints(
+    pool: PoolKey, devices: Iterable[Device], rules: Iterable[DeviceTaintRule]
+) -> dict[int, tuple[SliceTaints, ...]]:
+    """Return the NoSchedule and NoExecute taints of the devices that have any, by their number."""
+    found = {}
+    mine = [rule for rule in rules if may_taint(rule, pool)]
+    for number, device in enumerate(devices):
+        taints = [SliceTaints(taint) for taint in device.taints]
+        if mine:
+            id_ = DeviceID(*pool, device.name)
+            taints += [SliceTaints(rule.spec.taint, rule.metadata.name) for rule in mine if _selects(rule, id_)]
+        if blocking := tuple(one for one in taints if one.taint.effect in BLOCKING_EFFECTS):
+            found[number] = blocking
+    return found
+
+
+def may_taint(rule: DeviceTaintRule, pool: PoolKey) -> bool:
+    """Whether the rule may select devices of the pool."""
+    selector = rule.spec.device_selector
+    return selector is not None and selector.driver in {None, pool.driver} and selector.pool in {None, pool.pool}
+
+
+def _selects(rule: DeviceTaintRule, device: DeviceID) -> bool:
+    selector = rule.spec.device_selector
+    return selector is not None and selector.selects(device)

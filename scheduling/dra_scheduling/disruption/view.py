@@ -1,0 +1,149 @@
+"""What is found out once about a cluster for many questions of what would be if nodes went away.
+
+The cluster must not change while this is in use, except by a statement that is undone.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import EvictedAs, Statement
+from dra_scheduling.devices.ledger import holder_of
+from dra_scheduling.disruption.old_methods import OldOutlook
+from dra_scheduling.disruption.prices import Prices
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.termination import is_drained_from
+from dra_scheduling.provisioning.expected_devices import VanishedPool
+from dra_scheduling.provisioning.nodepool_limits import Limits
+from dra_scheduling.provisioning.pending_changes import PendingChanges, replanned
+from dra_scheduling.state.claim_book import claim_source
+from dra_scheduling.template_devices import Replanning
+
+
+class DisruptionView(OldOutlook):
+    """Who is on each node, who uses each claim, and what is about to change anyway."""
+
+    __slots__ = (
+        "_awaited_drivers",
+        "_awaited_nodes",
+        "_claims",
+        "_held",
+        "_ready",
+        "cluster",
+        "limits",
+        "prices",
+        "situation",
+    )
+
+    def __init__(self, cluster: Cluster, awaited: Iterable[VanishedPool] = ()) -> None:
+        self.cluster = cluster
+        self.situation = PendingChanges.of(cluster)
+        # A node that is being drained loses its slices for good.
+        drained = {one.status.node_name for one in cluster.inventory.claims.values() if one.metadata.is_deleting}
+        pools = [one for one in awaited if one.node not in drained]
+        self._awaited_nodes = {one.node for one in pools}
+        self._awaited_drivers = {one.key.driver for one in pools}
+        self.limits = Limits(cluster)
+        self.prices = Prices(cluster.inventory)
+        self._held = held_nodes(cluster)
+        self._claims: dict[str, list[ResourceClaim]] = {}
+        for claim in cluster.claims.values():
+            for user in claim.status.reserved_for:
+                self._claims.setdefault(user.uid, []).append(claim)
+        states = cluster.nodes.items()
+        self._ready = frozenset(name for name, state in states if not state.node.is_being_set_up)
+
+    def pods_on(self, node: str) -> tuple[Pod, ...]:
+        """Return the pods that take room on a node, those that are just being bound to it included."""
+        return self.cluster.placements.pods_on(node) if node in self.cluster.nodes else ()
+
+    def held_by_others(self, node: str) -> str:
+        """Return in words what devices of the node are in use elsewhere than on it, empty if none are."""
+        return self._held.get(node, "")
+
+    def awaits_slices(self, node: str) -> bool:
+        """Whether the node cannot be judged now: it has lost slices, or a node that its pods might move to has."""
+        if not self._awaited_nodes:
+            return False
+        claims = (claim for pod in self.moving_from(node) for claim in self._claims.get(pod.metadata.uid, ()))
+        allocations = (claim.status.allocation for claim in claims if claim.status.allocation is not None)
+        drivers = (result.driver for allocation in allocations for result in allocation.devices.results)
+        return node in self._awaited_nodes or not self._awaited_drivers.isdisjoint(drivers)
+
+    def moving_from(self, node: str) -> tuple[Pod, ...]:
+        """Return the pods that need another node once this one goes."""
+        return tuple(pod for pod in self.pods_on(node) if is_moved(pod))
+
+    def take_away(self, statement: Statement, nodes: frozenset[str], moved: Sequence[Pod]) -> PendingChanges:
+        """Evict the pods and close the nodes by trial; return what a plan has to know besides."""
+        now = self.situation
+        uids = frozenset(pod.metadata.uid for pod in moved)
+        going = now.going | uids
+        for pod in moved:
+            # The planner has to find pods that a replacement in flight names, or that are just being bound.
+            if pod.spec.node_name and pod.metadata.uid not in now.going:
+                statement.evict(pod, EvictedAs.GONE)
+            self.cluster.volumes.recreate_ephemeral(pod)
+        candidates = tuple(self.cluster.nodes[name].node for name in sorted(nodes))
+        for node in candidates:
+            statement.close(node.name)
+        keys = sorted({claim.key for uid in uids for claim in self._claims.get(uid, ())})
+        claims = [claim for key in keys if (claim := self.cluster.claims.get(key)) is not None]
+        added = replanned(self.cluster, going, claims)
+        for claim in claims:
+            # Still allocated, but only for pods that go anyway.
+            if holder_of(claim) in added.holders:
+                statement.release(claim_source(claim))
+        replanning = Replanning(going, now.replanning.holders | added.holders)
+        return replace(
+            now,
+            going=going,
+            candidates=candidates,
+            closed=now.closed | nodes,
+            ready=(now.ready or self._ready) - nodes,
+            replanning=replanning,
+            in_flight=tuple(claim for claim in now.in_flight if claim.status.node_name not in nodes),
+        )
+
+
+def is_moved(pod: Pod) -> bool:
+    """Whether the pod has to be somewhere else once its node goes: not if it belongs to the node, or has ended."""
+    return is_drained_from(pod) and not pod.metadata.is_deleting
+
+
+def held_nodes(cluster: Cluster) -> dict[str, str]:
+    """Return the nodes whose devices have consumers that would not go with the node, each with the claim in words.
+
+    A claim keeps its devices as long as anybody may use them but pods of one node: pods elsewhere or without a node,
+    what is no pod, or nobody so far. Devices that other nodes reach, too, do not go with a node.
+    """
+    found: dict[str, str] = {}
+    for claim in sorted(cluster.claims.values(), key=lambda one: one.key):
+        allocation = claim.status.allocation
+        if allocation is None or not _is_held_by_others(cluster, claim):
+            continue
+        for result in allocation.devices.results:
+            for node in cluster.pools.reach_of_device(result.device_id).nodes:
+                found.setdefault(node, f"claim {claim.key} holds devices of it, and not only for pods on it")
+    return found
+
+
+def _is_held_by_others(cluster: Cluster, claim: ResourceClaim) -> bool:
+    homes = set(_homes(cluster, claim))
+    # The claim of pods that have all ended is about to be free.
+    return "" in homes or len(homes) > 1 or not claim.status.reserved_for
+
+
+def _homes(cluster: Cluster, claim: ResourceClaim) -> Iterator[str]:
+    """Yield the nodes of the consumers, empty for one that has none or is no pod."""
+    for user in claim.status.reserved_for:
+        pod = None
+        if user.resource == "pods" and not user.api_group:
+            pod = cluster.pod(ObjectKey(claim.key.namespace, user.name))
+        if pod is None or pod.metadata.uid != user.uid:
+            yield ""
+        elif not pod.is_finished:
+            yield pod.spec.node_name

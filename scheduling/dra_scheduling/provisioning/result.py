@@ -1,0 +1,99 @@
+"""The result of a plan: NodeClaims to create, nominated pods, and the reasons why other pods get no new node."""
+
+from collections.abc import Iterator
+
+import msgspec
+
+from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
+from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.inventory.nodepool_validation import pool_faults
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
+from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
+
+MOST_REPORTED = 3
+
+
+class Nomination(msgspec.Struct, frozen=True, kw_only=True):
+    """The pod waits for a host: a NodeClaim, or with `node` a node that is about to have room."""
+
+    pod: Pod
+    node_claim: str = ""
+    node: str = ""
+
+
+class ProvisioningResult(msgspec.Struct, frozen=True, kw_only=True):
+    """What a plan wants written. `created` are whole NodeClaims, `extended` those that are to take more pods.
+
+    All of it is counted in the cluster at once; what cannot be written is to be taken back with `Inventory.forget`.
+    `questions` is how often a host was asked about a pod, `search_steps` what the searches for devices took.
+    """
+
+    created: tuple[NodeClaim, ...] = ()
+    extended: tuple[NodeClaim, ...] = ()
+    nominations: tuple[Nomination, ...] = ()
+    refused: tuple[Unschedulable | OutOfBudget, ...] = ()
+    questions: int = 0
+    search_steps: int = 0
+
+
+def unplaced(pod: Pod, refusals: tuple[Refusal, ...]) -> Unschedulable | OutOfBudget:
+    """Return what becomes of a pod that no host takes, with what they have against it in their order."""
+    # In their order, so that the NodePool of most weight is never among the "other reasons" if it is for the pod.
+    sentences = (one for refusal in refusals for one in fold((refusal,)))
+    folded = tuple(msgspec.structs.replace(one, nodes=0) for one in sentences)
+    wake = ClusterEvent.SUPPLY | ClusterEvent.POD
+    for refusal in refusals:
+        wake |= refusal.wake
+    shown = [one.message for one in folded[:SHOWN_REASONS]]
+    if len(folded) > SHOWN_REASONS:
+        shown.append(f"{len(folded) - SHOWN_REASONS} other reasons")
+    message = without_repeated_hints("no new node: " + "; ".join(shown), folded)
+    is_unknown = any(one.reason == OUT_OF_BUDGET for one in refusals)
+    return (OutOfBudget if is_unknown else Unschedulable)(pod=pod, message=message, reasons=folded, wake=wake)
+
+
+def unusable_pools(cluster: Cluster, asked: PendingPod) -> tuple[Refusal, ...]:
+    """Return why NodePools that the pod wants its node from make none; nothing where it leaves the choice."""
+    usable = {template.name for template in cluster.inventory.templates()}
+    names = [name for name in _wanted(asked) if name not in usable]
+    return tuple(_refusal(cluster, name) for name in names[:MOST_REPORTED])
+
+
+def pools_without_nodes(cluster: Cluster) -> tuple[Refusal, ...]:
+    """Return why no NodePool of the cluster makes nodes for pods, where there are NodePools but none that does."""
+    return tuple(_refusal(cluster, name) for name in sorted(cluster.inventory.pools)[:MOST_REPORTED])
+
+
+def _wanted(asked: PendingPod) -> Iterator[str]:
+    # The last variants are those without anything that is only preferred.
+    requirements = asked.variants[-1].requirements or ()
+    for one in requirements:
+        if one.key == NODE_POOL_LABEL and not one.excludes:
+            yield from sorted(one.values)
+
+
+def _refusal(cluster: Cluster, name: str) -> Refusal:
+    pool = cluster.inventory.pools.get(name)
+    why = "there is none of that name, or it cannot be read" if pool is None else _why(cluster, pool)
+    return Refusal(reason="NodePoolNotUsable", message=f"NodePool {name}: {why}", wake=ClusterEvent.SUPPLY)
+
+
+def _why(cluster: Cluster, pool: NodePool) -> str:
+    if pool.metadata.is_deleting:
+        return "it is being deleted"
+    faults = pool_faults(pool)
+    if faults:
+        return f"it is not valid: {faults[0]}"
+    said = pool.condition("ValidationSucceeded")
+    if said is not None and said.status == "False":
+        return f"it is not valid: {said.message or said.reason}"
+    if pool.spec.replicas is not None:
+        return "it has a fixed number of nodes and makes none for pods"
+    if cluster.inventory.is_delegated(pool):
+        return "Karpenter does not say that it is ready"
+    group = pool.spec.template.spec.node_class_ref.group
+    return f"its nodes are made by somebody else, its node class is of group {group}"

@@ -1,0 +1,257 @@
+"""Which domains are worth a search and in which order, and which units could make room there."""
+
+import heapq
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import groupby, islice
+
+from dra_scheduling.allocation.search_budget import never
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.gangs.shortfall import terms_of_class
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
+from dra_scheduling.topology.domains import Domains
+from dra_scheduling.victims.lost_work import loss_of, stop_loss
+from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
+from dra_scheduling.victims.search.node_bounds import NodeBounds
+from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, units_of
+
+LIMIT_VICTIMS = 32
+"""For each pod that a limit refuses, so many pods on other nodes are candidates."""
+COUNT_STEPS = 5
+"""What it costs to count one node."""
+CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
+Domain = Collection[str]
+Part = tuple[Cost, list[Occupant]]
+"""Candidates that go only together, and the least that this costs."""
+
+
+class LeastCosts:
+    """The bounds of one search. All pods that it is asked about have a tier."""
+
+    def __init__(self, occupants: Occupants, tiers: Mapping[VictimAttributes, Tier]) -> None:
+        self._occupants, self._tiers = occupants, tiers
+        self._gangs: dict[JobKey, Cost | None] = {}
+
+    def of_any(self, pods: Iterable[Occupant]) -> Cost:
+        """Return a bound for the sets that have one of these pods."""
+        return least_of([self._of_gang(one) or self._of_pod(one) for one in pods])
+
+    def of_enough(self, pods: Sequence[Occupant], lacking: Mapping[str, int]) -> Cost:
+        """Return a bound for the sets that free these amounts. `pods` are in the order of tiers; the last is needed."""
+        parts = self._parts(pods)
+        if not parts:
+            return Cost()
+        count, loss = 1, 0
+        for name, amount in lacking.items():
+            gains = [(sum([one.gain.get(name, 0) for one in some]), cost.loss) for cost, some in parts]
+            count, loss = max(count, _fewest(gains, amount)), max(loss, _fractional_loss(gains, amount))
+        _, _, losses, sizes, jobs, priorities, ages = (
+            sorted(one)[:count] for one in zip(*(c for c, _ in parts), strict=True)
+        )
+        tier = self._tiers[pods[-1].attributes]
+        return Cost(0, tier, max(loss, sum(losses)), sum(sizes), sum(jobs), sum(priorities), ages[-1])
+
+    def _parts(self, pods: Iterable[Occupant]) -> list[Part]:
+        parts: dict[object, Part] = {}
+        for one in pods:
+            if (whole := self._of_gang(one)) is None:
+                parts[one] = self._of_pod(one), [one]
+            else:
+                parts.setdefault(one.job.key, (whole, []))[1].append(one)
+        return list(parts.values())
+
+    def _of_pod(self, one: Occupant) -> Cost:
+        tier, occupants = self._tiers[one.attributes], self._occupants
+        if tier == FREE:
+            return Cost()
+        jobs = int(not occupants.has_other_members(one))
+        if one.least_cost[0] != (terms := (tier, jobs, occupants.now)):
+            loss = loss_of((one,), occupants.now) + (stop_loss((one,), occupants.now) if jobs else 0)
+            one.least_cost = terms, Cost(0, tier, loss, 1, jobs, one.attributes.priority, one.age)
+        cost: Cost = one.least_cost[1]
+        return cost
+
+    def _of_gang(self, one: Occupant) -> Cost | None:
+        """Return the cost of the gang that goes with the pod; None if it may go with less."""
+        if not one.is_placed_member or one.is_evicted_singly:
+            return None
+        if (key := one.job.key) not in self._gangs:
+            self._gangs[key] = None
+            if pods := self._occupants.inseparable(one.job):
+                now = self._occupants.now
+                loss, age = loss_of(pods, now) + stop_loss(pods, now), max([each.age for each in pods])
+                priorities = sum([each.attributes.priority for each in pods])
+                self._gangs[key] = Cost(0, self._tiers[one.attributes], loss, len(pods), 1, priorities, age)
+        return self._gangs[key]
+
+
+class Candidates:
+    """The candidates of one job among the pods that have a tier."""
+
+    def __init__(
+        self, occupants: Occupants, preemptor: Preemptor, rights: Rights, check: Callable[[], object] = never
+    ) -> None:
+        self._check = check
+        self._occupants, self._cluster = occupants, occupants.cluster
+        self._preemptor, self._tiers, self._rights = preemptor, rights.tiers, rights
+        self.refused: list[tuple[Domain, Refusal]] = []
+        """The domains that have been ruled out."""
+        self.is_complete = True
+        """Whether no possible victim is left out."""
+        self.steps = 0
+        self._rooms = [DemandRooms(occupants, demand) for demand in preemptor.demands]
+        self._anywhere = [one for one in self._holders_for_any_node() if one.attributes in self._tiers]
+        self._on_shared_pools = self._holders_of_shared_pools()
+        remote = [*self._anywhere, *self._on_shared_pools]
+        self._costs = LeastCosts(occupants, rights.tiers)
+        self._first_remote = [self._costs.of_any(remote)] if remote else []
+
+    def domains(self) -> Iterator[tuple[Cost, Domain]]:
+        """Yield the domains that counting does not rule out, each with a lower bound of its cost, the lowest first."""
+        if self._preemptor.domains is None:
+            terms = terms_of_class(self._preemptor.classes[0]).values()
+            for least, node in self._nodes():
+                if any(self._stays_closed(term, node) for term in terms):
+                    self.refused.append(((node,), CLOSED))
+                else:
+                    yield least, (node,)
+            return
+        found = [(self._of_domain(nodes), nodes) for nodes in self._preemptor.domains]
+        self.refused += [(nodes, cost) for cost, nodes in found if isinstance(cost, Refusal)]
+        yield from sorted([(cost, nodes) for cost, nodes in found if isinstance(cost, Cost)], key=lambda one: one[0])
+
+    def bounds(self, nodes: Domain) -> list[RoomBound]:
+        """Return the job's bounds in the domain, with nobody released."""
+        return [RoomBound(rooms, nodes) for rooms in self._rooms]
+
+    def units(self, nodes: Domain) -> list[Unit]:
+        """Return the units that could make room on these nodes, the first victim first."""
+        pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes)))
+        return units_of(self._occupants, [(one, self._tiers[one.attributes]) for one in pods])
+
+    def _nodes(self) -> Iterator[tuple[Cost, str]]:
+        """Yield single nodes. Each is counted only once a rougher or older bound is the lowest of all.
+
+        Costs grow with time, so an old bound is still a bound.
+        """
+        key, occupants = frozenset(self._tiers.items()), self._occupants
+        rough: dict[str, Cost] = occupants.cost_table(key)
+        bounds: NodeBounds[Cost] = (
+            NodeBounds(occupants.on) if self._first_remote else occupants.bounds((key, self._preemptor.demands))
+        )
+        fresh = []
+        for node in bounds.missing:
+            least = rough.get(node) or rough.setdefault(node, self._costs.of_any(self._local((node,))))
+            fresh.append((least_of([least, *self._first_remote]) if self._first_remote else least, node))
+        bounds.fill(fresh)
+        heap, counted = bounds.order.copy(), bounds.counted
+        self.refused += bounds.refused.values()
+        self.steps += len(heap) if self._first_remote else 0
+        while heap:
+            cost, node = heapq.heappop(heap)
+            if refusal := self._rights.rules_out((node,), cost):
+                self.refused.append(((node,), refusal))
+                continue
+            if node not in counted or counted[node][1] != occupants.now:
+                bounds.count(node, self._least_cost((node,)), occupants.now)
+            if not isinstance(found := counted[node][0], Cost):
+                self.refused.append(((node,), found))
+            elif found == cost:
+                yield cost, node
+            else:
+                heapq.heappush(heap, (found, node))
+
+    def _stays_closed(self, term: Domains, node: str) -> bool:
+        """Whether affinity or spread keeps the pod off the node, and counts none of the pods that could go for it."""
+        if term.open_among(self._cluster.topology.nodes.bits[node]):
+            return False
+        self.steps += COUNT_STEPS
+        return not any(term.selects(one.pod) for unit in self.units((node,)) for one in unit.occupants)
+
+    def _of_domain(self, nodes: Domain) -> Cost | Refusal:
+        least = self._rights.rules_out(nodes, Cost()) or self._least_cost(nodes)
+        return (self._rights.rules_out(nodes, least) or least) if isinstance(least, Cost) else least
+
+    def _least_cost(self, nodes: Domain) -> Cost | Refusal:
+        self._check()
+        self.steps += COUNT_STEPS * len(nodes)
+        bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
+        pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.attributes])
+        if bound.is_met:
+            return least_of([*([self._costs.of_any(pods)] if pods else ()), *self._first_remote])
+        paid: list[Occupant] = []
+        for tier, group in groupby(pods, key=lambda one: tiers[one.attributes]):
+            self._check()
+            some = list(group)
+            bound.release(some)
+            paid += some if tier != FREE else ()
+            if bound.slots >= bound.count:
+                bound.restore(paid)
+                return self._costs.of_enough(paid, bound.lacking())
+        return bound.shortage()
+
+    def _local(self, nodes: Domain) -> list[Occupant]:
+        return [one for node in nodes for one in self._occupants.on[node] if one.attributes in self._tiers]
+
+    def _remote(self, nodes: Domain) -> Iterator[Occupant]:
+        yield from self._anywhere
+        pools = {key for node in nodes for key in self._occupants.shared_pools.get(node, ())}
+        yield from (one for one in self._on_shared_pools if any(device.pool_key in pools for device in one.devices))
+
+    def _holders_of_shared_pools(self) -> list[Occupant]:
+        """Return the candidates with devices that other nodes reach, if the job may need such devices."""
+        shared = self._occupants.shared_pools
+        if not shared or not any(one.has_devices for one in self._preemptor.classes):
+            return []
+        pods = self._local(shared)
+        return [one for one in pods if any(device.pool_key in shared[one.node] for device in one.devices)]
+
+    def _holders_for_any_node(self) -> Iterator[Occupant]:
+        """Yield the pods that have the job's ReadWriteOncePod claims, or the quota that it lacks."""
+        volumes = self._cluster.volumes
+        for entry in (entry for pod in self._preemptor.pods for entry in volume_claims(pod)):
+            claim = volumes.claims.get(entry.key)
+            if claim is not None and READ_WRITE_ONCE_POD in claim.spec.access_modes:
+                yield from self._occupants.of(use.pod for use in volumes.uses_of(entry.key))
+        if self._preemptor.is_over_limit:
+            yield from self._first_under_limit()
+
+    def _first_under_limit(self) -> Iterator[Occupant]:
+        """Yield the first victims, with and without devices, that count towards the same limits as the job."""
+        path, tiers = self._cluster.queues.path, self._tiers
+        root = path(self._preemptor.job.queue)[-1:]
+        related = {attributes for attributes in tiers if path(attributes.queue)[-1:] == root}
+        pods = [one for one in self._occupants.by_uid.values() if one.attributes in related]
+        pods.sort(key=lambda one: (tiers[one.attributes], not one.is_starting, -one.started, one.pod.metadata.uid))
+        most = LIMIT_VICTIMS * self._preemptor.count
+        self.is_complete = len(pods) <= most
+        yield from pods[:most]
+        yield from islice((one for one in pods if one.size and not one.is_leaving), most)
+
+
+def least_of(costs: Sequence[Cost]) -> Cost:
+    """Return a bound for all of these. Its `pods` are the fewest of any, which tells whether one pod might do."""
+    return min(costs)._replace(pods=min([one.pods for one in costs])) if costs else Cost()
+
+
+def _fewest(gains: Sequence[tuple[int, int]], amount: int) -> int:
+    """Return how many parts free the amount at least, given the gain and the loss of each."""
+    for count, (gain, _) in enumerate(sorted(gains, reverse=True), 1):
+        if (amount := amount - gain) <= 0:
+            return count
+    return len(gains)
+
+
+def _fractional_loss(gains: Sequence[tuple[int, int]], amount: int) -> int:
+    """Return the least loss that frees the amount if parts could be cut. What one frees beyond it is of no use."""
+    useful = [(min(gain, amount), loss) for gain, loss in gains if gain > 0]
+    scale, total = amount * amount, 0
+    # The scale is so large that the integer quotients are in the order of the exact ones.
+    for gain, loss in sorted(useful, key=lambda one: one[1] * scale // one[0]):
+        if gain >= amount:
+            return total + loss * amount // gain
+        total, amount = total + loss, amount - gain
+    return total
