@@ -1,6 +1,7 @@
 """Finds the best node for one pod, with its devices and volumes, or the reasons why there is none."""
 
 from collections.abc import Callable, Collection, Sequence
+from functools import partial
 
 import msgspec
 
@@ -14,11 +15,10 @@ from dra_scheduling.cluster.failed_nodes import least_recently_failed
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
-from dra_scheduling.fit.evaluate import Evaluator, NodePlacement, find_placement
-from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking.node_ranking import Summary
-from dra_scheduling.fit.ranking.signature_ranking import judge_by_signature
+from dra_scheduling.fit.ranking.best_node import best_node
+from dra_scheduling.fit.ranking.node_ranking import Evaluate, Summary
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation, GroupClaims, ResourceClaimAllocation
 from dra_scheduling.model.ids import ObjectKey
@@ -82,47 +82,34 @@ def _place(
     budget: SearchBudget,
     hints: NodeHints,
 ) -> tuple[Outcome, int]:
-    devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
     own = ((hints.only,) if hints.only else hints.nominated) or nodes_meant_for(cluster, pod)
-    judged = None
-    if not own and not hints.failed and hints.within is None and cluster.pod_classes.is_mixed(len(cluster.nodes)):
-        judged = judge_by_signature(cluster.node_signatures, pod_class, budget)
-    best, steps = judged or _judge(cluster, pod_class, devices, budget, (own, hints))
+    has_hints = own or hints.failed or hints.within is not None
+    index, choose = cluster.node_signatures, partial(_by_hints, cluster, pod_class, own, hints) if has_hints else None
+    best, steps = best_node(index, pod_class, budget, choose, is_mixed=cluster.pod_classes.is_mixed(len(cluster.nodes)))
     if not isinstance(best, str):
         if best.is_unknown:
             return _undecided(pod, best, _wake_of_claims(resolved), steps, is_late=budget.is_late()), steps
         return _nowhere(cluster, pod, pod_class, best, _wake_of_claims(resolved)), steps
-    placement = find_placement(pod_class, cluster.nodes[best], devices)
+    placement = find_placement(pod_class, cluster.nodes[best], index.devices)
     if not isinstance(placement, NodePlacement):
         msg = f"node {best} was found to fit {pod.key} and then refused it"
         raise TypeError(msg)
     return assignment_of(cluster, pod, best, resolved, placement), steps
 
 
-def _judge(
-    cluster: Cluster,
-    pod_class: PodClass,
-    devices: ClaimDevices,
-    budget: SearchBudget,
-    wishes: tuple[Sequence[str], NodeHints],
-) -> tuple[str | Summary, int]:
-    """Return the first of the pod's own nodes that takes it, else the best one, else why none does; and the steps."""
-    own, hints = wishes
-    evaluator, ranking = Evaluator(pod_class, cluster.nodes, devices, budget, cluster.changes), pod_class.ranking
-    ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
-    # What was found in time is not to be lost for the time that it takes to make sure of it.
-    evaluator.take_time()
-    best = (
-        next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None) if own else None
-    )
+def _by_hints(
+    cluster: Cluster, pod_class: PodClass, own: Sequence[str], hints: NodeHints, evaluate: Evaluate
+) -> str | None:
+    """Return the first of the pod's own nodes that takes it, else the best one that the hints allow."""
+    ranking, changes = pod_class.ranking, cluster.changes
+    best = next((node for node in own if ranking.takes(node, changes, evaluate)), None)
     if hints.failed and (best is None or best in hints.failed):
-        best = least_recently_failed(cluster, ranking.in_order(cluster.changes, evaluator.evaluate), hints.failed)
-    best = best or ranking.best(cluster.changes, evaluator.evaluate)
+        best = least_recently_failed(cluster, ranking.in_order(changes, evaluate), hints.failed)
+    best = best or ranking.best(changes, evaluate)
     if hints.within is not None and best is not None and best not in hints.within:
-        inside = pod_class.ranking_within(cluster.topology.nodes.known(hints.within))
-        best = inside.best(cluster.changes, evaluator.evaluate)
-    return ranking.summary() if best is None else best, evaluator.steps
+        return pod_class.ranking_within(cluster.topology.nodes.known(hints.within)).best(changes, evaluate)
+    return best
 
 
 def assignment_of(

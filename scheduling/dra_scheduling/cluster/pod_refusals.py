@@ -7,10 +7,9 @@ from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.node_allocatable_resources import is_mapped
-from dra_scheduling.fit.evaluate import Evaluator
-from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.ranking.best_node import helped_by
 from dra_scheduling.model.metadata.fractions import asks_for_fraction
 from dra_scheduling.model.pods import Pod
 
@@ -63,16 +62,8 @@ def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass |
 def nodes_that_may_help(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent]) -> Iterator[str]:
     """Yield the nodes that could take the pod after changes of these kinds, by node, as they were last judged."""
     pod_class = present_class(cluster, pod)
-    if isinstance(pod_class, Refusal) or not changes:
-        return
-    scores = (pod_class.local or pod_class).by_kinds
-    if scores is not None and scores.is_ahead:
-        # Kinds keep no verdict by node.
-        scores.is_ahead = False
-        devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
-        evaluator = Evaluator(pod_class, cluster.nodes, devices, changes=cluster.changes)
-        pod_class.ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
-    yield from (node for node, change in changes.items() if pod_class.ranking.may_be_changed(node, change))
+    if changes and not isinstance(pod_class, Refusal):
+        yield from helped_by(cluster.node_signatures, pod_class, changes)
 
 
 def _sharing_refusal(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> Refusal | None:

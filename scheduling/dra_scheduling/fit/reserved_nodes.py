@@ -1,12 +1,16 @@
-"""The reservations in the book of holds: whose they are, and which pods may use their nodes."""
+"""The reservations in the book of holds: whose they are, and which pods may use their nodes.
 
-from collections.abc import Hashable, Iterator
+`passes_reservation` is the one predicate for that. The rule Reservation asks it, for the loop and for `dra explain`,
+and so does the forecast. Jobs that are owed a place are not asked at all (`cycle/holds/lent_holds.py`).
+"""
+
+from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from enum import IntEnum
+from functools import partial
 from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.run_times import end_of
@@ -31,10 +35,31 @@ def share_rank(table: ShareTable, queue: str, demand: Amounts) -> ShareRank:
     """Return where a queue would be with this demand added to its charges."""
     if table.tree.refusal(queue) is not None:
         return ShareRank.ABOVE_SHARE
-    then = plus(table.charges.staying(queue), demand)
-    bounds = table.deserved(queue), table.entitled(queue)
-    wanted = [name for name, amount in demand.items() if amount]
-    return ShareRank(sum(any(then[name] > bound.get(name, 0) for name in wanted) for bound in bounds))
+    if not table.above_share(queue, demand, table.deserved(queue)):
+        return ShareRank.WITHIN_QUOTA
+    return ShareRank.ABOVE_SHARE if table.above_share(queue, demand, table.entitled(queue)) else ShareRank.WITHIN_SHARE
+
+
+def passes_reservation(
+    pod: Pod,
+    job: Job,
+    end: float,
+    holder: Job | ReservationTerms,
+    lent_until: float | None,
+    is_ahead: Callable[[], bool],
+) -> bool:
+    """Whether a pod of the job, which would `end` then, may use the room that another job has reserved.
+
+    `is_ahead` says whether the job's `ShareRank` is better than that of the `holder`. It is asked last.
+    """
+    if lent_until is not None and end <= lent_until:
+        return True
+    owner = pod.metadata.controller
+    return (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod) or _outranks(job, holder, is_ahead)
+
+
+def _outranks(job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool]) -> bool:
+    return job.priority > holder.priority or (job.queue != holder.queue and is_ahead())
 
 
 class JobReservation(NamedTuple):
@@ -89,24 +114,24 @@ class ReservedNodes:
 
     def closed_to(self, pod: Pod) -> list[int]:
         """Return the numbers of the reservations that keep the pod out, sorted."""
-        owner, jobs = pod.metadata.controller, self.sources.jobs
-        if self._is_waived or (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod):
+        if self._is_waived:
             return []
-        job, end = jobs.job_of(pod), end_of(jobs, pod, self.now)
-        closed = (
+        job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
+        ends, is_ahead = end.time if end else inf, self._is_ahead
+        closed = {
             terms.number
             for key, terms in self.terms.items()
             if key != job.key
-            and not (end and terms.lent_until is not None and end.time <= terms.lent_until)
-            and not self.outranks(job, pod, terms)
-        )
-        return sorted(set(closed))
+            and not passes_reservation(pod, job, ends, terms, terms.lent_until, partial(is_ahead, job, pod, terms))
+        }
+        return sorted(closed)
 
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
-        if job.priority > terms.priority:
-            return True
-        if job.queue == terms.queue or not self.sources.tree:
+        return _outranks(job, terms, partial(self._is_ahead, job, pod, terms))
+
+    def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
+        if not self.sources.tree:
             return False
         own = self.rank_of(job, pod)
         key = (terms.queue, *terms.demand.items())
@@ -115,7 +140,7 @@ class ReservedNodes:
         return own < self._ranks[key]
 
     def rank_of(self, job: Job, pod: Pod) -> ShareRank:
-        """Return where the queue would be after the pod's turn. During a trial, the answer from before it holds."""
+        """Return where the queue would be after the pod's attempt. During a trial, the answer from before it holds."""
         if not self.sources.tree:
             return ShareRank.WITHIN_QUOTA
         self.refresh()
@@ -130,7 +155,7 @@ class ReservedNodes:
             self._ranks, self._revisions = {}, revisions
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
-        """Return what the pod's turn adds to the charges of its queue."""
+        """Return what the pod's attempt adds to the charges of its queue."""
         jobs, placements = self.sources.jobs, self.sources.placements
         if not self.sources.tree:
             return NO_AMOUNTS

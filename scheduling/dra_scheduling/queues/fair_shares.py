@@ -46,6 +46,17 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
             self._entitled[queue] = {name: max(quota, self.shares[name].get(queue, 0)) for name, quota in quotas}
         return self._entitled[queue]
 
+    def above_share(self, queue: str, demand: Amounts, share: Amounts, held: Amounts | None = None) -> str:
+        """Return the first resource in which the demand takes the queue above a share; empty if there is none.
+
+        `share` is the queue's `deserved`, `entitled` or `fair_share`. It holds what is staying, unless `held` is given.
+        """
+        held = self.charges.staying(queue) if held is None else held
+        for name, amount in demand.items():
+            if amount and held.get(name, 0) + amount > share.get(name, 0):
+                return name
+        return ""
+
     def moved_since(self, earlier: "ShareTable", queues: Collection[str]) -> set[str]:
         """Return those of the queues that had another share in an earlier table of the same tree."""
         pairs = ((now, earlier.shares[resource]) for resource, now in self.shares.items())

@@ -75,17 +75,13 @@ class ServingOrder:
     def _rank(self, queue: str, leaf: str) -> Rank:
         table, demand = self._table, self._demands[leaf]
         held, entitled = table.charges.staying(queue), table.entitled(queue)
-        then, deserved = plus(held, demand), table.deserved(queue)
-        is_over_quota = is_over_share = False
-        for name, amount in demand.items():
-            if amount and then[name] > deserved.get(name, 0):
-                # No queue is entitled to less than it deserves.
-                is_over_quota, is_over_share = True, is_over_share or then[name] > entitled.get(name, 0)
+        is_over_quota = bool(table.above_share(queue, demand, table.deserved(queue), held))
         return (
             is_over_quota,
-            is_over_share,
+            # No queue is entitled to less than it deserves.
+            is_over_quota and bool(table.above_share(queue, demand, entitled, held)),
             -table.tree.terms(queue).priority,
-            table.dominant_share(then, entitled),
+            table.dominant_share(plus(held, demand), entitled),
             table.dominant_share(held, entitled),
             *entitled.values(),
             table.tree.age(queue),

@@ -190,18 +190,18 @@ class ReclaimRights:
         if (refusal := table.tree.refusal(job.queue)) is not None:
             return refusal
         for queue in () if job.is_preemptible else table.tree.path(job.queue):
-            if excess := self._excess(table.charges.non_preemptible(queue), table.deserved(queue), "quota"):
+            if excess := self._excess(queue, table.charges.non_preemptible(queue), table.deserved(queue), "quota"):
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
         held = plus(self._held_again(job.queue), job.released, -1)
-        if excess := self._excess(held, table.fair_share(job.queue), "fair share"):
+        if excess := self._excess(job.queue, held, table.fair_share(job.queue), "fair share"):
             return _refusal("OverFairShare", f"queue {job.queue} {excess}")
         return None
 
-    def _excess(self, held: Amounts, bound: Amounts, noun: str) -> str:
-        for name, amount in sorted(self._demand.items()):
-            if (wanted := held.get(name, 0) + amount) > bound[name]:
-                return f"would hold {figure(name, wanted)} {name}, above its {noun} of {figure(name, bound[name])}"
-        return ""
+    def _excess(self, queue: str, held: Amounts, share: Amounts, noun: str) -> str:
+        if not (name := self._table.above_share(queue, dict(sorted(self._demand.items())), share, held)):
+            return ""
+        wanted = held.get(name, 0) + self._demand[name]
+        return f"would hold {figure(name, wanted)} {name}, above its {noun} of {figure(name, share[name])}"
 
 
 class VictimTally:

@@ -10,6 +10,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget, never
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
@@ -179,15 +180,23 @@ def _is_no_worse(sparing: Victims, first: Victims) -> bool:
     return not outranks and not sparing.violating
 
 
-def rights_of(occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings) -> Iterator[Rights]:
-    """Yield the kinds of rights that the job has, in the order in which they are tried."""
+def rights_of(
+    occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings, least: Amounts | None = None
+) -> Iterator[Rights]:
+    """Yield the kinds of rights that the job has, in the order in which they are tried.
+
+    With the `least` that the job asks for, those are left out that can have no victims, and would only say why.
+    """
     if preemptor.is_system:
         yield SystemPreempt(occupants, preemptor)
         return
     if occupants.cluster.queues:
         if settings.consolidation and may_move(occupants, preemptor):
             yield Consolidate(occupants, preemptor)
-        yield Reclaim(occupants, preemptor)
+        if least is None or Reclaim.may_apply(occupants, preemptor.job, least):
+            yield Reclaim(occupants, preemptor)
+    if least is not None and not Preempt.may_apply(occupants, preemptor.job):
+        return
     preempt = Preempt(occupants, preemptor)
     yield preempt
     lower = {attributes for attributes, tier in preempt.tiers.items() if tier != FREE}

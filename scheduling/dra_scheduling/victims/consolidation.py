@@ -147,7 +147,7 @@ class Consolidate(Rights):
         queue, held = self._job.queue, table.charges.staying
         names = [name for name in demand if name not in NODE_RESOURCES] or demand
         for name in sorted(table.contended.intersection(names)):
-            if held(queue).get(name, 0) + demand[name] > table.entitled(queue)[name]:
+            if table.above_share(queue, {name: demand[name]}, table.entitled(queue)):
                 others = table.shares[name].keys() - table.tree.path(queue)
                 if any(held(one).get(name, 0) < table.shares[name][one] for one in others):
                     return f"queue {queue} would be above its fair share of {name}, and the job the next victim"

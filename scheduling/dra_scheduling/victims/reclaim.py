@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import RECLAIM
 from dra_scheduling.model.crds.holds import MOVE, REPLACEMENT, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
@@ -55,6 +55,13 @@ class Reclaim(Rights):
         if not self.refusal:
             self._rank_queues()
         super().__init__(occupants, preemptor)
+
+    @staticmethod
+    def may_apply(occupants: Occupants, job: Job, least: Amounts) -> bool:
+        """Whether the job's queue stays within its fair share with `least`. Those of most waiting jobs do not."""
+        table = occupants.cluster.shares.current()
+        shared = {name: amount for name, amount in least.items() if name in table.shares}
+        return not table.above_share(job.queue, shared, table.fair_share(job.queue))
 
     @property
     def is_relevant(self) -> bool:

@@ -5,6 +5,7 @@ from typing import ClassVar
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
@@ -83,6 +84,11 @@ class Preempt(Rights):
 
     reason = PREEMPT
     title = "preemption"
+
+    @staticmethod
+    def may_apply(occupants: Occupants, job: Job) -> bool:
+        """Whether any pod has a lower priority. This costs less than making the rights."""
+        return any(one.priority < job.priority for one in occupants.attribute_counts)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         if (

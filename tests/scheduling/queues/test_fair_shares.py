@@ -166,3 +166,15 @@ def test_shares_are_kept_until_an_input_changes() -> None:
 
     tree.apply(queue("a", weight=3))
     assert shares.current().fair_share("a")["gpu"] == 3 * NANO_PER_UNIT
+
+
+def test_a_queue_is_above_a_share_only_in_what_it_asks_for() -> None:
+    tree, one = tree_of(queue("a", quota=2)), NANO_PER_UNIT
+    table = FairShares(tree, GivenCharges(tree, 8, {"a": 2}, {"a": 2})).current()
+    quota, share = table.deserved("a"), table.fair_share("a")
+
+    assert table.above_share("a", {"gpu": one}, quota) == "gpu"
+    assert table.above_share("a", {"gpu": 2 * one}, share) == ""
+    assert table.above_share("a", {"gpu": 3 * one}, share) == "gpu"
+    assert table.above_share("a", {"gpu": 3 * one}, share, held={"gpu": one}) == ""
+    assert table.above_share("a", {"gpu": 0}, quota, held={"gpu": 5 * one}) == ""

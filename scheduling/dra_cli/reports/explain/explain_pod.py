@@ -25,7 +25,7 @@ from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster, pod_refusals
 from dra_scheduling.cycle.allocate import other_members
-from dra_scheduling.cycle.holds.lent_holds import lent_by_trial
+from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
 from dra_scheduling.cycle.nodes.gang_batches import node_holds
 from dra_scheduling.cycle.status.fault_messages import faults_text
 from dra_scheduling.fit.pod_class import PodClass
@@ -214,7 +214,9 @@ def _in_its_turn(
     cluster = kept.cluster
     has_promise = cluster.placements.promise_of(pod.metadata.uid) is not None
     holds = hold_rows(cluster, pod)
-    with lent_by_trial(cluster, (pod, *other_members(cluster, pod)) if holds else ()):
+    pods = (pod, *other_members(cluster, pod)) if cluster.holds else (pod,)
+    lent = places_for(cluster, pods).values()
+    with lent_by_trial(cluster, pods if holds else ()), passing_reservations(cluster, pods, lent):
         with cluster.without_nomination(pod) if has_promise else nullcontext():
             explanation = _of_nodes(kept, pod, is_scored=is_scored)
         job = None if eviction is None else explain_job(kept, pod, eviction, time)

@@ -4,7 +4,7 @@ The queue holds pods. When a member of a gang has its turn, the other pending me
 """
 
 from collections.abc import Generator, Iterable, Iterator, Sequence
-from contextlib import AbstractContextManager, closing, nullcontext
+from contextlib import closing
 from functools import partial
 from typing import cast
 
@@ -29,7 +29,7 @@ from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.backfill_reservations import Reservations
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_messages import held_place_remark, reservation_remark, with_remark
-from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to
+from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to, passing_reservations
 from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
 from dra_scheduling.cycle.nodes.nodes_and_victims import NodesAndVictims
 from dra_scheduling.cycle.nodes.provisioner import FindPlan, Provisioner
@@ -42,7 +42,6 @@ from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import CALL_PART, attempt_budget, foreground_deadline
 from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.cycle.timers import SearchDeadlines
-from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim, plan_in_steps
@@ -202,7 +201,10 @@ class JobAttempts:
             others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
             pods = (pod, *others)
             if self.cluster.holds:
-                with lent_to(self.cluster, pods) as self._lent, self._passing(pods):
+                with (
+                    lent_to(self.cluster, pods) as self._lent,
+                    passing_reservations(self.cluster, pods, self._lent.values()),
+                ):
                     found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
             else:
                 self._lent = NOTHING_LENT
@@ -228,18 +230,6 @@ class JobAttempts:
             # The minimum was met without it, so it has another turn as surplus.
             self._pods.queue.put_back((pod,), now)
         return steps
-
-    def _passing(self, pods: Sequence[Pod]) -> AbstractContextManager[None]:
-        """Waive reservations for a job that has a place already, or whose running members wait for these pods."""
-        cluster = self.cluster
-        job = cluster.jobs.job_of(pods[0])
-        tally = cluster.jobs.tally(job) if job.is_gang else None
-        is_stranded = tally is not None and tally.bound and not job.root.is_satisfied(tally.counts)
-        is_owed = bool(is_stranded or self._lent)
-        if is_owed and cluster.reservations.terms and has_grown(cluster, job, self._lent.values()):
-            is_owed = False
-        has_place = self._promises.held_by(pods) or any(cluster.nodes_made_for(pods[0]))
-        return cluster.reservations.waived() if is_owed or has_place else nullcontext()
 
     def has_place(self, pods: Sequence[Pod]) -> bool:
         """Whether a place is held or promised for the job of this attempt, or a node was made for it."""

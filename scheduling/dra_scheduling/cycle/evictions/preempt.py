@@ -24,12 +24,11 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Outcome, Refused, Unschedulable
 from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
-from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
-from dra_scheduling.victims.rights import BEING_BOUND, Rights
+from dra_scheduling.victims.rights import BEING_BOUND, Preempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.units import FREE
@@ -89,18 +88,12 @@ class Preemption(LoopPart):
 
     def has_rights(self, preemptor: Preemptor, least: Amounts) -> bool:
         """Whether a search could find victims, judged by queues and priorities. The job asks for `least` or more."""
-        cluster, job, occupants = self._cluster, preemptor.job, self.occupants
         if self.settings.mode is EvictionMode.OFF or preemptor.never_preempts:
             return False
-        occupants.refresh()
-        if self._outranks_anybody(job) or (cluster.queues and not self._is_above_share(job, least)):
-            found: Iterable[Rights] = rights_of(occupants, preemptor, self.settings)
-        elif cluster.queues and self.settings.consolidation and may_move(occupants, preemptor):
-            found = (Consolidate(occupants, preemptor),)
-        else:
-            return False
+        self.occupants.refresh()
         return any(
-            not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) and one.is_relevant for one in found
+            not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) and one.is_relevant
+            for one in rights_of(self.occupants, preemptor, self.settings, least)
         )
 
     def search(
@@ -184,16 +177,7 @@ class Preemption(LoopPart):
         if job.is_gang and cluster.jobs.tally(job).bound:
             return True
         self.occupants.refresh()
-        return self._outranks_anybody(job)
-
-    def _outranks_anybody(self, job: Job) -> bool:
-        return any(one.priority < job.priority for one in self.occupants.attribute_counts)
-
-    def _is_above_share(self, job: Job, demand: Amounts) -> bool:
-        """Whether the job would take its queue above the fair share, as most waiting jobs do. It cannot reclaim."""
-        shares, held = self._cluster.shares.current().shares, self._cluster.charges.staying(job.queue)
-        wanted = (name for name, amount in demand.items() if amount and name in shares)
-        return any(held.get(name, 0) + demand[name] > shares[name].get(job.queue, 0) for name in wanted)
+        return Preempt.may_apply(self.occupants, job)
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims) -> SearchResult:
         if (last := self.pauses.last_result(preemptor, now)) is not None:

@@ -3,14 +3,15 @@
 A pod is lent one place, not all of its group's: it could take a part of two, and leave the rest of neither usable.
 """
 
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of, controller_of
 from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
@@ -89,6 +90,17 @@ def lent_to(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[Mapping[str, Hold
     finally:
         if lent:
             take_back(cluster, list(lent.values()), [pod for pod in pods if pod.metadata.uid in lent])
+
+
+def passing_reservations(cluster: Cluster, pods: Sequence[Pod], lent: Collection[Hold]) -> AbstractContextManager[None]:
+    """Waive reservations for a job that has a place already, or whose running members wait for these pods."""
+    job = cluster.jobs.job_of(pods[0])
+    tally = cluster.jobs.tally(job) if job.is_gang else None
+    is_stranded = tally is not None and tally.bound and not job.root.is_satisfied(tally.counts)
+    is_owed = (is_stranded or lent) and not (cluster.reservations.terms and has_grown(cluster, job, lent))
+    is_promised = any(cluster.placements.promise_of(pod.metadata.uid) is not None for pod in pods)
+    has_place = is_promised or any(cluster.nodes_made_for(pods[0]))
+    return cluster.reservations.waived() if is_owed or has_place else nullcontext()
 
 
 @contextmanager

@@ -6,6 +6,7 @@ that have waited long reserve. Nobody is evicted beyond what is promised, and no
 
 from bisect import insort
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from math import inf
 from operator import itemgetter
 from typing import NamedTuple
@@ -20,7 +21,7 @@ from dra_scheduling.cycle.holds.lent_holds import places_for
 from dra_scheduling.cycle.status.forecast_attempts import LineTurns, PlayedTurn
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, line_of
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.reserved_nodes import ShareRank, share_rank
+from dra_scheduling.fit.reserved_nodes import ShareRank, passes_reservation, share_rank
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.run_times import end_of, run_time_of
 from dra_scheduling.model.crds.holds import Hold
@@ -188,19 +189,22 @@ class _Play:
 
     def _closed_to(self, turn: PlayedTurn) -> _Nodes:
         """Return the reserved nodes that the turn may not use now, as the rule Reservation has it for whole nodes."""
-        end, job = turn.run_time.end(self._time), turn.job
+        end, job, pod = turn.run_time.end(self._time), turn.job, turn.pods[0]
         closed: _Nodes = frozenset()
         for other, nodes, lent_until, _ in self._reserved.values():
+            is_ahead = partial(self._is_ahead, turn, other)
             passes = (
                 other is turn
-                or (end is not None and end.time <= lent_until)
-                or job.priority > other.job.priority
+                # It is taken to fit into what the reserving job leaves over.
                 or (other.has_devices and not turn.has_devices)
-                or (job.queue != other.job.queue and self._rank(turn) < self._rank(other))
+                or passes_reservation(pod, job, end.time if end else inf, other.job, lent_until, is_ahead)
             )
             if not passes:
                 closed = closed | nodes if closed else nodes
         return closed
+
+    def _is_ahead(self, turn: PlayedTurn, other: PlayedTurn) -> bool:
+        return self._rank(turn) < self._rank(other)
 
     def _rank(self, turn: PlayedTurn) -> ShareRank:
         if self._shares is None:

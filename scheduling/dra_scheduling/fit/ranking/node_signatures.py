@@ -58,7 +58,7 @@ class SignatureIndex:
         waste: DeviceWaste,
     ) -> None:
         self.nodes, self.devices, self.waste = nodes, devices, waste
-        self._changes, self._holds = changes, holds
+        self.changes, self._holds = changes, holds
         self._mix: PodMix = ()
         self._is_by_node = False
         self.by_slot: list[SignatureGroup] = []
@@ -83,7 +83,7 @@ class SignatureIndex:
     @cached_property
     def apart(self) -> "SignatureIndex":
         """Another index, in which each node is a kind of its own. Room and devices are still judged by masks."""
-        found = SignatureIndex(self.nodes, self.devices, self._changes, self._holds, self.waste)
+        found = SignatureIndex(self.nodes, self.devices, self.changes, self._holds, self.waste)
         found._is_by_node = True
         return found
 
@@ -92,7 +92,7 @@ class SignatureIndex:
 
         The log must name every change for good, which it does not in a trial or once a device of many nodes is taken.
         """
-        if self._changes.start is not None or self._changes.shared_takes:
+        if self.changes.start is not None or self.changes.shared_takes:
             return False
         waste = self.waste
         if self._mix is not waste.mix and self.tell_apart(
@@ -106,7 +106,7 @@ class SignatureIndex:
     @property
     def is_behind(self) -> bool:
         """Whether `update` has anything to do."""
-        return self._cursor != self._changes.end
+        return self._cursor != self.changes.end
 
     def tell_apart(self, labels: Iterable[str], wishes: Iterable[DeviceCriteria]) -> bool:
         """Let kinds differ in these labels and in what these selectors read; return False if that is too much."""
@@ -127,8 +127,8 @@ class SignatureIndex:
         """Sort the nodes that have changed."""
         if not self.is_behind:
             return
-        changed = self._changes.since(self._cursor)
-        self._cursor = self._changes.end
+        changed = self.changes.since(self._cursor)
+        self._cursor = self.changes.end
         if changed is not Everything.EVERYTHING:
             for name in sorted(changed):
                 self._sort(name)

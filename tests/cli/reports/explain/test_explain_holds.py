@@ -6,7 +6,12 @@ import pytest
 
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import as_list, dra
+from dra_cases.gpu_clusters import cluster_of
+from dra_cli.reports.explain.explain_pod import explain_with_supply
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.wire import read_as
 
 DEVICE = {"request": "r", "driver": "a", "pool": "n", "device": "g0"}
 HOLD = {
@@ -52,3 +57,18 @@ def test_a_faulty_hold_is_named_by_its_path():
     assert ended.code
     assert "HoldSet n" in ended.err
     assert "spec.holds[0].until" in ended.err
+
+
+@pytest.mark.parametrize(("group", "is_kept_out"), [({}, True), ({"group": "g"}, False)], ids=["new", "replacement"])
+def test_a_reservation_is_not_blamed_for_a_pod_that_completes_a_running_gang(group, is_kept_out):
+    room = {"terms": {}, "pools": ["a/n"]}
+    hold = {"kind": "reservation", "id": "n", "node": "n", "reason": "for Pod default/big", "reservation": room}
+    pods = {"runs": {"gpus": 1, "group": "g", "runs": "n"}, "big": {"gpus": 2}, "next": {"gpus": 1, **group}}
+    world = {"nodes": {"n": {"gpus": 2}}, "groups": {"g": {"min": 2}}, "pods": pods}
+
+    cluster = cluster_of(world)
+    cluster.holds.put(read_as(Hold, {**hold, "beneficiary": ["default", "big", "Pod"]}))
+
+    explanation = explain_with_supply(cluster, cluster.pod(ObjectKey("default", "next")), time_of(NOW))
+
+    assert any(one.fits for one in explanation.nodes) is not is_kept_out

@@ -58,6 +58,20 @@ a gang reserves, and only a short job passes it:
     short: {gpus: 1, hours: 2, waited: 1}
   starts: {g: 4, long: 5, short: 1}
 
+a long pod of a DaemonSet passes a reservation:
+  nodes: {n: {gpus: 2, count: 2}}
+  groups: {g: {min: 2}}
+  pods:
+    early: {gpus: 2, runs: n-00, hours: 1}
+    late: {gpus: 2, runs: n-01, hours: 4}
+    member: {gpus: 2, count: 2, group: g, hours: 1, waited: 30}
+    agent:
+      gpus: 1
+      hours: 9
+      waited: 2
+      metadata: {ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: agent, uid: agent, controller: true}]}
+  starts: {g: 10, agent: 1}
+
 without reservations the long job passes:
   reserve_after: -1
   nodes: {n: {gpus: 2, count: 2}}

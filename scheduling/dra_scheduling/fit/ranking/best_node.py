@@ -1,0 +1,48 @@
+"""The entry to the two rankings, which give the same answers.
+
+`node_ranking` keeps a verdict for each node and class of pods. `signature_ranking` keeps one for each group of equal
+nodes. It is faster where many classes meet many nodes, but cannot judge every class, nor follow hints.
+"""
+
+from collections.abc import Callable, Iterator, Mapping
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.fit.evaluate import Evaluator
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.ranking.node_ranking import Evaluate, Summary
+from dra_scheduling.fit.ranking.node_signatures import SignatureIndex
+from dra_scheduling.fit.ranking.signature_ranking import judge_by_signature
+
+
+def best_node(
+    index: SignatureIndex,
+    pod_class: PodClass,
+    budget: SearchBudget,
+    choose: Callable[[Evaluate], str | None] | None = None,
+    *,
+    is_mixed: bool,
+) -> tuple[str | Summary, int]:
+    """Return the best node for the class or why there is none, and the search steps.
+
+    `choose` picks a node of the refreshed `pod_class.ranking` instead. `is_mixed` is what `PodClassCache` says.
+    """
+    if is_mixed and choose is None and (judged := judge_by_signature(index, pod_class, budget)):
+        return judged
+    evaluator, ranking = Evaluator(pod_class, index.nodes, index.devices, budget, index.changes), pod_class.ranking
+    ranking.refresh(index.nodes, index.changes, evaluator.evaluate)
+    # What was found in time is not to be lost for the time that it takes to make sure of it.
+    evaluator.take_time()
+    best = ranking.best(index.changes, evaluator.evaluate) if choose is None else choose(evaluator.evaluate)
+    return ranking.summary() if best is None else best, evaluator.steps
+
+
+def helped_by(index: SignatureIndex, pod_class: PodClass, changes: Mapping[str, ClusterEvent]) -> Iterator[str]:
+    """Yield the nodes that could take the class after changes of these kinds, by node, as they were last judged."""
+    scores = (pod_class.local or pod_class).by_kinds
+    if scores is not None and scores.is_ahead:
+        # Groups keep no verdict by node.
+        scores.is_ahead = False
+        evaluator = Evaluator(pod_class, index.nodes, index.devices, changes=index.changes)
+        pod_class.ranking.refresh(index.nodes, index.changes, evaluator.evaluate)
+    yield from (node for node, change in changes.items() if pod_class.ranking.may_be_changed(node, change))
