@@ -19,6 +19,7 @@ crds:
   karpenter: true
 
 # The operator's settings, for all roles: `dra-operator --help` lists them. Quote "on" and "off".
+# Durations are seconds, or have units: 30m, 1h30m.
 settings:
   DRA_SCHEDULER_NAME: dra-scheduler
   # Switches features of DRA by the names of Kubernetes: DRAListTypeAttributes=true,DRAAdminAccess=false.

@@ -7,8 +7,9 @@ import sys
 from collections.abc import Mapping, Sequence
 
 from dra_operator.providers import MachineProvider
-from dra_operator.settings import PROGRAM_DEFAULTS, RENAMED, SETTINGS, Settings, SettingsError, flag_of, nearest_setting
+from dra_operator.settings import PROGRAM_DEFAULTS, RENAMED, SETTINGS, Settings, nearest_setting
 from dra_scheduling import __version__
+from dra_scheduling.settings.setting import SettingsError, flag_of
 
 USAGE_ERROR = 2
 DEFAULTS = PROGRAM_DEFAULTS
@@ -18,6 +19,7 @@ examples:
   dra-operator                                  all roles, in the current context
   dra-operator --context kind-kind --eviction report
 
+A DURATION is a number of seconds, or has units: 90s, 30m, 1h30m.
 dra doctor checks the cluster, and /readyz says what a running process waits for.
 """
 
@@ -46,9 +48,10 @@ def _flags(arguments: Sequence[str] | None) -> Mapping[str, str]:
         epilog=EXAMPLES,
     )
     parser.add_argument("--version", action="version", version=f"%(prog)s {__version__}")
+    advanced = parser.add_argument_group("advanced settings")
     for setting in SETTINGS:
         default = DEFAULTS.get(setting.variable, setting.default)
-        parser.add_argument(
+        (advanced if setting.is_advanced else parser).add_argument(
             setting.flag,
             dest=setting.flag,
             metavar=setting.placeholder,

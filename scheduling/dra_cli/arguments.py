@@ -49,6 +49,10 @@ LATER_FLAGS = (
     {"--compare", "--checkpoint", "--annotate-checkpoints", "--date-order", "--decimal", "--device-class"}
     | {"--gpus-per-pod", "--keep-pods", "--launch-time", "--limit", "--disruption-interval"},
     {"--shard", "--shard-label"},
+    {"--batch-idle-seconds", "--batch-max-seconds", "--cooldown-seconds", "--cycle-pods", "--disruption", "--eviction"}
+    | {"--disruption-interval-seconds", "--eviction-brake", "--gate-timeout-seconds", "--grouping", "--nodeclaims"}
+    | {"--pod-consolidation", "--ready-seconds", "--replacement-seconds", "--republish-timeout-seconds"}
+    | {"--staleness-seconds"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}

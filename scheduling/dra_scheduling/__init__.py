@@ -37,7 +37,7 @@ if TYPE_CHECKING:
         WriteResult,
     )
     from dra_scheduling.cycle.scheduler import Scheduler
-    from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+    from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
     from dra_scheduling.state.assignments import Assignment
     from dra_scheduling.wire import read
 
@@ -70,7 +70,7 @@ _MODULES = (
     "cycle.decisions",
     "cycle.events",
     "cycle.scheduler",
-    "cycle.scheduler_state",
+    "cycle.scheduler_settings",
     "state.assignments",
     "wire",
 )

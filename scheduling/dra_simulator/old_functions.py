@@ -1,22 +1,28 @@
 """What earlier releases had and the command line no longer uses. Only the table of moved names leads here."""
 
+from argparse import Namespace
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from typing import TextIO
 
 import msgspec
 
 from dra_cli.commands.check.findings import Remarks, error
 from dra_cli.emulation.pod_templates import WorkloadPodTemplate
+from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.api_validation.request_fields import selector_faults
 from dra_cli.manifests.unknown_fields import schema_faults
 from dra_cli.reports.gang_states import GangState, gang_states
 from dra_cli.reports.gang_tables import GangRecord, gang_record, gang_tables
+from dra_cli.sources.scheduler_flags import EVICTION_SETTINGS, TOPOLOGY_SETTINGS, add_setting_flags, given_settings
 from dra_cli.terminal.output import Block, show
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.slices import DeviceSelector
+from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import WireFault
 
 
@@ -49,3 +55,26 @@ def gang_blocks(records: Sequence[GangRecord]) -> list[Block]:
     """Return `gang_tables` of such records."""
     keyed = (one | {"key": JobKey(one["namespace"], one["name"], one["kind"]), "faults": None} for one in records)
     return list(gang_tables([msgspec.convert(one, GangState) for one in keyed]))
+
+
+def eviction_of(arguments: Namespace) -> EvictionSettings:
+    """Return the settings for victims that the flags give."""
+    return simulated_settings(**given_settings(arguments)).eviction
+
+
+def topology_args_of(arguments: Namespace) -> TopologyArgs:
+    """Return the settings of affinity and spread that the flags give."""
+    return simulated_settings(**given_settings(arguments)).topology_args
+
+
+PLANS = simulated_settings().plan
+add_gates = partial(add_setting_flags, fields={"feature_gates"})
+add_gpu = partial(add_setting_flags, fields={"gpu"})
+add_scheduler_names = partial(add_setting_flags, fields={"scheduler_name"})
+add_scoring = partial(add_setting_flags, fields={"scoring"})
+add_close_attributes = partial(add_setting_flags, fields={"close_attributes"})
+add_reservation = partial(add_setting_flags, fields={"reservation_seconds"})
+add_ready_timeout = partial(add_setting_flags, fields={"ready_seconds"})
+add_replacement = partial(add_setting_flags, fields={"replacement_seconds"})
+add_eviction_flags = partial(add_setting_flags, fields=EVICTION_SETTINGS)
+add_topology_args = partial(add_setting_flags, fields=TOPOLOGY_SETTINGS)

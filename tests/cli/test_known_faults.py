@@ -14,7 +14,7 @@ from dra_cli.manifests.load import load
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod

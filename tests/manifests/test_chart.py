@@ -215,6 +215,8 @@ def test_alerts_and_dashboard_ask_for_metrics_and_labels_that_there_are(everythi
         ("settings: {DRA_EVICTIONS: report}", "DRA_EVICTIONS"),
         ("settings: {DRA_EVICTION: off}", "DRA_EVICTION"),
         ("settings: {DRA_LEASE_SECONDS: 1}", "DRA_LEASE_SECONDS"),
+        ("settings: {DRA_STALENESS_SECONDS: soon}", "DRA_STALENESS_SECONDS"),
+        ("settings: {DRA_SETTLE_SECONDS: 'off'}", "DRA_SETTLE_SECONDS"),
         ("settings: {DRA_ROLES: binder}", "DRA_ROLES"),
         ("settings: {DRA_OWNER_KINDS: Rollout}", "expected Kind=group/version/plural"),
         ("image: {repository: /dra-scheduler}", "repository"),
@@ -228,6 +230,15 @@ def test_alerts_and_dashboard_ask_for_metrics_and_labels_that_there_are(everythi
 def test_wrong_values_are_refused_by_name(values: str, message: str) -> None:
     with pytest.raises(RefusedValuesError, match=message):
         render(WITHOUT_CRDS | yaml.safe_load(values))
+
+
+def test_durations_have_units_and_off_needs_no_quotes() -> None:
+    given = "{DRA_RESERVATION_SECONDS: 1h30m, DRA_STALENESS_SECONDS: off, DRA_COOLDOWN_SECONDS: 'off'}"
+
+    found = objects(WITHOUT_CRDS | {"settings": yaml.safe_load(given)})
+
+    one = next(settings_of(one) for name, one in found.items() if name.startswith("Deployment/"))
+    assert (one.reservation_seconds, one.staleness_seconds, one.cooldown_seconds) == (5400, -1, 0)
 
 
 def test_the_page_names_every_value() -> None:

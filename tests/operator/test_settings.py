@@ -5,17 +5,9 @@ from pathlib import Path
 import pytest
 
 from dra_operator.__main__ import main
-from dra_operator.settings import (
-    RENAMED,
-    SETTINGS,
-    LogFormat,
-    Role,
-    Setting,
-    Settings,
-    SettingsError,
-    unknown_variables,
-)
+from dra_operator.settings import RENAMED, SETTINGS, LogFormat, Role, Settings, unknown_variables
 from dra_scheduling import __version__
+from dra_scheduling.settings.setting import Setting, SettingsError
 
 
 def test_a_shard_has_only_the_role_scheduler() -> None:
@@ -84,6 +76,10 @@ def test_an_empty_variable_is_one_that_is_not_set() -> None:
         ("DRA_LOG_LEVEL", "loud", "expected one of debug"),
         ("DRA_CYCLE_PODS", "0", "expected a whole number from 1 to 10000"),
         ("DRA_SETTLE_SECONDS", "soon", "expected seconds from 0 to 60"),
+        ("DRA_SETTLE_SECONDS", "2m", "expected seconds from 0 to 60, plain or with units as in 1h30m"),
+        ("DRA_GATE_TIMEOUT_SECONDS", "off", "expected seconds from 0 to 86400"),
+        ("DRA_STALENESS_SECONDS", "1d", "expected seconds from -1 to 86400, plain or with units as in 1h30m, or off"),
+        ("DRA_LEASE_SECONDS", "3500ms", "expected seconds from 3 to 600"),
         ("DRA_NODECLAIMS", "cloud", "expected one of own, karpenter, plan, gate, off"),
         ("DRA_GATE_TIMEOUT_SECONDS", "-1", "expected seconds from 0 to 86400"),
         ("DRA_LAUNCH_TIMEOUT_SECONDS", "0", "expected seconds from 1 to 86400"),
@@ -96,6 +92,32 @@ def test_a_value_that_cannot_be_used_is_named_with_what_was_expected(variable: s
 
     assert str(refused.value).startswith(f"{variable}={value}: {expected}")
     assert "\n" not in str(refused.value)
+
+
+@pytest.mark.parametrize(
+    "setting", [one for one in SETTINGS if one.field.endswith("_seconds")], ids=lambda one: one.flag
+)
+def test_every_duration_takes_seconds_and_units(setting: Setting) -> None:
+    assert {setting.parsed(text) for text in ("45", "45.0", "45s", "0.5m15s")} == {45}
+
+
+def test_off_is_the_number_that_means_never() -> None:
+    found = {one.field: one.parsed("off") for one in SETTINGS if one.placeholder == "DURATION|off"}
+
+    assert found == {
+        **dict.fromkeys(("staleness_seconds", "ready_seconds", "reservation_seconds"), -1),
+        **dict.fromkeys(("replacement_seconds", "cooldown_seconds", "kwok_pod_seconds"), 0),
+    }
+
+
+def test_help_lists_the_advanced_settings_apart(capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit):
+        main(["--help"])
+
+    advanced = capsys.readouterr().out.partition("advanced settings:")[2]
+    kwok = {f"kwok_{one}_seconds" for one in ("launch", "registration", "slice", "pod")}
+    wanted = {"cycle_pods", "settle_seconds", "watch_silence_seconds", *kwok}
+    assert {one.field for one in SETTINGS if one.variable in advanced} == wanted
 
 
 def test_a_flag_stands_in_place_of_its_variable() -> None:

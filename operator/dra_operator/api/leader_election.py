@@ -19,7 +19,8 @@ from dra_operator.api_resources import POD_GROUPS
 from dra_operator.logs import log
 from dra_operator.metrics import LEADING
 from dra_operator.rate_limiting import Clock, micro_timestamp
-from dra_operator.settings import DEFAULT_NAMESPACE, NodeClaimsMode, Role, Settings
+from dra_operator.settings import DEFAULT_NAMESPACE, Role, Settings
+from dra_scheduling.settings.table import NodeClaimsMode
 
 # Parts of the time for which others keep away after a renewal. The holder gives up well before anybody may take over.
 RENEW_PART = 2 / 3

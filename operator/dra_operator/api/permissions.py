@@ -35,11 +35,12 @@ from dra_operator.api_resources import (
     WatchedKinds,
 )
 from dra_operator.logs import log
-from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
+from dra_operator.settings import BindRequestsMode, Role, Settings
 from dra_scheduling.jobs.owners.owner_kinds import OwnerKind, watched_owners
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
 from dra_scheduling.model.shards import DEFAULT_SHARD
+from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
 LEADING = frozenset(Role)

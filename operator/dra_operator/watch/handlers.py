@@ -12,9 +12,10 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.api.credentials import Access, NoAccessError
 from dra_operator.logs import configure, log
 from dra_operator.probes import AddressInUseError
-from dra_operator.settings import Settings, SettingsError
+from dra_operator.settings import Settings
 from dra_operator.watch.tuning import tune
 from dra_operator.watch.watches import Watches
+from dra_scheduling.settings.setting import SettingsError
 
 FAILED, USAGE_ERROR = 1, 2
 

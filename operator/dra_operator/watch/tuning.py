@@ -6,7 +6,7 @@ from typing import Any
 
 import kopf
 
-from dra_operator.settings import SettingsError
+from dra_scheduling.settings.setting import SettingsError
 
 CHUNK = 500
 IDLE_SECONDS = 2.0

@@ -4,9 +4,9 @@ import argparse
 from collections.abc import Sequence
 
 from dra_cli.sources.scheduler_flags import (
-    add_gates,
-    add_now,
+    add_setting_flags,
 )
+from dra_cli.sources.time_flags import add_now
 from dra_cli.terminal.label_selectors import Selector, parse_selector
 
 FORMATS = ("table", "wide", "json", "yaml")
@@ -78,7 +78,7 @@ def add_view(
     add_selector(command, labelled)
     command.add_argument("-w", "--watch", action="store_true", help="after the answer, print what changes")
     add_output(command, formats)
-    add_gates(command)
+    add_setting_flags(command, {"feature_gates"})
     add_now(command, "now; for files that of the dump, or else just after the last object was created")
 
 

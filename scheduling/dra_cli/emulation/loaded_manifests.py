@@ -22,6 +22,7 @@ from dra_cli.emulation.gang_controllers import add_workload, is_custom_workload
 from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError
 from dra_cli.emulation.operators.played_operators import PlayedOperators, with_pod_group
 from dra_cli.emulation.pod_limit import PodBudget
+from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.storage.claim_templates import VolumeTemplates, claims_for, ephemeral_templates
 from dra_cli.emulation.storage.volume_controller import with_claims_bound, with_default_mode
 from dra_cli.emulation.workload_controllers import PodMaker, Workload, workload_of
@@ -34,14 +35,11 @@ from dra_cli.manifests.load import Loaded, Manifest
 from dra_cli.manifests.misspelt_kinds import misspelling
 from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
 from dra_cli.terminal.problems import InputProblem, each_once
-from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, CloseAttributes
-from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
-from dra_scheduling.cycle.gang_health.held_replacements import DEFAULT_SECONDS
-from dra_scheduling.cycle.gang_health.unready_gangs import NO_TIMEOUT
-from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
+from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable, is_empty_relay, updated
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup, PriorityClass
@@ -50,12 +48,10 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
-from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.workloads import BatchJob, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from dra_scheduling.queues.amounts import DeviceResource
-from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 from dra_scheduling.wire import (
     InvalidObjectError,
     KubernetesObject,
@@ -68,6 +64,7 @@ from dra_scheduling.wire import (
     write,
 )
 
+FILE_SETTINGS = simulated_settings()
 NO_OBJECT = "documents that are no objects"
 CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
 """The kinds that the scheduler reads and that also create pods."""
@@ -119,15 +116,16 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     warnings: tuple[InputProblem, ...] = ()
     workloads: tuple[Workload, ...] = ()
     now: str
-    scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
-    topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
-    gpu: DeviceResource = DEFAULT_GPU
-    eviction: EvictionSettings = DEFAULT_EVICTION
     left_out: tuple[InputProblem, ...] = ()
-    reservation_seconds: float = DEFAULT_WAIT
-    ready_seconds: float = NO_TIMEOUT
-    replacement_seconds: float = DEFAULT_SECONDS
-    close_attributes: CloseAttributes = DEFAULT_CLOSE
+    settings: SchedulerSettings = FILE_SETTINGS
+    scheduler_names = OldAttribute("settings.scheduler_names")
+    gpu = OldAttribute("settings.gpu")
+    topology_args = OldAttribute("settings.topology_args")
+    eviction = OldAttribute("settings.eviction")
+    close_attributes = OldAttribute("settings.close_attributes")
+    reservation_seconds = OldAttribute("settings.reservation_seconds")
+    ready_seconds = OldAttribute("settings.ready_seconds")
+    replacement_seconds = OldAttribute("settings.replacement_seconds")
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""
@@ -144,16 +142,19 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     namespace: str = "default",
     now: str | None = None,
     kept: Kept = Kept.STORABLE,
-    scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
+    scheduler_names: frozenset[str] | None = None,
     *,
-    gpu: DeviceResource = DEFAULT_GPU,
+    gpu: DeviceResource | None = None,
+    settings: SchedulerSettings = FILE_SETTINGS,
     most_pods: int | None = None,
 ) -> World:
     """Return what a cluster would make of these manifests; problems are listed, what else there is stands.
 
     Where no time is given it is that of the latest dump, or else a moment after everything was created.
+    `scheduler_names` and `gpu` take the place of those in the `settings`.
     """
-    reader = _Reader(namespace, kept, scheduler_names, PodBudget(most_pods))
+    settings = replace(settings, scheduler_names=scheduler_names or settings.scheduler_names, gpu=gpu or settings.gpu)
+    reader = _Reader(namespace, kept, settings.scheduler_names, PodBudget(most_pods))
     if loaded.others:
         reader.ignored[NO_OBJECT] = loaded.others
     for value in loaded.stored:
@@ -161,7 +162,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     for manifest in loaded.manifests:
         reader.take_written(manifest)
     reader.play_operators()
-    objects = with_budget_statuses(tuple(_with_controllers(reader, gpu)), reader.without_status)
+    objects = with_budget_statuses(tuple(_with_controllers(reader, settings)), reader.without_status)
     return World(
         objects=tuple(sorted(objects, key=lambda value: (type(value).__name__, key_of(value)))),
         files=reader.files,
@@ -173,8 +174,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
         stored_anyway=tuple(reader.stored_anyway),
         workloads=tuple(reader.workloads),
         now=now or loaded.now or time_after(objects),
-        scheduler_names=scheduler_names,
-        gpu=gpu,
+        settings=settings,
     )
 
 
@@ -390,10 +390,10 @@ def _called(raw: Mapping[str, object]) -> str:
     return f"{raw['kind']} {key}"
 
 
-def _with_controllers(reader: _Reader, gpu: DeviceResource) -> Iterator[KubernetesObject]:
+def _with_controllers(reader: _Reader, settings: SchedulerSettings) -> Iterator[KubernetesObject]:
     now, owners = time_after(reader.values), list(reader.add_absent_owners())
     given = [one if isinstance(one, PodGroup) else created(one, now) for one in reader.values]
-    fractions = PlayedFractions(given, gpu, reader.scheduler_names)
+    fractions = PlayedFractions(given, settings.gpu, reader.scheduler_names)
     pods = [pod for one in given if isinstance(one, Pod) for pod in _admitted(reader, fractions, one)]
     nodes = (value for value in given if isinstance(value, Node))
     controllers = PodMaker(reader.workloads, pods, nodes, reader.scheduler_names, owners)
@@ -412,7 +412,8 @@ def _with_controllers(reader: _Reader, gpu: DeviceResource) -> Iterator[Kubernet
     given = [reader.policies.admit_template(one) if isinstance(one, DaemonSet) else one for one in given]
     grouper = PodGrouper(frozenset(pod.spec.scheduler_name for pod in pods))
     groups = {one.key: one for one in given if isinstance(one, PodGroup)}
-    groups |= {one.key: with_uid(one) for one in _groups(reader, controllers, grouper, [*given, *pods])}
+    if settings.grouping is not Grouping.OFF:
+        groups |= {one.key: with_uid(one) for one in _groups(reader, controllers, grouper, [*given, *pods])}
     given = [*(one for one in given if not isinstance(one, PodGroup)), *_dated(groups.values(), pods, grouper, now)]
     maker = ClaimMaker(
         {value.key: value for value in given if isinstance(value, ResourceClaim)},

@@ -11,12 +11,12 @@ from dra_cli.terminal.output import counted
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
 from dra_scheduling.cycle.status.expected_starts import Forecast
 from dra_scheduling.cycle.status.queue_positions import LinePlaces, line_places, place_of, stored_place
 from dra_scheduling.cycle.status.waiting_jobs import waiting_line
 from dra_scheduling.gangs.stand_ins import standing_in
 from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
 COMMAND_STEPS = 200_000
 """A command holds up no scheduling, so it plays a longer line than the operator."""
@@ -29,7 +29,7 @@ SHOWN_NODES = 2
 
 def places_in(cluster: Cluster, now: str, steps: int = COMMAND_STEPS) -> LinePlaces:
     """Return the places of all waiting jobs at a time (RFC 3339), by the operator's default settings."""
-    return line_places(cluster, seconds_of(now), DEFAULT_WAIT, steps)
+    return line_places(cluster, seconds_of(now), DEFAULT_RESERVATION_SECONDS, steps)
 
 
 def places_of(snapshot: Snapshot, steps: int = COMMAND_STEPS) -> LinePlaces:

@@ -12,6 +12,8 @@ from typing import Protocol
 
 from msgspec.structs import replace
 
+from dra_cli.emulation.loaded_manifests import FILE_SETTINGS
+from dra_cli.emulation.simulated_settings import FOR_FILES
 from dra_cli.reports.eviction_rows import VictimChoice, choice_of
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.evictions import SimulatedEvictions
@@ -27,11 +29,10 @@ from dra_scheduling.cycle.events import (
     WriteResult,
 )
 from dra_scheduling.cycle.gang_health.unready_gangs import LONGEST_BACKOFF
-from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.disruption import Step
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -44,14 +45,11 @@ from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
 
-PLANS = PlanSettings(idle_seconds=0.5)
-"""Files hold everything at once, so a batch is closed before any pod is tried for the second time."""
-COOLDOWN_SECONDS = 30.0
-"""The operator's default (`DRA_COOLDOWN_SECONDS`)."""
+BATCH_SECONDS = FOR_FILES.batch_idle_seconds
 HORIZON_SECONDS = ARRIVAL_SECONDS + 1.0
 """So long after the last change time goes on where nodes come up: what is found later needs another change."""
-EVICTION_HORIZON_SECONDS = 70.0
-"""The same where evictions are carried out: longer than the default grace period of a stale gang."""
+EVICTION_HORIZON_SECONDS = FOR_FILES.staleness_seconds + 10.0
+"""The same where evictions are carried out: longer than the grace period of a stale gang, and growing with it."""
 MOST_IDLE_CALLS = 1_000
 """After so many calls without a decision, besides those that the number of pods explains, it ends in any case."""
 MOST_NODES_A_POD = 2
@@ -125,7 +123,9 @@ class _Reporter(CycleReporter):
 
 
 def _scheduler_of_files(settings: SchedulerSettings, reporter: CycleReporter) -> Scheduler:
-    return Scheduler(replace(settings, cooldown_seconds=COOLDOWN_SECONDS, plan=PLANS), reporter=reporter)
+    """Return a loop that plans nodes and cools devices down as `dra simulate` does by default."""
+    settings = replace(settings, cooldown_seconds=FILE_SETTINGS.cooldown_seconds, plan=FILE_SETTINGS.plan)
+    return Scheduler(settings, reporter=reporter)
 
 
 class SimulatedCluster:
@@ -145,7 +145,7 @@ class SimulatedCluster:
         self._reporter = _Reporter(watchers, now)
         self._scheduler = scheduler_of(settings, self._reporter)
         self._reporter.cluster = self.cluster = self._scheduler.cluster
-        self.start = max(seconds_of(now) - PLANS.idle_seconds, 0.0)
+        self.start = max(seconds_of(now) - BATCH_SECONDS, 0.0)
         self.api = SimulatedApi(self._scheduler, self.start)
         self.evictions = SimulatedEvictions(self.api)
         self.choices = self._reporter.choices
@@ -176,21 +176,23 @@ class SimulatedCluster:
         """Give these pending pods no turn. Their queues still ask for them, and what is held for them stays held."""
         self._scheduler.pass_over(pods)
 
-    def plan(self, horizon: float = PLANS.idle_seconds) -> None:
+    def plan(self, horizon: float = BATCH_SECONDS) -> None:
         """Let the loop decide until nothing has changed for so many seconds. Nobody is bound or evicted."""
         self._is_binding = False
-        end, idle = self.api.time + horizon, 0
+        plan = self._scheduler.settings.plan
+        wait = max(horizon, min(plan.idle_seconds, plan.max_seconds)) if plan else horizon
+        end, idle = self.api.time + wait, 0
         while idle <= self._most_idle and (when := self._scheduler.next_time()) is not None and when <= end:
             self.api.time = max(self.api.time, when)
             is_new = self._decide()
             idle = 0 if is_new else idle + 1
-            if is_new and horizon > PLANS.idle_seconds:
-                end = self.api.time + horizon
+            if is_new and horizon > BATCH_SECONDS:
+                end = self.api.time + wait
 
     def run_for(self, seconds: float) -> float:
         """Let so many seconds pass, in which pods are bound and evicted; return when the next grace period ends."""
         api = self.api
-        end = api.time + max(seconds, PLANS.idle_seconds)
+        end = api.time + max(seconds, BATCH_SECONDS)
         while True:
             following, due = self.turn()
             api.time = min(max(api.time, following), end)
@@ -212,12 +214,14 @@ class SimulatedCluster:
     def settle(self) -> None:
         """Let time pass until no pod terminates, no gang backs off, and none has been evicted for a while."""
         due, evicted = inf, -1
+        longer = self._scheduler.settings.staleness_seconds - FOR_FILES.staleness_seconds
+        horizon = EVICTION_HORIZON_SECONDS + max(longer, 0.0)
         while due < inf or evicted < len(self.evictions.done) or self._awaits_backoff:
             evicted = len(self.evictions.done)
-            if inf > due > self.api.time + EVICTION_HORIZON_SECONDS:
+            if inf > due > self.api.time + horizon:
                 # A grace period may last for days, in which pending pods would be retried in vain.
                 self.api.time = due
-            due = self.run_for(EVICTION_HORIZON_SECONDS)
+            due = self.run_for(horizon)
 
     def launch(self, provider: Provider) -> bool:
         """Let NodeClaims on their way come up, and victims and terminating pods go; return whether there were any."""

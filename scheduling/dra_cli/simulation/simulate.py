@@ -9,21 +9,23 @@ import msgspec
 
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.emulation.loaded_manifests import World, complete, strictly
+from dra_cli.emulation.simulated_settings import FOR_FILES, simulated_settings
 from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
 from dra_cli.manifests.load import Loaded
 from dra_cli.reports.simulation_result import Left, Simulation
 from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
 from dra_cli.simulation.provider import Provider
-from dra_cli.sources.eviction_flags import eviction_of
-from dra_cli.sources.scheduler_flags import topology_args_of
-from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_cli.sources.scheduler_flags import given_settings
+from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.fit.scoring.profiles import PACK
+from dra_scheduling.cycle.reporter import CycleReporter
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.settings.table import SchedulingOptions
 from dra_scheduling.state.assignments import Assignment, Nominated
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -46,23 +48,24 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
     world: World,
     whose: Whose = Whose.OURS,
     watchers: Sequence[Watcher] = (),
-    features: Features = DEFAULT_FEATURES,
+    features: Features | None = None,
     nodes: Nodes = Nodes.PLANNED,
-    profile: str = PACK.name,
+    profile: str | None = None,
     *,
     seconds: float | None = None,
     passed_over: Iterable[Pod] = (),
 ) -> Simulation:
     """Return what the scheduler decides about the pending pods of this world, and which nodes it plans for the rest.
 
-    `profile` is a score profile, as `scoring_named` reads it. Evictions are carried out for so many `seconds`:
+    `features` and `profile` take the place of those in its settings. Evictions are carried out for so many `seconds`:
     infinity until nothing changes any more, None not at all. The pending pods that are `passed_over` get no turn.
 
     Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
     """
     if nodes is Nodes.LAUNCHED:
         world = with_immediate_volumes(world)
-    played = SimulatedCluster(_objects(world, whose), settings_of(world, features, profile), watchers, world.now)
+    settings = settings_of(world, features, profile)
+    played = SimulatedCluster(_objects(world, whose), settings, watchers, world.now, _scheduler)
     played.pass_over(passed_over)
     if seconds is None:
         played.plan()
@@ -105,7 +108,7 @@ def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = 
 
 
 def cluster_of(
-    world: World, whose: Whose = Whose.OURS, features: Features = DEFAULT_FEATURES, profile: str = PACK.name
+    world: World, whose: Whose = Whose.OURS, features: Features | None = None, profile: str | None = None
 ) -> Cluster:
     """Return the world as the scheduler sees it; other schedulers' pods become ours where everybody's are wanted."""
     cluster = settings_of(world, features, profile).new_cluster()
@@ -114,26 +117,14 @@ def cluster_of(
     return cluster
 
 
-def settings_of(world: World, features: Features, profile: str) -> SchedulerSettings:
-    """Return the settings of the scheduler in this world."""
-    return SchedulerSettings(
-        scheduler_names=world.scheduler_names,
-        features=features,
-        profile=profile,
-        topology_args=world.topology_args,
-        close_attributes=world.close_attributes,
-        gpu=world.gpu,
-        eviction=world.eviction,
-        reservation_seconds=world.reservation_seconds,
-        ready_seconds=world.ready_seconds,
-        replacement_seconds=world.replacement_seconds,
-    )
+def _scheduler(settings: SchedulerSettings, reporter: CycleReporter) -> Scheduler:
+    return Scheduler(settings, reporter=reporter)
 
 
 def _objects(world: World, whose: Whose) -> Iterator[KubernetesObject]:
     for value in world.objects:
         if whose is Whose.EVERYBODYS and isinstance(value, Pod):
-            spec = msgspec.structs.replace(value.spec, scheduler_name=min(world.scheduler_names))
+            spec = msgspec.structs.replace(value.spec, scheduler_name=min(world.settings.scheduler_names))
             yield msgspec.structs.replace(value, spec=spec)
         else:
             yield value
@@ -162,13 +153,14 @@ def is_strict(arguments: argparse.Namespace) -> bool:
     return vars(arguments).get("validate") == "strict"
 
 
-def world_of(loaded: Loaded, arguments: argparse.Namespace) -> World:
+def settings_of(world: World, features: Features | None = None, profile: str | None = None) -> SchedulerSettings:
+    """Return the scheduler's settings for these manifests, with other `features` or another `profile` if given."""
+    own = world.settings
+    return msgspec.structs.replace(own, features=features or own.features, profile=profile or own.profile)
+
+
+def world_of(loaded: Loaded, arguments: argparse.Namespace, defaults: SchedulingOptions = FOR_FILES) -> World:
     """Return the objects of the input, with the settings that the flags give."""
-    world = complete(
-        loaded, arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names, gpu=arguments.gpu
-    )
-    world = msgspec.structs.replace(world, topology_args=topology_args_of(arguments), eviction=eviction_of(arguments))
-    for name in ("reservation_seconds", "ready_seconds", "replacement_seconds", "close_attributes"):
-        if (value := vars(arguments).get(name)) is not None:
-            world = msgspec.structs.replace(world, **{name: value})
+    settings = simulated_settings(defaults, **given_settings(arguments))
+    world = complete(loaded, arguments.namespace, arguments.now, settings=settings)
     return strictly(world) if is_strict(arguments) else world

@@ -12,17 +12,14 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_controllers import Workload
 from dra_cli.manifests.load import SUFFIXES, load
-from dra_cli.sources.scheduler_flags import topology_args_of
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.sources.shard_filter import ShardSight, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
-from dra_scheduling.fit.scoring.profiles import profile_named
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -71,10 +68,10 @@ class Snapshot:
         self._outdated_by: defaultdict[type, set[object]] = defaultdict(set)
         self.watchers: list[ChangeWatcher] = []
         """Called after each change with kind, key, and the object before and after it. They only take notes."""
-        settings = vars(arguments)
-        self.shard_label: str = settings.get("shard_label", SHARD_LABEL)
-        self.scheduler_names: frozenset[str] = settings.get("scheduler_names", DEFAULT_SCHEDULER_NAMES)
-        shard = settings.get("shard")
+        self.settings = simulated_settings(**given_settings(arguments))
+        self.scheduler_names = self.settings.scheduler_names
+        self.shard_label: str = vars(arguments).get("shard_label", SHARD_LABEL)
+        shard = vars(arguments).get("shard")
         self.shard = ShardSight(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
         """With `--shard`, the objects are those that its scheduler sees."""
         self.reads_nodes = True
@@ -113,11 +110,7 @@ class Snapshot:
     @cached_property
     def cluster(self) -> Cluster:
         """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
-        settings = vars(self.arguments)
-        names, gpu = self.scheduler_names, settings.get("gpu", DEFAULT_GPU)
-        profile = profile_named(settings.get("profile", "pack"))
-        topology = topology_args_of(self.arguments) if "profile" in settings else DEFAULT_TOPOLOGY_ARGS
-        cluster = Cluster(names, self.arguments.features, profile=profile, topology_args=topology, gpu=gpu)
+        cluster = self.settings.new_cluster()
         for value in self._objects.values():
             cluster.apply(value)
         return cluster

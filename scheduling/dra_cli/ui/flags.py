@@ -6,21 +6,17 @@ import re
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_files, add_namespace
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
-from dra_cli.sources.eviction_flags import add_eviction_flags
 from dra_cli.sources.scheduler_flags import (
-    add_close_attributes,
-    add_gates,
-    add_gpu,
-    add_now,
-    add_reservation,
-    add_scheduler_names,
-    add_scoring,
+    SIMULATED_SETTINGS,
+    add_setting_flags,
     add_shard,
-    add_topology_args,
 )
+from dra_cli.sources.time_flags import add_now
 from dra_cli.terminal.label_selectors import Selector
+from dra_scheduling.basics.times import seconds_named
 
 LAST_PORT = 65535
+LONGEST_WHAT_IF = 9999
 
 
 def _add_ui(ui: argparse.ArgumentParser) -> None:
@@ -36,19 +32,12 @@ def _add_ui(ui: argparse.ArgumentParser) -> None:
         "login may read of nodes, devices, queues and jobs; URL and pages travel unencrypted",
     )
     ui.add_argument("--no-browser", action="store_true", help="only print the address")
-    add_gates(ui)
     add_now(ui, "now; for files that of the dump, or else just after the last object was created")
-    add_gpu(ui)
-    add_eviction_flags(ui)
-    add_scoring(ui)
-    add_scheduler_names(ui)
     add_shard(ui)
-    add_topology_args(ui)
-    add_close_attributes(ui)
-    add_reservation(ui)
+    add_setting_flags(ui.add_argument_group("settings of the scheduler"), SIMULATED_SETTINGS - {"grouping"})
     ui.add_argument(
         "--what-if-seconds",
-        metavar="SECONDS",
+        metavar="DURATION",
         type=_budget,
         help="stop a what-if after this time (default: 30, and 1 more for each 500 objects)",
     )
@@ -62,9 +51,10 @@ def _port(text: str) -> int:
 
 
 def _budget(text: str) -> int:
-    if not re.fullmatch(r"[1-9][0-9]{0,3}", text):
-        raise argparse.ArgumentTypeError("expected a number from 1 to 9999")
-    return int(text)
+    seconds = seconds_named(text) or 0.0
+    if not (1 <= seconds <= LONGEST_WHAT_IF and seconds.is_integer()):
+        raise argparse.ArgumentTypeError(f"expected a number from 1 to {LONGEST_WHAT_IF}, or a duration such as 2m")
+    return int(seconds)
 
 
 def _settle_ui(arguments: argparse.Namespace) -> None:

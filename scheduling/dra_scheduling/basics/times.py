@@ -9,6 +9,7 @@ from dra_scheduling.model.expiry import expiring
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT(?!24)\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
 """Python reads 24:00:00 since 3.14, and Go does not."""
 _PART = re.compile(r"(\d+\.?\d*|\.\d+)(ns|us|\N{MICRO SIGN}s|\N{GREEK SMALL LETTER MU}s|ms|s|m|h)", re.ASCII)
+_NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)", re.ASCII)
 _NANOSECONDS = {
     "ns": 1,
     "us": 1_000,
@@ -66,6 +67,11 @@ def duration_of(text: str) -> float | None:
         return None
     total = sum(_part(part.group(1), _NANOSECONDS[part.group(2)]) for part in parts)
     return None if total > _MOST_NANOSECONDS else sign * total / _NANOSECONDS["s"]
+
+
+def seconds_named(text: str) -> float | None:
+    """Return the seconds of a duration that a user gave, as a plain number or in Go's notation. None for other text."""
+    return duration_of(f"{text}s" if _NUMBER.fullmatch(text) else text)
 
 
 def _part(number: str, unit: int) -> int:

@@ -11,6 +11,7 @@ from types import UnionType
 from typing import Any, NamedTuple
 
 from dra_deprecated.old_members import OldAttribute, as_names, old_arguments
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, CloseAttributes
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
@@ -61,7 +62,7 @@ from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES, Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
 from dra_scheduling.model.workloads import ReplicaSet, SelectingObject, StatefulSet
@@ -82,8 +83,6 @@ from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
 
-DEFAULT_SCHEDULER_NAME = "dra-scheduler"
-DEFAULT_SCHEDULER_NAMES = frozenset({DEFAULT_SCHEDULER_NAME})
 Offer = Namespace | PodDisruptionBudget | ResourceSlice | DeviceTaintRule | DeviceClass | SelectingObject
 
 
@@ -478,3 +477,6 @@ def _set_by(setter: Callable[[ObjectKey, Any], ClusterEvent]) -> _Handlers:
 def in_scheduling_order(pods: Iterable[Pod]) -> tuple[Pod, ...]:
     """Return pods by priority, then age, then name, so that a decision never depends on the order of arrival."""
     return tuple(sorted(pods, key=lambda pod: pod.rank))
+
+
+keep_old_names(__name__)

@@ -14,16 +14,11 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle import steps
 from dra_scheduling.cycle.background.searches import NO_BACKGROUND, Background
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
-from dra_scheduling.cycle.events import (
-    Event,
-    LeadershipChanged,
-    ObjectChanged,
-    ObjectRemoved,
-    changes_cluster,
-)
+from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved, changes_cluster
 from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.cycle.steps import Cycle, wake_for_decisions
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.cycle.wiring import Wiring

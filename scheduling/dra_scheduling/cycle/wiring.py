@@ -36,7 +36,8 @@ from dra_scheduling.cycle.pending.share_changes import ShareChanges
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.pending.victim_changes import VictimChanges
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.cycle.timers import CooldownTimers, SearchDeadlines
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.model.crds.bindrequests import BindRequest

@@ -4,22 +4,23 @@ import math
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums, running_members
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.crds.podgroups import DEFAULT_STALENESS_SECONDS
 from dra_scheduling.model.pods import Pod
 
-DEFAULT_GRACE = 60.0
 STALE, BELOW_MINIMUM, SUBGROUP_BELOW_MINIMUM = "Stale", "BelowMinimum", "SubGroupBelowMinimum"
 """A condition of PodGroups, and its reasons."""
 MOVED = "GangMoved"
 """The reason of the eviction of a gang that has new places, and need not wait for its grace period."""
 
 
-def grace_of(job: Job, default: float = DEFAULT_GRACE) -> float:
+def grace_of(job: Job, default: float = DEFAULT_STALENESS_SECONDS) -> float:
     """Return for how many seconds the job may run below its minimum, which may be infinite."""
     seconds = default if job.staleness_grace is None else job.staleness_grace
     return math.inf if seconds < 0 else seconds
@@ -133,3 +134,6 @@ def _below_minimum(group: MemberGroup, counts: Mapping[str, int]) -> Iterator[Me
         return
     for child in group.children:
         yield from _below_minimum(child, counts)
+
+
+keep_old_names(__name__)

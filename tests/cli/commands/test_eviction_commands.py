@@ -100,7 +100,7 @@ def test_a_live_pod_says_who_has_to_go(gpus: int, text: str, tmp_path: Path, mon
     assert text in json.loads(ended.out)["job"]["preemption"]
 
 
-@pytest.mark.parametrize("duration", ["10", "-1s", "25h"])
+@pytest.mark.parametrize("duration", ["10 minutes", "-1s", "25h"])
 def test_a_bad_duration_is_refused(duration: str) -> None:
     ended = dra("simulate", "-", f"--for={duration}")
 

@@ -13,7 +13,7 @@ from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import Loaded, Manifest
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.metadata.fractions import GpuShare, share_named
 from dra_scheduling.model.pods import Pod

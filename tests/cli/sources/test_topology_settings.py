@@ -9,7 +9,8 @@ import yaml
 
 from dra_builders.worlds import manifests
 from dra_cases.command import dra
-from dra_operator.settings import Settings, SettingsError
+from dra_operator.settings import Settings
+from dra_scheduling.settings.setting import SettingsError
 
 WEB = {"app": "web"}
 SERVICE = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {"selector": WEB}}

@@ -18,7 +18,7 @@ from dra_scheduling.allocation.claims.requests import parse_claim
 from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, DEFAULT_CLOSE_TEXT, close_attributes_named
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger, Source
 from dra_scheduling.model.ids import DeviceID

@@ -14,7 +14,7 @@ from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod

@@ -11,7 +11,7 @@ from dra_cases.sampling import sample_size
 from dra_loop.bare_loop import BareLoop
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject
 

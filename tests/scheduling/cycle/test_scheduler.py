@@ -16,7 +16,7 @@ from dra_scheduling.allocation.search_budget import SECONDS_PER_POD
 from dra_scheduling.cycle.allocate import bind_request as decided
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, WriteResult
 from dra_scheduling.cycle.reporter import SILENT
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus

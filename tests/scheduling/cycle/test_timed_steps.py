@@ -13,7 +13,7 @@ from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler import STEPS
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 
 WITH_NODES = SchedulerSettings(plan=PlanSettings(), disruption_seconds=10.0, cache_seconds=120.0)
 

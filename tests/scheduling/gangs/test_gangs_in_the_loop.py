@@ -13,7 +13,7 @@ from dra_loop.loop import Loop
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus

@@ -13,7 +13,7 @@ from dra_loop.loop import Loop
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod

@@ -12,7 +12,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import node_scores, plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment

@@ -6,7 +6,7 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read, write
 

@@ -13,7 +13,7 @@ from dra_histories.manifests import FAULT
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.group_status import pod_group_status
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.crds.podgroups import PodGroup

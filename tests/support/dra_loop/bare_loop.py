@@ -13,7 +13,7 @@ from dra_scheduling.cycle.events import (
     WriteResult,
 )
 from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 

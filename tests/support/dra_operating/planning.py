@@ -10,7 +10,7 @@ from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder,
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus

@@ -17,7 +17,7 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod

@@ -15,7 +15,7 @@ from dra_cli.simulation.simulate import simulation_of
 from dra_scenarios.scenario import Observed, Scenario, Step, amounts, devices_of
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment

@@ -14,7 +14,7 @@ from dra_bench.deciding import Deciding
 from dra_bench.report import Say, Table
 from dra_builders import manifests
 from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.wire import read
 
 NODES = 1_000

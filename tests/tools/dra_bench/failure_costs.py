@@ -12,7 +12,7 @@ from dra_cli.simulation.job_replay.gpu_failures import TAINT_KEY
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_replay.result import FailureCosts
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.victims.settings import EvictionSettings
 
 RATE = 3.0

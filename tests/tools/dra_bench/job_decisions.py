@@ -13,7 +13,7 @@ from dra_cases.victim_fleets import GPUS, full, impossible_gang, scattered, sing
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome
 from dra_scheduling.wire import KubernetesObject, read

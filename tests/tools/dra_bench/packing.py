@@ -21,7 +21,7 @@ from dra_builders import manifests
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.wire import KubernetesObject, read
 
 DRIVER = "gpu.example.com"

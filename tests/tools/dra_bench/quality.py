@@ -20,7 +20,7 @@ from dra_bench.start_estimates import Estimates
 from dra_bench.weeks import TRACE, Figures, Week, figures_of, objects_of, rows_of, week_of
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.terminal.problems import UnusableInputError
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 
 MARKS = ("quality-packing", "quality-waits", "quality-queues", "quality-starts", "quality-failures")
 """The places of the tables in the page."""

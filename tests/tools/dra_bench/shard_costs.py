@@ -28,11 +28,10 @@ from dra_operator.watch.session import take_page
 from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.tuning import CHUNK
 from dra_operator.watch.watches import Watches
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAME, DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAME, DEFAULT_SCHEDULER_NAMES, Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.workloads import BatchJob

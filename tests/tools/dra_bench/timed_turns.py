@@ -26,7 +26,7 @@ from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, Schedul
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import BindRequestWrite, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 

@@ -5,8 +5,9 @@ from typing import get_args
 
 from dra_cli.commands.install.shard_objects import RESERVED_SHARDS
 from dra_controlplane.client import Json
-from dra_operator.settings import SETTINGS, Role, Setting
+from dra_operator.settings import SETTINGS, Role
 from dra_scheduling.model.shards import SHARD_NAME
+from dra_scheduling.settings.setting import OFF_WORDS, Setting
 
 FIXED = frozenset(
     {
@@ -31,6 +32,7 @@ REPOSITORY: Json = {"type": "string", "pattern": "^([^/@ ]+/)*[^/:@ ]+$"}
 NAMES: Json = {"type": "array", "items": NAME}
 LABELS: Json = {"type": "object", "additionalProperties": TEXT}
 OBJECTS: Json = {"type": "array", "items": {"type": "object"}}
+DURATION = r"^(\d+(\.\d+)?(ms|s|m|h))+$"
 PORT: Json = {"type": "integer", "minimum": 1, "maximum": 65535}
 
 
@@ -118,6 +120,10 @@ def _setting(setting: Setting) -> Json:
         number, pattern = ("integer", r"^\d+$") if kind is int else ("number", r"^-?\d+(\.\d+)?$")
         bounds = {key: value for key, value in (("minimum", meta.ge), ("maximum", meta.le)) if value is not None}
         rule = {"type": [number, "string"], "pattern": pattern, **bounds}
+        if meta.extra.get("is_duration"):
+            rule["pattern"] += f"|{DURATION}"
+        if meta.extra.get("off") is not None:
+            rule = {"anyOf": [rule, {"enum": [*OFF_WORDS, False]}]}
     elif isinstance(kind, type) and issubclass(kind, StrEnum):
         rule = {"enum": [one.value for one in kind]}
-    return {"description": setting.help, **rule}
+    return {"description": "Advanced. " * setting.is_advanced + setting.help, **rule}

@@ -14,7 +14,7 @@ from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.model import pods

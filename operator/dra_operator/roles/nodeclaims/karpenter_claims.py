@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Iterator
 
 from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
-from dra_operator.settings import NodeClaimsMode
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -18,6 +17,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims import NodeClaimSituation, Step, Wait, gate_step, is_own
 from dra_scheduling.nodeclaims.karpenter_nodeclaims import delegated_step, finishing_step
 from dra_scheduling.nodeclaims.karpenter_protection import keeps_node, protection_step
+from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
 

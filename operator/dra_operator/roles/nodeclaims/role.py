@@ -18,7 +18,7 @@ from dra_operator.roles.nodeclaims.pod_events import PodEvents
 from dra_operator.roles.nodeclaims.reconciler import Stepper, is_cache_current, is_irreversible
 from dra_operator.roles.nodeclaims.unusable import Unusable
 from dra_operator.roles.nodeclaims.writer import StepWriter
-from dra_operator.settings import NodeClaimsMode, Settings
+from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.workqueue import WorkQueue
@@ -42,6 +42,7 @@ from dra_scheduling.nodeclaims import (
     termination_step,
 )
 from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, OWN_GROUP
+from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
 WORKERS = 16

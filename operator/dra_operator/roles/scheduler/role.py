@@ -4,6 +4,8 @@ import asyncio
 from collections.abc import Callable, Coroutine, Mapping
 from functools import partial
 
+from msgspec.structs import replace
+
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
@@ -33,25 +35,21 @@ from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.roles.scheduler.writers.queues import QueueWriter
-from dra_operator.settings import NodeClaimsMode, Settings
+from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
-from dra_scheduling.basics.close_attributes import close_attributes_named
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, SearchEnded, WriteResult
 from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
-from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
 from dra_scheduling.cycle.scheduler import Scheduler, SchedulingLoop
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings, scheduler_settings
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.queues import USAGE_NAME
-from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.provisioning.who_provisions import (
     UNSCHEDULABLE,
     WAITING_FOR_NODE,
@@ -60,8 +58,6 @@ from dra_scheduling.provisioning.who_provisions import (
 )
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.state.assignments import Waiting
-from dra_scheduling.topology.default_spread import default_constraints_of
-from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject
 
 CACHE_SECONDS = 120.0
@@ -104,11 +100,9 @@ class SchedulerRole:
         self._term = self._taken_over = self._deciding = 0
         self._loop = asyncio.get_running_loop()
         self._leadership_news = asyncio.Event()
-        # What others make may be talked about; making it beside them would give every pod two nodes.
-        groups = frozenset((OWN_GROUP,)) if settings.nodeclaims.creates else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
         self._background, self._reporter = CopyBackground(self._search_ended), MetricsReporter()
-        loop = _loop(_loop_settings(settings, groups, served), self._reporter, self._background, self._recording)
+        loop = _loop(_loop_settings(settings, served), self._reporter, self._background, self._recording)
         shard = settings.own_shard
         record = USAGE_NAME if shard is None else shard.record_name
         self._queues = QueueWriter(
@@ -367,50 +361,8 @@ def _loop(
     )
 
 
-def _loop_settings(
-    settings: Settings, groups: frozenset[str] | None, served: tuple[Resource, ...]
-) -> SchedulerSettings:
-    plans = PlanSettings(
-        idle_seconds=settings.batch_idle_seconds,
-        max_seconds=settings.batch_max_seconds,
-        is_trial=settings.nodeclaims is NodeClaimsMode.PLAN,
-        gate_seconds=settings.gate_timeout_seconds,
-        minds_karpenter=settings.nodeclaims.creates,
-    )
-    removes_nodes = settings.nodeclaims.creates and settings.disruption
-    return SchedulerSettings(
-        scheduler_names=settings.scheduler_name,
-        features=settings.feature_gates,
-        node_class_groups=groups,
-        delegates=settings.nodeclaims is NodeClaimsMode.KARPENTER,
-        cooldown_seconds=settings.cooldown_seconds,
-        republish_seconds=settings.republish_timeout_seconds,
-        cycle_pods=settings.cycle_pods,
-        cache_seconds=CACHE_SECONDS,
-        patience_seconds=PATIENCE_SECONDS if settings.background_searches else None,
-        profile=settings.scoring,
-        close_attributes=close_attributes_named(settings.close_attributes),
-        # Without the CRD nobody could create the groups that pods would wait for.
-        grouping=Grouping.WATCHED if settings.grouping and POD_GROUPS in served else Grouping.OFF,
-        replacement_seconds=settings.replacement_seconds,
-        reservation_seconds=settings.reservation_seconds,
-        staleness_seconds=settings.staleness_seconds,
-        ready_seconds=settings.ready_seconds,
-        eviction=EvictionSettings(
-            mode=settings.eviction,
-            prefer=settings.prefer,
-            budgets=settings.budgets,
-            consolidation=settings.pod_consolidation,
-            brake=settings.eviction_brake,
-            fault_taints=settings.fault_taints,
-            fault_limit_percent=settings.fault_limit_percent,
-        ),
-        gpu=gpu_named(settings.gpu),
-        topology_args=TopologyArgs(
-            hard_pod_affinity_weight=settings.hard_pod_affinity_weight,
-            ignore_preferred_terms_of_existing_pods=settings.ignore_preferred_terms_of_existing_pods,
-            default_constraints=default_constraints_of(settings.default_spread),
-        ),
-        plan=plans if settings.nodeclaims.creates or plans.is_trial else None,
-        disruption_seconds=settings.disruption_interval_seconds if removes_nodes else None,
-    )
+def _loop_settings(settings: Settings, served: tuple[Resource, ...]) -> SchedulerSettings:
+    # Without the CRD nobody could create the groups that pods would wait for.
+    found = scheduler_settings(settings, Grouping.WATCHED if POD_GROUPS in served else Grouping.OFF)
+    patience = PATIENCE_SECONDS if settings.background_searches else None
+    return replace(found, cache_seconds=CACHE_SECONDS, patience_seconds=patience)

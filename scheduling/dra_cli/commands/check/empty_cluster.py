@@ -52,7 +52,7 @@ class EmptyCluster:
     __slots__ = ("_fitting", "_options", "cluster")
 
     def __init__(self, world: World, features: Features) -> None:
-        self.cluster = Cluster(world.scheduler_names, features=features, gpu=world.gpu)
+        self.cluster = Cluster(world.settings.scheduler_names, features=features, gpu=world.settings.gpu)
         self._options = PlanOptions(now=world.now)
         self._fitting: set[PodClass] = set()
         for value in world.objects:

@@ -121,7 +121,7 @@ class _Checks:
     def _is_ours(self, workload: Workload) -> bool:
         specs = (one.raw.get("spec") for one in workload.templates)
         names = {str(spec.get("schedulerName")) for spec in specs if isinstance(spec, Mapping)}
-        return not names.isdisjoint(self._world.scheduler_names)
+        return not names.isdisjoint(self._world.settings.scheduler_names)
 
     def _of(self, value: KubernetesObject) -> Remarks:
         match value:
@@ -163,7 +163,7 @@ class _Checks:
         yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
         yield from self._queues.pod_remarks(pod)
         yield from self._groups.pod_remarks(pod)
-        if pod.spec.scheduler_name in self._world.scheduler_names:
+        if pod.spec.scheduler_name in self._world.settings.scheduler_names:
             classes = self._priority_classes
             yield from metadata_remarks(pod.metadata, classes)
             yield from priority_class_remarks(pod.spec.priority_class_name, "$.spec.priorityClassName", classes)

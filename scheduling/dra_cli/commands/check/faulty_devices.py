@@ -18,7 +18,7 @@ def fault_remarks(world: World, features: Features) -> Iterator[tuple[ManifestSu
     running = [pod for pod in world.of(Pod) if pod.spec.node_name and subject_of(pod) in world.files]
     if not running:
         return
-    cluster = Cluster(world.scheduler_names, features)
+    cluster = Cluster(world.settings.scheduler_names, features)
     for value in world.objects:
         if isinstance(value, ResourceSlice | DeviceTaintRule | ResourceClaim):
             cluster.apply(value)

@@ -5,17 +5,13 @@ import argparse
 from dra_cli.commands.command import Command
 from dra_cli.commands.shared_flags import add_input, settle_paths
 from dra_cli.sources.scheduler_flags import (
-    add_gates,
-    add_gpu,
-    add_scheduler_names,
+    add_setting_flags,
 )
 
 
 def _add_check(check: argparse.ArgumentParser) -> None:
     add_input(check)
-    add_gates(check)
-    add_gpu(check)
-    add_scheduler_names(check)
+    add_setting_flags(check, {"feature_gates", "gpu", "scheduler_name"})
 
 
 CHECK = Command(

@@ -32,7 +32,7 @@ SHOWN = 3
 
 def cluster_of_jobs(world: World, *also: type[KubernetesObject]) -> Cluster:
     """Return a cluster with the pods of the input and what their jobs follow from."""
-    cluster = Cluster(world.scheduler_names)
+    cluster = Cluster(world.settings.scheduler_names)
     for value in world.objects:
         if isinstance(value, (JobObject, OwnerObject, Pod, *also)):
             cluster.apply(value)

@@ -31,7 +31,7 @@ class Surroundings(NamedTuple):
     def of(cls, world: World, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> "Surroundings":
         """Return what the pods of the world find there; `to_be` is what nodes offer that could be made."""
         claims: tuple[KubernetesObject, ...] = (*world.of(ResourceClaim), *world.of(ResourceClaimTemplate))
-        fractions = PlayedFractions(world.objects, world.gpu, world.scheduler_names)
+        fractions = PlayedFractions(world.objects, world.settings.gpu, world.settings.scheduler_names)
         return cls(
             frozenset(map(subject_of, claims)), frozenset(map(_offered, world.of(Node))) | to_be, classes, fractions
         )

@@ -11,7 +11,9 @@ import msgspec
 
 from dra_cli.commands.check.findings import Finding, Severity, findings_blocks
 from dra_cli.commands.command import DONE, SAYS_NO
+from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import load
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.output import Block, emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, each_once
 
@@ -29,7 +31,7 @@ def run_check(arguments: argparse.Namespace) -> int:
     from dra_cli.simulation.simulate import is_strict  # noqa: PLC0415
 
     world = complete(
-        loaded, arguments.namespace, kept=Kept.EVERYTHING, scheduler_names=arguments.scheduler_names, gpu=arguments.gpu
+        loaded, arguments.namespace, kept=Kept.EVERYTHING, settings=simulated_settings(**given_settings(arguments))
     )
     world = strictly(world) if is_strict(arguments) else world
     findings = check(world, arguments.features)

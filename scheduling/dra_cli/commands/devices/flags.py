@@ -5,7 +5,7 @@ import argparse
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_view, settle_view
 from dra_cli.sources.scheduler_flags import (
-    add_gpu,
+    add_setting_flags,
 )
 
 
@@ -17,7 +17,7 @@ def _add_devices(devices: argparse.ArgumentParser) -> None:
         choices=["model", "node", "device"],
         help="show one table only, also as JSON or YAML (default: all as tables, otherwise device)",
     )
-    add_gpu(devices)
+    add_setting_flags(devices, {"gpu"})
 
 
 DEVICES = Command(

@@ -10,14 +10,8 @@ from dra_cli.manifests.shipped_files import PART_OF, PROJECT
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
-from dra_operator.settings import (
-    DEFAULT_NAMESPACE,
-    PROGRAM_DEFAULTS,
-    Role,
-    Settings,
-    SettingsError,
-    unknown_variables,
-)
+from dra_operator.settings import DEFAULT_NAMESPACE, PROGRAM_DEFAULTS, Role, Settings, unknown_variables
+from dra_scheduling.settings.setting import SettingsError
 
 
 class OperatorDeployment(msgspec.Struct, frozen=True, kw_only=True):

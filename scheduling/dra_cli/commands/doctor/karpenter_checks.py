@@ -9,7 +9,7 @@ from dra_cli.commands.doctor.karpenter_settings import IGNORE_DRA, RunningKarpen
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
-from dra_operator.settings import NodeClaimsMode, Role, Settings
+from dra_operator.settings import Role, Settings
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.served_nodes import awaited_resources
@@ -25,6 +25,7 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.nodeclaims import Deadlines, is_own
 from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, INITIALIZED
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
+from dra_scheduling.settings.table import NodeClaimsMode
 
 DELEGATE = "set DRA_NODECLAIMS=karpenter for all roles, and write InstanceTypes (the manual: Beside Karpenter)"
 FROM_NODE = "`dra instancetype from-node NODE | kubectl apply -f -`"

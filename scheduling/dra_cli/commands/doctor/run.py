@@ -27,7 +27,7 @@ from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.terminal.output import Block, Table, counted, emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
-from dra_operator.settings import SettingsError
+from dra_scheduling.settings.setting import SettingsError
 
 Check = Callable[[ExaminedCluster, Installation], Awaitable[list[Diagnosis]]]
 CHECKS: Mapping[str, Check] = {

@@ -5,7 +5,7 @@ import argparse
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_source, settle_view
 from dra_cli.sources.scheduler_flags import (
-    add_scheduler_names,
+    add_setting_flags,
     add_shard,
 )
 
@@ -13,7 +13,7 @@ from dra_cli.sources.scheduler_flags import (
 def _add_dump(dump: argparse.ArgumentParser) -> None:
     add_source(dump, "leave out the objects of other namespaces")
     dump.add_argument("-o", "--output", choices=["yaml", "json"], default="yaml", help="the format (default: yaml)")
-    add_scheduler_names(dump)
+    add_setting_flags(dump, {"scheduler_name"})
     add_shard(dump)
     dump.set_defaults(name=None, now=None, watch=False)
 

@@ -4,13 +4,11 @@ import argparse
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_view, settle_view
-from dra_cli.sources.eviction_flags import add_eviction_flags
 from dra_cli.sources.scheduler_flags import (
-    add_gpu,
-    add_scheduler_names,
-    add_scoring,
+    EVICTION_SETTINGS,
+    TOPOLOGY_SETTINGS,
+    add_setting_flags,
     add_shard,
-    add_topology_args,
 )
 
 
@@ -23,12 +21,11 @@ def _add_explain(explain: argparse.ArgumentParser) -> None:
         "NAME may be NAMESPACE/NAME",
     )
     add_view(explain, "the namespace to look in (default: that of the context)", "pods")
-    add_gpu(explain)
-    add_eviction_flags(explain)
-    add_scoring(explain)
-    add_scheduler_names(explain)
     add_shard(explain)
-    add_topology_args(explain)
+    add_setting_flags(
+        explain.add_argument_group("settings of the scheduler"),
+        {"gpu", *EVICTION_SETTINGS, "scoring", "scheduler_name", *TOPOLOGY_SETTINGS},
+    )
 
 
 def _settle_explain(arguments: argparse.Namespace) -> None:

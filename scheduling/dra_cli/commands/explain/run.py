@@ -15,7 +15,6 @@ from dra_cli.reports.explain.position_rows import ignored_times, written_line_ro
 from dra_cli.reports.explain.shared_cache import kept_findings
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_tables import first_of
-from dra_cli.sources.eviction_flags import eviction_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.sources.written_state import written_reason
@@ -111,9 +110,7 @@ def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, li
 
 def _with_verdicts(snapshot: Snapshot, pod: Pod) -> tuple[Item, list[Block]]:
     cluster = snapshot.cluster
-    explanation = explain_with_supply(
-        cluster, pod, snapshot.now, eviction_of(snapshot.arguments), kept_findings(snapshot)
-    )
+    explanation = explain_with_supply(cluster, pod, snapshot.now, snapshot.settings.eviction, kept_findings(snapshot))
     explanation = replace(explanation, ignored=ignored_times(snapshot, cluster, pod, explanation.line))
     return explanation_as_json(explanation), explanation_blocks(explanation)
 

@@ -5,8 +5,7 @@ import argparse
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_view, settle_view
 from dra_cli.sources.scheduler_flags import (
-    add_gpu,
-    add_scheduler_names,
+    add_setting_flags,
     add_shard,
 )
 
@@ -16,8 +15,7 @@ def _add_gangs(gangs: argparse.ArgumentParser) -> None:
         "name", metavar="NAME", nargs="?", help="show subgroups and nodes of this group or owner, also as TYPE/NAME"
     )
     add_view(gangs, "list only the groups of this namespace", "groups of a workload, pod or PodGroup")
-    add_gpu(gangs)
-    add_scheduler_names(gangs)
+    add_setting_flags(gangs, {"gpu", "scheduler_name"})
     add_shard(gangs)
 
 

@@ -15,8 +15,9 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed
 from dra_operator.api_resources import BY_KIND
-from dra_operator.settings import DEFAULT_NAMESPACE, Settings, SettingsError, unknown_variables
+from dra_operator.settings import DEFAULT_NAMESPACE, Settings, unknown_variables
 from dra_scheduling import __version__
+from dra_scheduling.settings.setting import SettingsError
 
 OF_ONE_POD = frozenset(
     {"DRA_ROLES", "DRA_LEADER_ELECT", "DRA_HTTP_ADDRESS", "DRA_NAMESPACE", "DRA_IDENTITY", "DRA_KUBECONFIG"}

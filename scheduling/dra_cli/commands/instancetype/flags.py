@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_files, add_selector
 from dra_cli.sources.scheduler_flags import (
-    add_gates,
+    add_setting_flags,
 )
 from dra_cli.terminal.label_selectors import DNS_LABEL
 
@@ -36,7 +36,7 @@ def _add_instancetype(command: argparse.ArgumentParser) -> None:
         help="also keep this label of the nodes; * stands for any text (may be repeated)",
     )
     command.add_argument("-o", "--output", choices=["yaml", "json"], default="yaml", help="the format (default: yaml)")
-    add_gates(command)
+    add_setting_flags(command, {"feature_gates"})
     command.set_defaults(name=None, now=None)
 
 

@@ -5,8 +5,7 @@ import argparse
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import FORMATS, add_view, settle_view
 from dra_cli.sources.scheduler_flags import (
-    add_gpu,
-    add_scheduler_names,
+    add_setting_flags,
     add_shard,
 )
 
@@ -16,8 +15,7 @@ def _add_queues(queues: argparse.ArgumentParser) -> None:
     add_view(queues, "list only the waiting jobs or the device hours of this namespace", "Queues", (*FORMATS, "csv"))
     queues.add_argument("--usage", action="store_true", help="show device hours by queue and namespace, also as -o csv")
     queues.add_argument("--by", choices=["queue", "namespace"], help="with --usage: sum up by only one of the two")
-    add_gpu(queues)
-    add_scheduler_names(queues)
+    add_setting_flags(queues, {"gpu", "scheduler_name"})
     add_shard(queues)
 
 

@@ -7,19 +7,11 @@ from dra_cli.commands.command import Command
 from dra_cli.commands.shared_flags import add_input, settle_paths
 from dra_cli.commands.simulate.job_replay.flags import add_replay_flags, settle_replay
 from dra_cli.manifests.shipped_files import EXAMPLE
-from dra_cli.sources.eviction_flags import add_duration, add_eviction_flags
 from dra_cli.sources.scheduler_flags import (
-    add_close_attributes,
-    add_gates,
-    add_gpu,
-    add_now,
-    add_ready_timeout,
-    add_replacement,
-    add_reservation,
-    add_scheduler_names,
-    add_scoring,
-    add_topology_args,
+    SIMULATED_SETTINGS,
+    add_setting_flags,
 )
+from dra_cli.sources.time_flags import add_duration, add_now
 
 
 def _add_simulate(simulate: argparse.ArgumentParser) -> None:
@@ -32,7 +24,6 @@ def _add_simulate(simulate: argparse.ArgumentParser) -> None:
         help="read the shipped example: ten GPUs, two gangs and two pods (dra install --sample example prints it)",
     )
     _add_settings(simulate)
-    add_scheduler_names(simulate)
     add_now(simulate, "that of the dump, or else just after the last object was created")
     simulate.add_argument("--all-pods", action="store_true", help="schedule the pods of other schedulers, too")
     simulate.add_argument("--explain", metavar="POD", help="explain the decision for one pod (NAME or NAMESPACE/NAME)")
@@ -50,15 +41,7 @@ def _add_simulate(simulate: argparse.ArgumentParser) -> None:
 
 def _add_settings(command: argparse.ArgumentParser) -> None:
     """Add the flags of `simulate` that `--compare` may change."""
-    add_gates(command)
-    add_gpu(command)
-    add_topology_args(command)
-    add_scoring(command)
-    add_close_attributes(command)
-    add_reservation(command)
-    add_ready_timeout(command)
-    add_replacement(command)
-    add_eviction_flags(command)
+    add_setting_flags(command.add_argument_group("settings of the scheduler"), SIMULATED_SETTINGS)
     command.add_argument(
         "--without-node",
         metavar="NAME",

@@ -22,8 +22,8 @@ from dra_cli.reports.fault_rows import fault_records
 from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, simulate, world_of
 from dra_cli.simulation.trace import Trace
 from dra_cli.simulation.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
-from dra_cli.sources.eviction_flags import simulated_seconds
 from dra_cli.sources.shard_filter import mention_shards, shards_among
+from dra_cli.sources.time_flags import simulated_seconds
 from dra_cli.terminal.output import emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.pods import Node, Pod
@@ -43,9 +43,7 @@ def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
         watchers = [watcher for watcher in (listener, trace) if watcher is not None]
         whose = Whose.EVERYBODYS if arguments.all_pods else Whose.OURS
         nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
-        simulation = simulate(
-            world, whose, watchers, arguments.features, nodes, arguments.profile, seconds=simulated_seconds(arguments)
-        )
+        simulation = simulate(world, whose, watchers, nodes=nodes, seconds=simulated_seconds(arguments))
     result = result_of(simulation)
     blocks = [*simulation_blocks(simulation), *ignored_blocks(world, simulation.cluster)]
     total, used = plugin_totals(simulation.cluster)
@@ -61,7 +59,7 @@ def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
         result["victimSearches"] = msgspec.to_builtins(simulation.choices)
     is_stuck = bool(simulation.pending)
     if arguments.without_node:
-        before = cluster_of(world, whose, arguments.features, arguments.profile)
+        before = cluster_of(world, whose)
         found = what_if(before, arguments.without_node, world.now)
         result["withoutNodes"] = what_if_in_plain_values(found)
         blocks += what_if_blocks(found, before)
@@ -82,7 +80,7 @@ def _listener(world: World, name: str | None, namespace: str) -> Listener | None
     if name is None:
         return None
     try:
-        return Listener(pod_called(name, world.of(Pod), namespace, "--explain"), world.eviction)
+        return Listener(pod_called(name, world.of(Pod), namespace, "--explain"), world.settings.eviction)
     except UnusableInputError as error:
         # The pod may be missing because it cannot be read.
         raise UnusableInputError(*world.problems, *error.problems) from error

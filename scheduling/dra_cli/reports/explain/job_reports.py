@@ -16,7 +16,6 @@ from dra_cli.reports.explain.shared_cache import KeptFindings, kept_findings
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
 from dra_cli.reports.gang_states import GangState, job_state
 from dra_cli.reports.queue_positions import bounded_places
-from dra_cli.sources.eviction_flags import eviction_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.reasons import Refusal
@@ -143,7 +142,7 @@ def _with_wait(snapshot: Snapshot, report: JobReport, pending: Sequence[Pod]) ->
         line, explanation = written_line_row(cluster, pod, now), None
     else:
         line = line_row(cluster, pod, now, bounded_places(snapshot))
-        explanation = explain_briefly(kept, pod, now, eviction_of(snapshot.arguments) if is_searched else None)
+        explanation = explain_briefly(kept, pod, now, snapshot.settings.eviction if is_searched else None)
     return msgspec.structs.replace(
         report,
         waiting=pod,

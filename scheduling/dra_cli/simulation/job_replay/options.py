@@ -4,6 +4,8 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_cli.emulation.simulated_settings import FOR_JOBS
+
 
 class ReplayOptions(msgspec.Struct, frozen=True, kw_only=True):
     """The flags of `dra simulate --jobs`."""
@@ -13,8 +15,10 @@ class ReplayOptions(msgspec.Struct, frozen=True, kw_only=True):
     annotates_checkpoints: bool = False
     """Whether jobs tell the scheduler of their checkpoints."""
     launch_seconds: float = 180.0
-    disruption_seconds: float = 300.0
-    """How often nodes to remove are looked for. At the operator's 10 seconds that would be nearly all of a replay."""
+    disruption_seconds: float = FOR_JOBS.disruption_interval_seconds
+    """How often nodes to remove are looked for, where the settings do not say it."""
+    keeps_settings: bool = False
+    """Otherwise nodes are planned and removed wherever there are NodePools, even if the settings do not say so."""
     gpus_per_pod: int = 0
     """For jobs without a number of nodes; 0 is as many as the largest node has."""
     device_classes: tuple[tuple[str, str], ...] = ()

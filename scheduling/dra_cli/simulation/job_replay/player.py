@@ -25,7 +25,7 @@ from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.wire import KubernetesObject
@@ -62,10 +62,7 @@ class TimedScheduler(Scheduler):
 
 
 class JobReplay:
-    """One replay. Raises `UnusableInputError` where the rows do not go with the objects; `file` is that of the rows.
-
-    With NodePools among the objects, nodes are planned and removed even if the settings do not say so.
-    """
+    """One replay. Raises `UnusableInputError` where the rows do not go with the objects; `file` is that of the rows."""
 
     def __init__(
         self,
@@ -80,7 +77,7 @@ class JobReplay:
         self.rows, there = sorted(rows, key=lambda row: row.submit), tuple(objects)
         if not self.rows:
             raise UnusableInputError(InputProblem(file, "", "", "expected at least one job"))
-        if any(isinstance(one, NodePool) for one in there):
+        if not options.keeps_settings and any(isinstance(one, NodePool) for one in there):
             interval = settings.disruption_seconds or options.disruption_seconds
             settings = replace(settings, plan=settings.plan or PlanSettings(), disruption_seconds=interval)
         self.start = float(floor(max(self.rows[0].submit, options.now or seconds_of(time_after(there)), FIRST_DAY)))

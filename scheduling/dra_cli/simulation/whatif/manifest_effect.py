@@ -51,18 +51,18 @@ def answers(question: WhatIfQuestion, loaded: Loaded) -> Iterator[WhatIfAnswer]:
     for pod in world.of(Pod):
         if world.files.get(subject_of(pod)) == PASTED:
             own.append(pod)
-        elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in world.scheduler_names:
+        elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in world.settings.scheduler_names:
             waiting.append(pod)
     if own and waiting:
-        yield _Played(question, world, own, waiting).answer(WhatIfDepth.AHEAD, len(waiting))
+        yield _Played(world, own, waiting).answer(WhatIfDepth.AHEAD, len(waiting))
         if len(waiting) * len(world.of(Node)) > MOST_TRIES and not question.plays_line:
             return
-    played = _Played(question, world, own)
+    played = _Played(world, own)
     if not waiting and not played.simulation.evictions:
         yield played.answer(WhatIfDepth.COMPARED, 0)
         return
     yield played.answer(WhatIfDepth.IN_LINE, len(waiting))
-    before = _Played(question, _world(question, Loaded(stored=loaded.stored)), ())
+    before = _Played(_world(question, Loaded(stored=loaded.stored)), ())
     yield played.answer(WhatIfDepth.COMPARED, len(waiting), before)
 
 
@@ -74,12 +74,9 @@ def _world(question: WhatIfQuestion, loaded: Loaded) -> World:
 class _Played:
     """One simulation. `own` are the pods of the manifest."""
 
-    def __init__(
-        self, question: WhatIfQuestion, world: World, own: Sequence[Pod], passed_over: Sequence[Pod] = ()
-    ) -> None:
-        settings = question.arguments
+    def __init__(self, world: World, own: Sequence[Pod], passed_over: Sequence[Pod] = ()) -> None:
         self._world, self._own = world, own
-        self.simulation = simulate(world, features=settings.features, profile=settings.profile, passed_over=passed_over)
+        self.simulation = simulate(world, passed_over=passed_over)
         found = self.simulation
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}

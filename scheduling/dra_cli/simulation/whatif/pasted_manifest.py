@@ -6,9 +6,11 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, complete, subject_of
+from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.identity import Names
 from dra_cli.manifests.load import Loaded, load_text
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfQuestion
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
@@ -25,14 +27,8 @@ _NEVER_SHARED = (Pod, PodGroup, ResourceClaim, Node, *CONTROLLERS)
 def pasted_objects(question: WhatIfQuestion) -> Loaded:
     """Return the objects of the text. Raises `UnusableInputError` for all that is wrong in any cluster."""
     text = question.text.encode(errors="replace").decode("utf-8-sig").replace("\r\n", "\n")
-    loaded, settings = load_text(PASTED, text), question.arguments
-    alone = complete(
-        loaded,
-        question.namespace,
-        scheduler_names=settings.scheduler_names,
-        gpu=settings.gpu,
-        most_pods=MOST_PASTED_PODS,
-    )
+    loaded, settings = load_text(PASTED, text), simulated_settings(**given_settings(question.arguments))
+    alone = complete(loaded, question.namespace, settings=settings, most_pods=MOST_PASTED_PODS)
     if alone.problems:
         raise UnusableInputError(*alone.problems)
     if not loaded.manifests:

@@ -29,7 +29,6 @@ from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
 from dra_scheduling.model.workloads import ScalableObject
 from dra_scheduling.victims.promises import is_leaving
 
-DEFAULT_SECONDS = 60.0
 SLACK_SECONDS = 5.0
 """The end of a hold moves by no less, or each member of a large gang would have all HoldSets written again."""
 EVICTED = frozenset({"EvictionByEvictionAPI", "PreemptionByScheduler"})

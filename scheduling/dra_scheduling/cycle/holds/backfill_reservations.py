@@ -35,7 +35,6 @@ from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTimes
 
-DEFAULT_WAIT = 900.0
 MOST_RESERVATIONS = 8
 STALL_SECONDS = 12 * 3_600.0
 """If none of the awaited pods ends for so long, or for as long as the job had waited before, they count as staying."""

@@ -8,6 +8,7 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.plugins.node_unschedulable import starts_with_node
 from dra_scheduling.model.base import Value
+from dra_scheduling.settings.table import DEFAULT_SCHEDULING
 from dra_scheduling.state.assignments import Outcome, Refused
 from dra_scheduling.victims.preemptor import refused_among
 
@@ -22,11 +23,11 @@ class PlanSettings(Value, frozen=True, kw_only=True):
     `minds_karpenter` no node is planned for a pod that Karpenter may be at work for.
     """
 
-    idle_seconds: float = 1.0
-    max_seconds: float = 10.0
+    idle_seconds: float = DEFAULT_SCHEDULING.batch_idle_seconds
+    max_seconds: float = DEFAULT_SCHEDULING.batch_max_seconds
     most_pods: int = MOST_PODS
     is_trial: bool = False
-    gate_seconds: float = 900.0
+    gate_seconds: float = DEFAULT_SCHEDULING.gate_timeout_seconds
     minds_karpenter: bool = False
 
 

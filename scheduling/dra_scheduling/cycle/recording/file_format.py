@@ -25,7 +25,8 @@ from dra_scheduling.cycle.events import (
     SearchEnded,
     WriteResult,
 )
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.disruption import Create, Step
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION

@@ -15,6 +15,7 @@ TASK_PRIORITY_LABEL = "kai.scheduler/task-priority"
 LAST_START_ANNOTATION = "kai.scheduler/last-start-timestamp"
 PREEMPTIBLE, NON_PREEMPTIBLE = "preemptible", "non-preemptible"
 DEFAULT_QUEUE = "default-queue"
+DEFAULT_STALENESS_SECONDS = 60.0
 MANAGED_BY = {"app.kubernetes.io/managed-by": "dra-scheduler"}
 
 

@@ -131,7 +131,7 @@ def test_gpus_that_no_quota_counts_are_pointed_out():
         (("--quota", "a=-1"), "expected at least 0 GPUs for queue a"),
         (("--nodes", "+1:h100"), "got 'h100'"),
         (("--device-class", "gpu.nvida.com"), "(gpu.nvidia.com), got 'gpu.nvida.com'"),
-        (("--checkpoint", "10"), "expected a duration"),
+        (("--checkpoint", "1d"), "expected a duration"),
         (("--explain", "a"), "--explain is about the pods of files, and does not go with --jobs"),
         (("--for", "0s"), "--for is about the pods of files"),
         (("--report", "nowhere/page.html"), "expected a file that can be written"),

@@ -10,7 +10,7 @@ from dra_cases.sampling import sample_size
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.player import JobReplay, play
 from dra_cli.simulation.job_tables.rows import JobRow
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.victims.settings import EvictionSettings
 
 GRACE = 30

@@ -13,7 +13,7 @@ from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster
 from dra_cli.simulation.provider import Arrival, Provider
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeRequirement

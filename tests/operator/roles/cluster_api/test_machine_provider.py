@@ -24,7 +24,8 @@ from dra_operating.loop import on_virtual_clock
 from dra_operating.machines import NODE_CLAIMS, NODES, TERMINATION
 from dra_operator.api.cluster_api_kinds import ClonedKind
 from dra_operator.providers import ProviderMachine
-from dra_operator.settings import Settings, SettingsError
+from dra_operator.settings import Settings
+from dra_scheduling.settings.setting import SettingsError
 
 CLAIM, MACHINE = f"{NODE_CLAIMS}/n", f"{MACHINES}/n"
 PRE_DRAIN = "pre-drain.delete.hook.machine.cluster.x-k8s.io/dra-scheduler"

@@ -17,7 +17,7 @@ from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, Schedul
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Node
 from dra_scheduling.state.assignments import Assignment, Unschedulable

@@ -9,7 +9,7 @@ from dra_cases.gpu_clusters import objects
 from dra_scheduling.cycle.attempts.equal_jobs import EAGER_TRIES, LONGEST_SILENCE
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
 from dra_scheduling.cycle.pending.waiting_sets import MOST_SETS
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import PodResourceClaim

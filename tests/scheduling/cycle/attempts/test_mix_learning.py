@@ -16,7 +16,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_mix import MOST_EXPRESSIONS, MOST_SELECTIONS, mix_of
 from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cycle.recording.file_format import InvalidRecordingError, header_line, read_header
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.ranking.node_ranking import Fit

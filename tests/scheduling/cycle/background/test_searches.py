@@ -16,7 +16,7 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.file_format import event_line, read_line
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import SMALL_CROWD
 from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.gangs.job_placement import MANY_PODS

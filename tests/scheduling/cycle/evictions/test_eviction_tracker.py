@@ -8,7 +8,7 @@ from dra_cases.gpu_clusters import gpu_resource, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.pods import Pod

@@ -7,7 +7,7 @@ from dra_builders.gpu_worlds import NOW
 from dra_cases.faulty_worlds import FATAL, XID, rule_for, with_health, with_taints
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimConsumerReference
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.slices import ResourceSlice

@@ -8,7 +8,7 @@ from dra_builders.shorthand import merged
 from dra_builders.worlds import claim_template
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, OWNER, RESTARTS, RestartedWorld
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Node
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings

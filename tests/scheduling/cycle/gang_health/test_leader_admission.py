@@ -24,7 +24,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, WriteResult
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.job import JobKey

@@ -10,7 +10,7 @@ from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey

@@ -8,7 +8,7 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_operating.planning import World, said
 from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.cycle.events import WriteResult
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod

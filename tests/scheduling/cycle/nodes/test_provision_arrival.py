@@ -10,7 +10,7 @@ from dra_scheduling.cycle.events import LeadershipChanged, NodeClaimWrite, Objec
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.model.node_selectors import Taint

@@ -12,7 +12,7 @@ from dra_loop.loop import Loop
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.left_to_karpenter import CHANCE_SECONDS, LONGEST_SECONDS
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.ids import ObjectKey

@@ -6,7 +6,7 @@ from dra_builders.values import container, pod
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.fit.pod_class import KEPT_CLASSES
 
 

@@ -9,7 +9,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, PodCondition
 

@@ -15,7 +15,7 @@ from dra_cases.sampling import sample_size
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.crds.queues import QueueStatus
 from dra_scheduling.model.ids import ObjectKey

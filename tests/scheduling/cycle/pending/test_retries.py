@@ -18,7 +18,7 @@ from dra_loop.ports import CountingReporter
 from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.cycle.decisions import NodeClaimOrder
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.wire import KubernetesObject
 
 PODS = 40

@@ -18,12 +18,12 @@ from dra_cli.simulation.job_replay.player import JobReplay, play
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
-from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.status.queue_positions import is_outdated, line_places
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
 CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 
@@ -32,20 +32,20 @@ CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 def test_each_job_is_told_its_start(case: Json) -> None:
     cluster = cluster_of(timed(case))
 
-    line = line_places(cluster, NOW, case.get("reserve_after", DEFAULT_WAIT))
+    line = line_places(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS))
 
     times = {key.name: seconds_of(one.expected_start) for key, one in line.places.items()}
     assert {name: (time - NOW) / HOUR if time else None for name, time in times.items()} == case["starts"]
     assert "quotas" in case or [one.position for one in line.places.values()] == list(range(1, len(times) + 1))
     assert "quotas" in case or list(times) == list(case["starts"])
-    assert line_places(cluster, NOW, case.get("reserve_after", DEFAULT_WAIT)).places == line.places
+    assert line_places(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS)).places == line.places
 
 
 def test_a_long_line_has_times_at_its_front_and_positions_throughout() -> None:
     pods = {"run": {"gpus": 1, "runs": "n", "hours": 1}, "p": {"gpus": 1, "hours": 1, "count": 300}}
     cluster = cluster_of(timed({"nodes": {"n": {"gpus": 1}}, "pods": pods}))
 
-    line = line_places(cluster, NOW, DEFAULT_WAIT, steps=3_000)
+    line = line_places(cluster, NOW, DEFAULT_RESERVATION_SECONDS, steps=3_000)
 
     starts = [one.expected_start for one in line.places.values()]
     told = starts.index("")
@@ -68,7 +68,7 @@ def decided(world: Json, *minutes: float) -> Scheduler:
 def test_a_job_with_a_reservation_is_told_its_nodes_and_their_time() -> None:
     loop = decided(CASES["a gang reserves, and only a short job passes it"], 0, 20)
 
-    places = line_places(loop.cluster, NOW + 1200, DEFAULT_WAIT).places
+    places = line_places(loop.cluster, NOW + 1200, DEFAULT_RESERVATION_SECONDS).places
 
     assert list(places.values()) == [
         LinePlace(1, time_of(NOW + 4 * HOUR), ("n-00", "n-01")),
@@ -85,7 +85,7 @@ def test_a_job_with_victims_starts_after_their_grace_period() -> None:
     }
     loop = decided({"nodes": {"n": {"gpus": 1}}, "pods": pods}, 0)
 
-    places = line_places(loop.cluster, NOW, DEFAULT_WAIT).places
+    places = line_places(loop.cluster, NOW, DEFAULT_RESERVATION_SECONDS).places
 
     assert [seconds_of(one.expected_start) - NOW for one in places.values()] == [120, 120 + HOUR]
 
@@ -115,7 +115,7 @@ def test_with_exact_run_times_and_no_arrivals_jobs_start_as_told() -> None:
 
         def watch(replay: JobReplay, told: dict[int, float] = told) -> None:
             if not told and replay.time >= replay.start + 30:
-                places = line_places(replay.cluster, replay.time, DEFAULT_WAIT).places
+                places = line_places(replay.cluster, replay.time, DEFAULT_RESERVATION_SECONDS).places
                 starts = {index: places[JobKey(*group.key)].expected_start for index, group in replay.waiting().items()}
                 told |= {index: seconds_of(start) - replay.start for index, start in starts.items()}
 
@@ -135,7 +135,7 @@ def test_forecasts_change_nothing_that_the_loop_decides_or_remembers(teams: tupl
 
         def watch(replay: JobReplay) -> None:
             if forecasts and len(seen) % 4 == 0:
-                line_places(replay.cluster, replay.time, DEFAULT_WAIT)
+                line_places(replay.cluster, replay.time, DEFAULT_RESERVATION_SECONDS)
             # A trial may change the order in which these are listed.
             state = replay.scheduler.state
             seen.append(replace(state, promises=sorted(state.promises, key=lambda one: one.assignment.pod.key)))
@@ -160,7 +160,7 @@ def test_a_forecast_changes_no_placement_where_nodes_are_ranked_by_kinds() -> No
             for name in names.values():
                 world.end(name)
             if forecasts and turn == 3:
-                line_places(world.scheduler.cluster, world.now, DEFAULT_WAIT)
+                line_places(world.scheduler.cluster, world.now, DEFAULT_RESERVATION_SECONDS)
         return found
 
     assert places(forecasts=True) == places(forecasts=False)

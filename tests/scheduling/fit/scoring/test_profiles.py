@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_builders.values import container, node, pod
 from dra_cases.catalogue import entries
 from dra_cases.command import dra
-from dra_operator.settings import Settings, SettingsError
+from dra_operator.settings import Settings
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.scoring import SCORED_RULES
@@ -32,6 +32,7 @@ from dra_scheduling.model.node_selectors import (
     Taint,
 )
 from dra_scheduling.model.pods import Affinity, NodeAffinity, Pod
+from dra_scheduling.settings.setting import SettingsError
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
 

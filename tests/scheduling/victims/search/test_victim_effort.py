@@ -14,7 +14,7 @@ from dra_scheduling.cycle import search_policy
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims import actions
 from dra_scheduling.victims.actions import SearchResult, find_victims

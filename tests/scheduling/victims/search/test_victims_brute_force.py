@@ -8,7 +8,7 @@ from dra_cases.gpu_clusters import gpus, objects_of
 from dra_cases.invariants import shuffled
 from dra_cases.victim_oracle import OWN, Pods, RandomCluster, VictimOracle
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.victims.settings import EvictionSettings
 
 WORLDS = int(os.environ.get("DRA_VICTIM_WORLDS", "150"))

@@ -11,7 +11,8 @@ from os.path import exists
 from typing import NoReturn
 
 from dra_cli.simulation.job_replay.options import AmountChange
-from dra_scheduling.basics.times import duration_of
+from dra_cli.sources.scheduler_flags import REPLAY_SETTINGS, add_setting_flags
+from dra_scheduling.basics.times import seconds_named
 
 AS_GIVEN = "as given"
 MOST_NODES = 100_000
@@ -19,9 +20,6 @@ MOST_FAILURES = 1_000
 NOT_WITH_JOBS = {"explain": "--explain", "trace": "--trace", "seconds": "--for", "all_pods": "--all-pods"}
 SYNONYMS = {
     "node": "nodes",
-    "eviction": "evict",
-    "eviction-brake": "brake",
-    "pod-consolidation": "consolidation",
     "reservation": "reservation-seconds",
     "reservations": "reservation-seconds",
     "repair": "replacement-seconds",
@@ -84,12 +82,7 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
     group.add_argument(
         "--launch-time", metavar="DURATION", type=_duration, help="how long a new node takes to come up (default: 3m)"
     )
-    group.add_argument(
-        "--disruption-interval",
-        metavar="DURATION",
-        type=_period,
-        help="how often idle nodes are looked for (default: 5m)",
-    )
+    add_setting_flags(group, REPLAY_SETTINGS)
     group.add_argument(
         "--node-price", metavar="PRICE", type=_price, help="the price by the hour of nodes without an InstanceType"
     )
@@ -185,10 +178,12 @@ class _ChangeParser(argparse.ArgumentParser):
             self.error(
                 f"expected a file, or a change such as nodes=+8, scoring=kube or quota=QUEUE=64, got {word!r}{near}"
             )
+        elif action.metavar == "true|false" and value.lower() in TRUTH:
+            setattr(run, action.dest, TRUTH[value.lower()])
         elif action.nargs != 0:
             self.parse_args([f"--{name}={words.pop(0) if words and not value and '=' not in word else value}"], run)
         elif value.lower() in TRUTH:
-            setattr(run, action.dest, TRUTH[value.lower()] == (name in flags))
+            setattr(run, action.dest, action.const if TRUTH[value.lower()] == (name in flags) else action.default)
         else:
             self.error(f"expected {name}=on or {name}=off, got {value!r}")
 
@@ -208,6 +203,8 @@ def _name_and_value(word: str) -> tuple[str, str]:
     name = key.lstrip("-").lower().replace("_", "-").removeprefix("dra-")
     if name.removesuffix("s") in {"no-reservation", "no-repair", "no-failure"}:
         name, value = name.removeprefix("no-"), "off"
+    if name == "eviction" and value.lower() != "report":
+        name = "evict"
     return SYNONYMS.get(name, name), value
 
 
@@ -242,7 +239,7 @@ def _count(text: str) -> int:
 
 
 def _duration(text: str) -> float:
-    seconds = duration_of(text)
+    seconds = seconds_named(text)
     if seconds is None or not 0 <= seconds <= 30 * 86_400:
         raise argparse.ArgumentTypeError(f"expected a duration of up to 720h, such as 90s or 10m, got {text!r}")
     return seconds

@@ -14,6 +14,7 @@ from dra_cli.commands.simulate.job_replay.progress_bar import progress_bar
 from dra_cli.commands.simulate.job_replay.text_output import replay_blocks
 from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.simulated_settings import FOR_JOBS, simulated_settings
 from dra_cli.manifests.load import Loaded, load
 from dra_cli.simulation.job_replay.changed_cluster import (
     overlaid,
@@ -27,12 +28,14 @@ from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.simulation.job_replay.result import ReplayResult, run_seconds
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobTable
-from dra_cli.simulation.simulate import settings_of, world_of
+from dra_cli.simulation.simulate import world_of
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.escaping import EscapingStream
 from dra_cli.terminal.output import counted, emit
 from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
@@ -46,8 +49,9 @@ def print_replay(loaded: Loaded, arguments: argparse.Namespace) -> bool:
     """
     if arguments.report is not None:
         require_page(arguments.report)
+    gpu = simulated_settings(**given_settings(arguments)).gpu
     table = read_job_table(
-        arguments.jobs, date_order=arguments.date_order or "", decimal=arguments.decimal or "", gpu=arguments.gpu
+        arguments.jobs, date_order=arguments.date_order or "", decimal=arguments.decimal or "", gpu=gpu
     )
     notes = dict.fromkeys(f"{table.file}: {note}" for note in table.notes)
     replays = [(name, _replay(loaded, table, run, name, notes)) for name, run in arguments.runs]
@@ -79,7 +83,7 @@ def _played(replay: JobReplay, name: str) -> ReplayResult:
 
 def _replay(loaded: Loaded, table: JobTable, run: argparse.Namespace, name: str, notes: dict[str, None]) -> JobReplay:
     is_first = name == AS_GIVEN
-    world = world_of(overlaid(loaded, load(run.overlays), run.namespace), run)
+    world = world_of(overlaid(loaded, load(run.overlays), run.namespace), run, FOR_JOBS)
     if world.problems:
         raise UnusableInputError(*world.problems)
     if is_first or run.overlays:
@@ -89,7 +93,9 @@ def _replay(loaded: Loaded, table: JobTable, run: argparse.Namespace, name: str,
     )
     try:
         objects = _objects(world, run)
-        settings = settings_of(world, run.features, run.profile)
+        settings = world.settings
+        if not world.of(NodePool):
+            settings = replace(settings, plan=None, disruption_seconds=None)
         replay = JobReplay(rows, objects, settings, _options(run, world), file=table.file)
     except UnusableInputError as error:
         of_run = "" if is_first else f" (in the run {name!r})"
@@ -115,7 +121,7 @@ def _options(run: argparse.Namespace, world: World) -> ReplayOptions:
         checkpoint_seconds=DEFAULT_OPTIONS.checkpoint_seconds if run.checkpoint is None else run.checkpoint,
         annotates_checkpoints=run.annotate_checkpoints,
         launch_seconds=DEFAULT_OPTIONS.launch_seconds if run.launch_time is None else run.launch_time,
-        disruption_seconds=run.disruption_interval or DEFAULT_OPTIONS.disruption_seconds,
+        keeps_settings=True,
         gpus_per_pod=run.gpus_per_pod or 0,
         device_classes=tuple(run.device_class),
         node_price=run.node_price,

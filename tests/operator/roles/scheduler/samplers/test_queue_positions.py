@@ -17,7 +17,6 @@ from dra_operator.roles.scheduler.samplers.queue_positions import (
     LineSampler,
 )
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
 from dra_scheduling.cycle.status.group_status import kubernetes_conditions, pod_group_status
 from dra_scheduling.cycle.status.queue_positions import line_condition, stored_place
 from dra_scheduling.jobs.job import JobKey
@@ -25,6 +24,7 @@ from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup, PodGroupSta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroupStatus
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
 
 class StoredLine:
@@ -39,7 +39,7 @@ class StoredLine:
         self.restart(cpu_step)
 
     def restart(self, cpu_step: float = 0.0, background=None) -> None:
-        line = LineSampler(self.cluster, DEFAULT_WAIT, count(0.0, cpu_step).__next__, background)
+        line = LineSampler(self.cluster, DEFAULT_RESERVATION_SECONDS, count(0.0, cpu_step).__next__, background)
         self.sampler = GroupSampler(self.cluster, self._store, line)
         for name in self.names:
             self.cluster.jobs.group_watchers[-1](JobKey("default", name))

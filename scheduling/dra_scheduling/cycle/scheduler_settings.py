@@ -1,0 +1,127 @@
+"""The settings of a scheduling loop, and how they follow from the table in `settings/table.py`."""
+
+from typing import Any
+
+from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, CloseAttributes, close_attributes_named
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.devices.ledger import Cooldown
+from dra_scheduling.fit.rule import Rule
+from dra_scheduling.fit.rules import RULES
+from dra_scheduling.fit.scoring.profiles import PACK, profile_named
+from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
+from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
+from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
+from dra_scheduling.queues.amounts import DeviceResource
+from dra_scheduling.settings.table import DEFAULT_SCHEDULING, NodeClaimsMode, SchedulingOptions
+from dra_scheduling.topology.default_spread import default_constraints_of
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
+
+
+class SchedulerSettings(Value, frozen=True, kw_only=True):
+    """What a scheduler is made with.
+
+    At most `cycle_pods` are decided in one call. `profile` is a score profile, as `scoring_named` reads it. Nodes
+    are planned where there are settings in `plan`, and removed where there is an interval in `disruption_seconds`.
+    Both wait `republish_seconds` for the slices that a Ready node has lost. A job reserves room once it has waited
+    `reservation_seconds`; never if that is negative. A gang that is not ready within `ready_seconds` is freed, if
+    that is positive. A search that takes more than `patience_seconds` goes on in the background; None for never.
+    """
+
+    scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
+    features: Features = DEFAULT_FEATURES
+    node_class_groups: frozenset[str] | None = None
+    delegates: bool = False
+    cooldown_seconds: float = 0.0
+    republish_seconds: float = 0.0
+    cycle_pods: int = DEFAULT_SCHEDULING.cycle_pods
+    profile: str = PACK.name
+    topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
+    close_attributes: CloseAttributes = DEFAULT_CLOSE
+    gpu: DeviceResource = DEFAULT_GPU
+    grouping: Grouping = Grouping.SNAPSHOT
+    staleness_seconds: float = DEFAULT_SCHEDULING.staleness_seconds
+    replacement_seconds: float = DEFAULT_SCHEDULING.replacement_seconds
+    reservation_seconds: float = DEFAULT_SCHEDULING.reservation_seconds
+    ready_seconds: float = DEFAULT_SCHEDULING.ready_seconds
+    plan: PlanSettings | None = None
+    disruption_seconds: float | None = None
+    eviction: EvictionSettings = DEFAULT_EVICTION
+    cache_seconds: float = 0.0
+    """If positive, what nodes have said to pods is forgotten once no such pod has come for one or two such periods."""
+    patience_seconds: float | None = None
+
+    def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
+        """Return an empty cluster with these settings."""
+        return Cluster(
+            self.scheduler_names,
+            self.features,
+            self.node_class_groups,
+            cooldown,
+            rules=rules,
+            profile=profile_named(self.profile),
+            topology_args=self.topology_args,
+            grouping=self.grouping,
+            gpu=self.gpu,
+            delegates=self.delegates,
+            close_attributes=self.close_attributes,
+        )
+
+
+DEFAULT_SETTINGS = SchedulerSettings()
+
+
+def scheduler_settings(
+    options: SchedulingOptions, grouping: Grouping, *, owns_all_pools: bool = False
+) -> SchedulerSettings:
+    """Return the loop's settings for these options. `grouping` is how owners make gangs, unless that is switched off.
+
+    With `owns_all_pools` nodes are also planned in the NodePools of Karpenter, as if it were not there.
+    """
+    mode = options.nodeclaims
+    # To make nodes in the NodePools of others, beside them, would give every pod two.
+    keeps_to_own_pools = mode.creates and not owns_all_pools
+    plan = PlanSettings(
+        idle_seconds=options.batch_idle_seconds,
+        max_seconds=options.batch_max_seconds,
+        is_trial=mode is NodeClaimsMode.PLAN,
+        gate_seconds=options.gate_timeout_seconds,
+        minds_karpenter=keeps_to_own_pools,
+    )
+    return SchedulerSettings(
+        scheduler_names=options.scheduler_name,
+        features=options.feature_gates,
+        node_class_groups=frozenset({OWN_GROUP}) if keeps_to_own_pools else None,
+        delegates=mode is NodeClaimsMode.KARPENTER,
+        cooldown_seconds=options.cooldown_seconds,
+        republish_seconds=options.republish_timeout_seconds,
+        cycle_pods=options.cycle_pods,
+        profile=options.scoring,
+        close_attributes=close_attributes_named(options.close_attributes),
+        grouping=grouping if options.grouping else Grouping.OFF,
+        replacement_seconds=options.replacement_seconds,
+        reservation_seconds=options.reservation_seconds,
+        staleness_seconds=options.staleness_seconds,
+        ready_seconds=options.ready_seconds,
+        eviction=EvictionSettings(
+            mode=options.eviction,
+            prefer=options.prefer,
+            budgets=options.budgets,
+            consolidation=options.pod_consolidation,
+            brake=options.eviction_brake,
+            fault_taints=options.fault_taints,
+            fault_limit_percent=options.fault_limit_percent,
+        ),
+        gpu=gpu_named(options.gpu),
+        topology_args=TopologyArgs(
+            hard_pod_affinity_weight=options.hard_pod_affinity_weight,
+            ignore_preferred_terms_of_existing_pods=options.ignore_preferred_terms_of_existing_pods,
+            default_constraints=default_constraints_of(options.default_spread),
+        ),
+        plan=plan if mode.creates or plan.is_trial else None,
+        disruption_seconds=options.disruption_interval_seconds if mode.creates and options.disruption else None,
+    )
