@@ -154,6 +154,13 @@ def test_no_folder_has_more_than_25_test_files_side_by_side() -> None:
     assert {folder: size for folder, size in sizes.items() if size > 25} == {}
 
 
+def test_tests_drive_the_scheduler_and_leave_schedule_to_old_programs() -> None:
+    imports = re.compile(r"^ *from dra_scheduling[\w.]* import (?:[\w, ]*|\([\w,\s]*)\bschedule\b", re.MULTILINE)
+    users = {path.name for path in project_files(ROOT / "tests", "*.py") if imports.search(path.read_text())}
+
+    assert users == {"test_old_names.py", "test_schedule.py"}
+
+
 def test_no_package_registry_is_named() -> None:
     assert list(places_of(REGISTRY)) == []
 

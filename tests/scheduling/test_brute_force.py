@@ -8,7 +8,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.random_demands import SEEDS, ZONES, random_supply, random_world
 from dra_cases.turns import Play
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
 from dra_scheduling.provisioning import plan
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
@@ -94,7 +94,7 @@ def test_feasible_nodes_and_planned_nodes_are_those_of_the_model(seed: int) -> N
         assert isinstance(asked, PendingPod)
         with cluster.statement() as statement:
             assert set(statement.evaluate(asked.pod_class)) == model.feasible(said), pod.key
-        (outcome,) = schedule(cluster, [pod]).outcomes
+        (outcome,) = decide_pods(cluster, [pod]).outcomes
         if isinstance(outcome, Assignment):
             assert outcome.node in model.feasible(said), pod.key
             model.placed.append((said, model.nodes[outcome.node]))

@@ -7,9 +7,10 @@ import pytest
 from dra_cases import Case, Decisions, Pending, cases, differences, faults
 from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import Loaded, Manifest
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.state.assignments import Assignment, CycleResult
 from dra_scheduling.wire import KubernetesObject
 
@@ -26,7 +27,7 @@ def cycle(objects: tuple[KubernetesObject, ...], features: Features) -> Decision
     cluster = Cluster(features=features)
     for value in objects:
         cluster.apply(value)
-    return decisions_of(schedule(cluster, cluster.pending()))
+    return decisions_of(decide_pods(cluster))
 
 
 def decisions_of(result: CycleResult) -> Decisions:

@@ -17,7 +17,7 @@ from dra_builders.values import (
 )
 from dra_cli.simulation.trace import Trace
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.wire import KubernetesObject
 
 WANTED = pod("p", claims={"c": "c"})
@@ -31,7 +31,7 @@ def events(*values: KubernetesObject, nodes: int = 1, **limits: int) -> list[dic
         cluster.apply(value)
     trace = Trace(stream, **limits)
     trace.before(cluster, WANTED, 0.0)
-    trace.after(schedule(cluster, [WANTED]).outcomes[0])
+    trace.after(allocate(cluster, WANTED, by_steps())[0])
     return [json.loads(line) for line in stream.getvalue().splitlines()]
 
 

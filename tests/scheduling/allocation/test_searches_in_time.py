@@ -24,7 +24,7 @@ from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.solver.backtracking import STEPS_PER_READING
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import by_clock, schedule
+from dra_scheduling.cycle.allocate import allocate, by_clock, by_steps
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.claims import DeviceRequest, DeviceSubRequest, ResourceClaimSpec
@@ -165,7 +165,8 @@ def waiting(world: Cluster, name: str, length: int) -> Pod:
 def test_a_pod_whose_search_time_ends_stops_no_other_pod() -> None:
     world = cluster()
     pods = [waiting(world, "endless", LINKS), waiting(world, "quick", 4)]
-    first, second = schedule(world, pods, by_clock(Clock(end=0))).outcomes
+    new_budget = by_clock(Clock(end=0))
+    first, second = (allocate(world, one, new_budget())[0] for one in pods)
     assert isinstance(first, OutOfBudget)
     assert "no answer in time" in first.message
     assert isinstance(second, Assignment)
@@ -174,8 +175,8 @@ def test_a_pod_whose_search_time_ends_stops_no_other_pod() -> None:
 def test_a_node_whose_search_time_ended_is_searched_again_next_time() -> None:
     world = cluster()
     item = waiting(world, "endless", LINKS)
-    (first,) = schedule(world, [item], by_clock(Clock(end=0))).outcomes
-    (second,) = schedule(world, [item]).outcomes
+    first, _ = allocate(world, item, by_clock(Clock(end=0))())
+    second, _ = allocate(world, item, by_steps())
     assert isinstance(first, OutOfBudget)
     assert not isinstance(second, OutOfBudget)
 

@@ -4,7 +4,7 @@ import pytest
 
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cycle.nodes.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
@@ -34,7 +34,7 @@ def full_cluster(case):
 
 
 def asking(cluster, demand, now=0.0):
-    refused = [one for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Refused)]
+    refused = [one for one in decide_pods(cluster).outcomes if isinstance(one, Refused)]
     beyond = demand.beyond_limits(refused, now)
     return [one.pod for one in refused if not queue_reason(one) and one.pod.metadata.uid not in beyond]
 

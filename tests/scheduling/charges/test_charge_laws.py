@@ -11,9 +11,10 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import cluster_of, gpu_resource, gpus, objects_of
 from dra_cases.recount import assert_charges
 from dra_cases.sampling import sample_size
+from dra_cases.trials import allocate_each
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
@@ -63,7 +64,7 @@ def figures(cluster: Cluster) -> object:
 
 
 def placed(cluster: Cluster) -> list[Assignment]:
-    return [one for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Assignment)]
+    return [one for one in allocate_each(cluster, cluster.pending()) if isinstance(one, Assignment)]
 
 
 @pytest.mark.parametrize("seed", SEEDS)

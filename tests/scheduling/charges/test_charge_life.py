@@ -9,9 +9,9 @@ from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME, gpu_manifests, in_queue
 from dra_builders.shorthand import Json
 from dra_cases.command import dra
 from dra_cases.gpu_clusters import cluster_of, cluster_with, gpu_resource, gpus, objects, objects_of
+from dra_cases.trials import allocate_each
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cluster.statement import EvictedAs
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -106,7 +106,7 @@ def test_what_a_victim_hands_over_within_its_queue_counts_once() -> None:
 
     with cluster.statement() as trial:
         trial.evict(victim, EvictedAs.GONE)
-        (found,) = schedule(cluster, cluster.pending()).outcomes
+        (found,) = allocate_each(cluster, cluster.pending())
         assert isinstance(found, Assignment)
         trial.promise(found, [victim])
         trial.commit()

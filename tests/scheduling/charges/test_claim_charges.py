@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import gpu_manifests, in_queues
 from dra_builders.shorthand import Json, merged
 from dra_cases.gpu_clusters import cluster_of, cluster_with, gpus, objects
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION, ResourceClaim
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.slices import ResourceSlice
@@ -56,7 +56,7 @@ def test_a_group_takes_its_claim_along_to_another_queue() -> None:
 
     cluster.apply(*objects({"pods": {"new": {**member, "queue": "other"}}}))
 
-    assert isinstance(schedule(cluster, cluster.pending()).outcomes[0], Assignment)
+    assert isinstance(decide_pods(cluster).outcomes[0], Assignment)
     assert [gpus(cluster.charges.charged(queue)) for queue in ("q", "other")] == [0, 1]
 
 

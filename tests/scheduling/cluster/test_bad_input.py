@@ -6,8 +6,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from dra_builders.values import claim, devices, driver_class, node, pod, request, resource_slice
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject
 from dra_scheduling.wire.objects import InvalidObjectError, read
@@ -176,9 +176,9 @@ def test_odd_slices_and_claims_stop_nobody_else(odd_slice: Json, odd_claim: Json
     for value in sound():
         cluster.apply(value)
     first = [each for each in cluster.pending() if each.metadata.name == "sound"]
-    (outcome,) = schedule(cluster, first).outcomes
+    (outcome,) = decide_pods(cluster, first).outcomes
     assert isinstance(outcome, Assignment)
     results = outcome.claims[0].allocation.devices.results
     assert [(result.pool, result.device) for result in results] == [("a-sound-pool", "gpu-0")]
-    for other in schedule(cluster, cluster.pending()).outcomes:
+    for other in decide_pods(cluster).outcomes:
         assert isinstance(other, Assignment) or other.message

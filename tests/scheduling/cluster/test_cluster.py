@@ -13,9 +13,10 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.claims import (
     AllocationResult,
     DeviceAllocationResult,
@@ -51,7 +52,7 @@ def gpu_pod(name: str = "p", count: int = 1) -> Pod:
 
 def decide(world: Cluster, item: Pod) -> Assignment:
     world.apply(item)
-    (outcome,) = schedule(world, [item]).outcomes
+    (outcome,) = decide_pods(world, [item]).outcomes
     assert isinstance(outcome, Assignment)
     return outcome
 
@@ -143,7 +144,7 @@ def test_a_new_plan_is_not_undone_by_the_old_generation_s_failure() -> None:
     first = decide(world, item)
     world.apply(written(first))
     world.apply(written(first, phase=FAILED))
-    (second,) = schedule(world, [item]).outcomes
+    (second,) = decide_pods(world, [item]).outcomes
     assert isinstance(second, Assignment)
     world.apply(written(first, phase=FAILED))
     assert world.ledger.is_taken(GPU_0)
@@ -169,7 +170,7 @@ def test_a_bind_request_made_anew_takes_the_place_of_the_plan() -> None:
     first = decide(world, item)
     world.apply(written(first))
     world.apply(written(first, phase=FAILED))
-    (second,) = schedule(world, [item]).outcomes
+    (second,) = decide_pods(world, [item]).outcomes
     assert isinstance(second, Assignment)
     world.remove(BindRequest, item.key)
     anew = written(second)
@@ -200,7 +201,7 @@ def test_a_special_claim_that_somebody_makes_an_ordinary_one_is_nobody_s_when_it
     world.apply(left)
     world.apply(msgspec.structs.replace(left, metadata=msgspec.structs.replace(left.metadata, annotations={})))
     world.remove(ResourceClaim, left.key)
-    assert isinstance(schedule(world, [item]).outcomes[0], Assignment)
+    assert isinstance(decide_pods(world, [item]).outcomes[0], Assignment)
 
 
 def test_a_finished_pod_holds_only_what_its_claim_still_holds() -> None:
@@ -294,7 +295,7 @@ def test_a_claim_that_is_made_anew_gets_nothing_of_what_was_decided_for_the_form
 
     item = pod("b", claims={"gpu": "shared"})
     world.apply(item)
-    (waiting,) = schedule(world, [item]).outcomes
+    (waiting,) = decide_pods(world, [item]).outcomes
     assert isinstance(waiting, Unschedulable)
     assert "needs 2" in waiting.message
 

@@ -7,8 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from dra_builders.values import container, devices, driver_class, node, pod, resource_slice
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequestStatus
 from dra_scheduling.model.pods import PodStatus
 from dra_scheduling.state.assignments import Assignment
@@ -34,7 +35,7 @@ def histories() -> dict[str, list[KubernetesObject | Removed]]:
     for value in world():
         planned.apply(value)
     found: dict[str, list[KubernetesObject | Removed]] = {str(key_of(value)): [value] for value in world()}
-    for number, outcome in enumerate(schedule(planned, PODS).outcomes):
+    for number, outcome in enumerate(decide_pods(planned, PODS).outcomes):
         if isinstance(outcome, Assignment):
             found[str(outcome.pod.key)] += pod_events(outcome, number)
             found[f"br {outcome.pod.key}"] = bind_request_events(outcome, number)
@@ -91,7 +92,7 @@ def test_assuming_and_forgetting_restores_the_cluster(some: set[int], values: li
     for value in values:
         cluster.apply(value)
     before = seen(cluster)
-    for outcome in schedule(cluster, [PODS[number] for number in some]).outcomes:
+    for outcome in decide_pods(cluster, [PODS[number] for number in some]).outcomes:
         cluster.forget(outcome.pod.metadata.uid)
     assert seen(cluster) == before
 
@@ -103,4 +104,4 @@ def test_decisions_do_not_depend_on_the_order_of_arrival(values: list[Kubernetes
         cluster.apply(value)
     for value in world():
         straight.apply(value)
-    assert schedule(cluster, PODS) == schedule(straight, PODS)
+    assert decide_pods(cluster, PODS) == decide_pods(straight, PODS)

@@ -3,8 +3,8 @@
 from msgspec.structs import replace
 
 from dra_builders.values import claim, device, devices, driver_class, node, pod, request, resource_slice
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import DeviceRequest
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintRuleSpec, DeviceTaintSelector
@@ -25,7 +25,7 @@ def outcome(*objects: KubernetesObject, tolerations: tuple[Toleration, ...] = ()
     cluster = Cluster()
     for value in (driver_class(), claim("c", tolerating(*tolerations)), pod("p", claims={"gpu": "c"}), *objects):
         cluster.apply(value)
-    return schedule(cluster, cluster.pending()).outcomes[0]
+    return decide_pods(cluster).outcomes[0]
 
 
 def tolerating(*tolerations: Toleration) -> DeviceRequest:

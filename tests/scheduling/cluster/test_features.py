@@ -16,9 +16,10 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import AllocationResult, CapacityRequirements, DeviceRequest, ResourceClaim
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintRuleSpec, DeviceTaintSelector
@@ -49,7 +50,7 @@ def asking(name: str, *requests: DeviceRequest) -> tuple[ResourceClaim, Kubernet
 
 
 def given(cluster: Cluster) -> dict[str, AllocationResult]:
-    outcomes = schedule(cluster, cluster.pending()).outcomes
+    outcomes = decide_pods(cluster).outcomes
     return {item.pod.metadata.name: item.claims[0].allocation for item in outcomes if isinstance(item, Assignment)}
 
 
@@ -99,7 +100,7 @@ def test_every_share_has_an_id_of_its_own_and_a_plan_made_twice_has_the_same() -
 def test_a_share_is_counted_once_from_the_plan_to_the_written_claim() -> None:
     first, second = asking("a", wants("40Gi")), asking("b", wants("40Gi"))
     cluster = cluster_of(resource_slice("s", [shareable()], node="n1"), *first)
-    (assignment,) = schedule(cluster, cluster.pending()).outcomes
+    (assignment,) = decide_pods(cluster).outcomes
     assert isinstance(assignment, Assignment)
     cluster.apply(bind_request(assignment))
     written = replace(first[0], status=replace(first[0].status, allocation=assignment.claims[0].allocation))
@@ -111,7 +112,7 @@ def test_a_share_is_counted_once_from_the_plan_to_the_written_claim() -> None:
 
 def test_a_freed_share_wakes_waiting_pods() -> None:
     cluster = cluster_of(resource_slice("s", [shareable()], node="n1"), *asking("a", wants("80Gi")))
-    (assignment,) = schedule(cluster, cluster.pending()).outcomes
+    (assignment,) = decide_pods(cluster).outcomes
     for value in asking("b", wants("1Gi")):
         cluster.apply(value)
     assert given(cluster) == {}
@@ -149,7 +150,7 @@ def test_a_taken_partition_counts_as_what_it_drew_first_or_draws_now_whichever_i
 def test_counters_are_closed_while_nobody_knows_what_a_taken_device_drew() -> None:
     held = allocated(claim("held", request()), DeviceID(GPU_DRIVER, "n1", "gone"))
     cluster = cluster_of(held, counters(), partitions(partition("half-0", "40Gi")), *asking("a", request()))
-    (outcome,) = schedule(cluster, cluster.pending()).outcomes
+    (outcome,) = decide_pods(cluster).outcomes
     assert isinstance(outcome, Unschedulable)
     assert "device gone is taken, not published" in outcome.message
     cluster.remove(ResourceClaim, held.key)
@@ -180,7 +181,7 @@ def test_admin_access_needs_the_label_of_the_namespace() -> None:
     assert plain.exactly is not None
     admin = replace(plain, exactly=replace(plain.exactly, admin_access=True))
     cluster = cluster_of(resource_slice("s", devices(1), node="n1"), *asking("a", admin))
-    (outcome,) = schedule(cluster, cluster.pending()).outcomes
+    (outcome,) = decide_pods(cluster).outcomes
     assert isinstance(outcome, Unschedulable)
     assert "adminAccess needs the label resource.kubernetes.io/admin-access: true on the namespace" in outcome.message
     labelled = Namespace(metadata=ObjectMeta(name="default", labels={ADMIN_ACCESS_LABEL: "true"}))

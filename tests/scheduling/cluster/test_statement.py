@@ -5,9 +5,9 @@ from collections.abc import Callable
 import pytest
 
 from dra_cases.fleet import DRIVER, NIC, Fleet, claim, device_class, network_devices
+from dra_cases.trials import allocate_each
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.disruption import DisruptionView
 from dra_scheduling.disruption.simulate_scheduling import simulation
 from dra_scheduling.inventory.nominations import nominees_of
@@ -34,7 +34,7 @@ def named(cluster: Cluster, name: str) -> Pod:
 
 
 def placed(cluster: Cluster) -> list[Assignment]:
-    outcomes = schedule(cluster, cluster.pending()).outcomes
+    outcomes = allocate_each(cluster, cluster.pending())
     found = [one for one in outcomes if isinstance(one, Assignment)]
     for one in found:
         cluster.forget(one.pod.metadata.uid)
@@ -179,7 +179,7 @@ def test_a_pod_that_was_about_to_use_a_claim_leaves_it_when_it_is_evicted_last()
     fleet.pod("a", "n0", claims={"gpus": "shared"})
     fleet.pod("b", claims={"gpus": "shared"})
     cluster = fleet.cluster
-    outcomes = schedule(cluster, cluster.pending()).outcomes
+    outcomes = allocate_each(cluster, cluster.pending())
     assert [one.node for one in outcomes if isinstance(one, Assignment)] == ["n0"]
     with cluster.statement() as trial:
         trial.evict(named(cluster, "a"), EvictedAs.GONE)

@@ -1,7 +1,8 @@
 from dra_builders.values import container, devices, driver_class, node, pod, resource_slice, templated_pod
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.inventory import Nominee
 from dra_scheduling.inventory.nominations import NOMINATED_PODS, nominees_text
 from dra_scheduling.model.base import ObjectMeta
@@ -24,7 +25,7 @@ def cluster(*nodes: str, gpus: int = 2) -> Cluster:
 def decide(world: Cluster, *pods: Pod) -> CycleResult:
     for item in pods:
         world.apply(item)
-    return schedule(world, pods)
+    return decide_pods(world, pods)
 
 
 def gpu_pod(name: str, count: int = 1) -> Pod:

@@ -3,11 +3,11 @@ from msgspec.structs import replace
 
 from dra_builders.values import container, node, pod
 from dra_cli.emulation.workload_controllers import pinned
+from dra_loop.decide_pods import decide_pods
 from dra_operating.planning import POOL_LABEL, World, names, said
 from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.plugins.node_affinity import NodeAffinityRule
 from dra_scheduling.fit.rules import RULES
@@ -42,7 +42,7 @@ def test_a_daemon_is_evaluated_on_its_own_node_only(cpu: str, kind: type) -> Non
         cluster.apply(node(f"n{number}", allocatable={"cpu": "2"}))
     cluster.apply(daemon("n7", cpu=cpu))
 
-    (outcome,) = schedule(cluster, cluster.pending()).outcomes
+    (outcome,) = decide_pods(cluster).outcomes
 
     assert (type(outcome), counting.asked) == (kind, {"n7"})
 

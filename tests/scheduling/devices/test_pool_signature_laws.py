@@ -17,12 +17,12 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.allocator import allocate, fulfil, survey
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.outcomes import Allocated
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.bits import packed, unpacked
 from dra_scheduling.devices.ledger import Ledger, Source
@@ -124,7 +124,7 @@ def asking(made: Cluster, number: int) -> Pod:
 
 
 def place_of(made: Cluster, item: Pod) -> str:
-    (outcome,) = schedule(made, [item]).outcomes
+    (outcome,) = decide_pods(made, [item]).outcomes
     return outcome.node if isinstance(outcome, Assignment) else ""
 
 

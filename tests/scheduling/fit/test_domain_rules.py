@@ -7,8 +7,8 @@ from msgspec.structs import replace
 
 from dra_builders.values import node
 from dra_builders.zone_terms import ZONE, app_pod
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.ids import ObjectKey
@@ -34,13 +34,13 @@ def place(cluster: Cluster, *pods: Pod) -> dict[str, str]:
     """Return the zones of those that found a place."""
     for one in pods:
         cluster.apply(one)
-    outcomes = schedule(cluster, pods).outcomes
+    outcomes = decide_pods(cluster, pods).outcomes
     return {one.pod.metadata.name: one.node[0] for one in outcomes if isinstance(one, Assignment)}
 
 
 def message_of(cluster: Cluster, lost: Pod) -> str:
     cluster.apply(lost)
-    (outcome,) = schedule(cluster, [lost]).outcomes
+    (outcome,) = decide_pods(cluster, [lost]).outcomes
     assert isinstance(outcome, Unschedulable)
     return outcome.message
 

@@ -10,12 +10,12 @@ from dra_cases.turns import NOW, Play
 from dra_cli.reports.explain.explain_pod import explain_with_supply
 from dra_cli.reports.explain.node_rows import view_of
 from dra_cli.reports.host_tables import types_of
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_class import PodClass
@@ -104,7 +104,7 @@ class PreferExperiments(Rule[None]):
 
 def outcome_of(cluster: Cluster, item: Pod) -> str:
     cluster.apply(item)
-    (outcome,) = schedule(cluster, [item]).outcomes
+    (outcome,) = decide_pods(cluster, [item]).outcomes
     return outcome.node if isinstance(outcome, Assignment) else outcome.message
 
 
@@ -126,7 +126,7 @@ def test_pods_go_where_an_added_rule_lets_them() -> None:
     pods = [pod("p", namespace="blue"), pod("q", namespace="red")]
     for item in pods:
         cluster.apply(item)
-    placed = [one for one in schedule(cluster, pods).outcomes if isinstance(one, Assignment)]
+    placed = [one for one in decide_pods(cluster, pods).outcomes if isinstance(one, Assignment)]
     assert {one.pod.metadata.name: one.node for one in placed} == {"p": "n2", "q": "n1"}
 
 
@@ -134,7 +134,7 @@ def test_the_message_on_the_pod_names_what_an_added_rule_says() -> None:
     cluster = tenants()
     lost = pod("p", namespace="green")
     cluster.apply(lost)
-    (outcome,) = schedule(cluster, [lost]).outcomes
+    (outcome,) = decide_pods(cluster, [lost]).outcomes
     assert isinstance(outcome, Unschedulable)
     assert outcome.message == "0/2 nodes fit: on 2: not for namespace green"
 

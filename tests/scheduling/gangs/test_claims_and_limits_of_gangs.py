@@ -7,8 +7,8 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.recount import assert_charges
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.model.crds.bindrequests import GroupClaims
 from dra_scheduling.state.assignments import Assignment
 
@@ -17,7 +17,7 @@ CHARGED = "gpu.nvidia.com"
 
 
 def results(cluster: Cluster) -> list[object]:
-    outcomes = schedule(cluster, cluster.pending()).outcomes
+    outcomes = decide_pods(cluster).outcomes
     return [one.group_claims if isinstance(one, Assignment) else one.reasons[0].reason for one in outcomes]
 
 
@@ -81,4 +81,4 @@ def test_a_limit_holds_for_the_gang_as_a_whole(minimum: int, wish: Json, placed:
 def test_no_other_nodes_are_tried_for_a_gang_that_is_over_its_limit_anywhere() -> None:
     cluster = limited_to_three(4, {})
 
-    assert schedule(cluster, cluster.pending()).search_steps < 400
+    assert decide_pods(cluster).search_steps < 400

@@ -8,9 +8,10 @@ from dra_builders.shorthand import Json
 from dra_cases.call_counts import calls_of
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, objects
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import allocate_job, schedule
+from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.model.ids import ObjectKey
@@ -57,12 +58,12 @@ def add_gang(cluster: Cluster, name: str, size: str = "4x2") -> None:
 
 
 def placed_on(cluster: Cluster) -> set[str]:
-    return {one.node for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Assignment)}
+    return {one.node for one in decide_pods(cluster).outcomes if isinstance(one, Assignment)}
 
 
 def calls_to_place(cluster: Cluster) -> int:
     pending = cluster.pending()
-    calls = calls_of(lambda: schedule(cluster, pending))
+    calls = calls_of(lambda: allocate_job(cluster, pending, by_steps()))
     assert not cluster.pending()
     return calls
 
@@ -72,7 +73,7 @@ def test_a_search_ends_with_an_answer_within_its_committed_steps(name: str) -> N
     case = SEARCHES[name]
     cluster = with_gang(case)
 
-    result = schedule(cluster, cluster.pending())
+    result = decide_pods(cluster)
 
     assert {type(one) for one in result.outcomes} == {Assignment if case.get("fits") else Unschedulable}
     assert result.search_steps <= case["steps"], name
@@ -105,7 +106,7 @@ def test_a_gang_costs_no_more_with_more_nodes_or_after_more_gangs() -> None:
 def test_a_surplus_pod_costs_no_more_in_a_larger_gang(group: Json) -> None:
     def calls(size: int) -> int:
         cluster = with_gang({"g": group, "pods": {"p": f"{size}x0 a"}})
-        schedule(cluster, cluster.pending()[:-1])
+        decide_pods(cluster, cluster.pending()[:-1])
         return calls_to_place(cluster)
 
     assert calls(100) < 1.05 * calls(5)

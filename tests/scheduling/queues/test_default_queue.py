@@ -5,7 +5,7 @@ from pathlib import Path
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.queue_tables import queue, tree_of
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.queue_warnings import queue_warnings
 from dra_scheduling.wire import read
@@ -17,7 +17,7 @@ def test_a_non_preemptible_pod_without_a_queue_gets_a_gpu() -> None:
     cluster = cluster_of({"nodes": {"n": {"gpus": 1}}, "pods": {"p": {"gpus": 1, "priority": 125}}})
     cluster.apply(SHIPPED)
 
-    schedule(cluster, cluster.pending())
+    decide_pods(cluster)
 
     assert not cluster.pending()
 

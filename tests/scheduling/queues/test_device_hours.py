@@ -5,7 +5,7 @@ import json
 import pytest
 
 from dra_cases.gpu_clusters import cluster_of, objects
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.slices import ResourceSlice
@@ -59,7 +59,7 @@ def test_a_share_counts_its_fraction_in_a_cluster_without_queues():
     cluster = cluster_of({"measure": {"capacity": "memory"}, "nodes": {"n": {}}, "slices": slices, "pods": pods})
     assert cluster.charges.in_use() == {}
 
-    schedule(cluster, cluster.pending())
+    decide_pods(cluster)
 
     assert cluster.charges.in_use() == {("default-queue", "default", "gpu"): ONE // 4}
     slices[0]["devices"][0]["has"]["memory"] = 4

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.actions import find_victims
@@ -71,7 +71,7 @@ def pods_named(cluster, names):
 )
 def test_victims_pass_only_with_a_right_as_whole_units_and_within_budgets(cluster, names, reason, refusal):
     occupants = Occupants(cluster)
-    preemptor = preemptor_of(cluster, schedule(cluster, pods_named(cluster, "h")).outcomes)
+    preemptor = preemptor_of(cluster, decide_pods(cluster, pods_named(cluster, "h")).outcomes)
     found = find_victims(occupants, preemptor, DEFAULT_EVICTION, NOW).victims
     victims = occupants.of(pods_named(cluster, names))
     # As if they were leaving anyway, which is how inherited victims once got through.

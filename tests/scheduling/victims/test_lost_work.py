@@ -8,8 +8,8 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, RUN_TIME_ANNOTATION
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.occupants import Occupants
@@ -94,7 +94,7 @@ def test_kept_bounds_lead_to_the_victims_of_a_fresh_search_as_time_passes_and_an
         )
         edited = {"min": max(groups[name]["min"] - dice.randrange(2), 1), "metadata": {"annotations": notes}}
         world.put(*objects_of({"groups": {name: edited}}))
-        preemptor = preemptor_of(cluster, schedule(cluster, cluster.pending()).outcomes)
+        preemptor = preemptor_of(cluster, decide_pods(cluster).outcomes)
         old, new = (find_victims(one, preemptor, DEFAULT_EVICTION, now).victims for one in (kept, Occupants(cluster)))
         assert (old.cost, [one.uid for one in old.pods]) == (new.cost, [one.uid for one in new.pods])
         answers.add(frozenset(one.uid for one in new.pods))

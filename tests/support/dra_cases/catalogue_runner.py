@@ -6,12 +6,12 @@ import msgspec
 
 from dra_cases.catalogue import Entry, Step, Texts, listed
 from dra_loop.bare_loop import BareLoop
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import node_scores, plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.pods import Pod
@@ -103,7 +103,7 @@ def _of_score(cluster: Cluster, pod: Pod, pod_class: PodClass, plugin: str, step
         yield from _unequal("scores", {node: one.by_plugin.get(plugin, 0) for node, one in scores.items()}, step.scores)
     if step.totals is not None:
         yield from _unequal("totals", {node: one.total for node, one in scores.items()}, step.totals)
-    (outcome,) = schedule(cluster, [pod]).outcomes
+    (outcome,) = decide_pods(cluster, [pod]).outcomes
     cluster.forget(pod.metadata.uid)
     if step.reasons is not None:
         reasons = () if isinstance(outcome, Assignment) else outcome.reasons

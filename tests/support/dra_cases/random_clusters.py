@@ -11,10 +11,10 @@ from typing import Any
 from msgspec.structs import replace
 
 from dra_builders.zone_terms import APP, KEEPS_OUT, ZONE, zone_terms
+from dra_loop.decide_pods import decide_pods
 from dra_oracle.clusters import random_cluster
 from dra_scheduling.basics.features import features_named
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.model.claims import ResourceClaimConsumerReference
 from dra_scheduling.model.pods import claim_keys
 from dra_scheduling.provisioning import plan
@@ -32,7 +32,9 @@ def living_cluster(seed: int) -> Cluster:
     cluster = Cluster(features=features_named(f"{drawn.gates},DRANodeAllocatableResources=true"))
     for raw in _objects(deepcopy(drawn.objects)):
         cluster.apply(read(raw))
-    waits = schedule(cluster, [pod for pod in cluster.pending() if not pod.metadata.name.startswith("late")]).outcomes
+    waits = decide_pods(
+        cluster, [pod for pod in cluster.pending() if not pod.metadata.name.startswith("late")]
+    ).outcomes
     for number, one in enumerate(one for one in waits if isinstance(one, Assignment)):
         if number % 2:
             _bind(cluster, one)

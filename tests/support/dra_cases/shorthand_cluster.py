@@ -2,10 +2,10 @@
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
@@ -35,5 +35,5 @@ class ShorthandCluster(Cluster):
     def place(self, **pods: Json) -> list[str]:
         """Add the pods and schedule all that are pending; return the node or the message of each."""
         self.add(pods=pods)
-        outcomes = schedule(self, self.pending()).outcomes
+        outcomes = decide_pods(self).outcomes
         return [one.node if isinstance(one, Assignment) else one.message for one in outcomes]

@@ -3,7 +3,7 @@
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome
@@ -36,8 +36,8 @@ def pod_of(cluster: Cluster, name: str, namespace: str = "default") -> Pod:
 
 
 def decide(cluster: Cluster, name: str) -> Outcome:
-    """Schedule one pod."""
-    return schedule(cluster, [pod_of(cluster, name)]).outcomes[0]
+    """Decide one pod, also inside a statement."""
+    return allocate(cluster, pod_of(cluster, name), by_steps())[0]
 
 
 def place(cluster: Cluster, name: str) -> Assignment:

@@ -11,7 +11,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import EvictedAs, Statement
-from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -46,7 +46,7 @@ def _recreate(cluster: Cluster, statement: Statement, number: int) -> None:
     for pod in one_of(_pods(cluster), number):
         start = statement.checkpoint()
         statement.evict(pod, EvictedAs.GONE)
-        schedule(cluster, [statement.recreate(pod)])
+        allocate_each(cluster, [statement.recreate(pod)])
         statement.rollback(start)
 
 
@@ -101,8 +101,8 @@ def _evaluate(cluster: Cluster, statement: Statement, number: int) -> None:
         nodes_for(cluster, statement, pod)
 
 
-def _schedule(cluster: Cluster, _: Statement, number: int) -> None:
-    schedule(cluster, one_of(cluster.pending(), number))
+def _place(cluster: Cluster, _: Statement, number: int) -> None:
+    allocate_each(cluster, one_of(cluster.pending(), number))
 
 
 def _forget(cluster: Cluster, _: Statement, number: int) -> None:
@@ -132,7 +132,7 @@ OPERATIONS: dict[str, Callable[[Cluster, Statement, int], None]] = {
     "open": _open,
     "close": _close,
     "evaluate": _evaluate,
-    "schedule": _schedule,
+    "place": _place,
     "forget": _forget,
     "plan": _plan,
 }
@@ -144,6 +144,11 @@ def carry_out(cluster: Cluster, statement: Statement, operation: Operation) -> N
     """Do what is drawn, where the cluster has anything that it can be done to."""
     name, number = operation
     OPERATIONS[name](cluster, statement, number)
+
+
+def allocate_each(cluster: Cluster, pods: Sequence[Pod]) -> list[Outcome]:
+    """Return what becomes of one pod after the other. Unlike the loop, this works inside a statement."""
+    return [allocate(cluster, pod, by_steps())[0] for pod in pods]
 
 
 def one_of(among: Sequence[T], number: int) -> list[T]:
@@ -158,7 +163,7 @@ def _pods(cluster: Cluster) -> list[Pod]:
 def _decided(cluster: Cluster, statement: Statement, number: int) -> list[Assignment]:
     """Return one of the assignments that a cycle would make; the cluster counts nothing of it yet."""
     point = statement.checkpoint()
-    outcomes = schedule(cluster, cluster.pending()).outcomes
+    outcomes = allocate_each(cluster, cluster.pending())
     statement.rollback(point)
     return one_of([one for one in outcomes if isinstance(one, Assignment)], number)
 
@@ -213,7 +218,7 @@ def _names_for(cluster: Cluster, one: Pod) -> list[str]:
 def answers_of(cluster: Cluster) -> list[Outcome]:
     """Return what a cycle decides of all pending pods; the cluster counts nothing of it afterwards."""
     promised = cluster.placements.promised()
-    outcomes = schedule(cluster, cluster.pending()).outcomes
+    outcomes = allocate_each(cluster, cluster.pending())
     for one in outcomes:
         cluster.forget(one.pod.metadata.uid)
     for promise in promised:

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json, taint
 from dra_builders.worlds import SHORT, amounts, manifests, standard_classes
 from dra_cases.planning import needs_of
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of, requested_drivers
 from dra_scheduling.inventory.nodepool_templates import required
@@ -77,7 +77,7 @@ class Play:
 
     def turn(self, now: str = NOW) -> Turn:
         """Bind what can be bound, and plan for the rest."""
-        outcomes = schedule(self.cluster, self.cluster.pending()).outcomes
+        outcomes = decide_pods(self.cluster).outcomes
         binds = {one.pod.metadata.name: one for one in outcomes if isinstance(one, Assignment)}
         left = [one.pod for one in outcomes if not isinstance(one, Assignment)]
         planned = provision(self.cluster, left, PlanOptions(now=now))

@@ -24,8 +24,8 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION, ResourceClaim
@@ -104,7 +104,7 @@ def cluster(values: Sequence[KubernetesObject | None]) -> Cluster:
 
 def outcome(world: Cluster, item: Pod) -> Outcome:
     """What would become of the pod, alone."""
-    (decided,) = schedule(world, [item]).outcomes
+    (decided,) = decide_pods(world, [item]).outcomes
     world.forget(item.metadata.uid)
     return decided
 

@@ -16,9 +16,10 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimConsumerReference
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus, ResourceClaimAllocation
 from dra_scheduling.model.ids import DeviceID
@@ -94,15 +95,15 @@ def test_a_pod_is_woken_when(objects: list[KubernetesObject], change: Kubernetes
     world = Cluster()
     for item in (node("n1"), gpus(2), driver_class(), WAITING, *objects):
         world.apply(item)
-    (outcome,) = schedule(world, [WAITING]).outcomes
+    (outcome,) = decide_pods(world, [WAITING]).outcomes
     assert not isinstance(outcome, Assignment)
     wake = world.apply(change)
     assert outcome.wake & wake
-    assert isinstance(schedule(world, [WAITING]).outcomes[0], Assignment)
+    assert isinstance(decide_pods(world, [WAITING]).outcomes[0], Assignment)
 
 
 def test_a_pod_without_claims_does_not_wait_for_any() -> None:
     world = Cluster()
-    (outcome,) = schedule(world, [pod("plain")]).outcomes
+    (outcome,) = decide_pods(world, [pod("plain")]).outcomes
     assert not isinstance(outcome, Assignment)
     assert ClusterEvent.CLAIMS not in outcome.wake

@@ -15,11 +15,12 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import NODE_ALLOCATABLE, Features
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import bind_request, schedule
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, is_mapped, taken_of_node
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -146,7 +147,7 @@ def asking(name: str) -> tuple[KubernetesObject, ...]:
 
 
 def placed(cluster: Cluster) -> dict[str, BindRequest]:
-    outcomes = schedule(cluster, cluster.pending()).outcomes
+    outcomes = decide_pods(cluster).outcomes
     return {item.pod.metadata.name: bind_request(item) for item in outcomes if isinstance(item, Assignment)}
 
 
@@ -172,7 +173,7 @@ def test_room_is_taken_from_the_decision_until_the_pod_has_ended() -> None:
 
 def test_the_second_of_two_pods_waits_for_room_and_not_for_devices() -> None:
     cluster = cluster_of(*asking("a"), *asking("b"))
-    first, second = schedule(cluster, cluster.pending()).outcomes
+    first, second = decide_pods(cluster).outcomes
     assert isinstance(first, Assignment)
     assert isinstance(second, Unschedulable)
     assert "Insufficient cpu, needs 9 (1 free at most)" in second.message
@@ -197,6 +198,6 @@ def test_a_claim_with_a_part_of_the_node_is_for_one_pod() -> None:
     other = pod("other", claims={"gpu": "a"}, node_name="n1")
     held = allocated(claim("a", request()), DeviceID("gpu.example.com", "n1", "ccx-0"), consumers=[other])
     cluster = cluster_of(held, other, asking("a")[1])
-    (outcome,) = schedule(cluster, cluster.pending()).outcomes
+    (outcome,) = decide_pods(cluster).outcomes
     assert isinstance(outcome, Unschedulable)
     assert "ResourceClaim default/a has a part of a node's own resources, which pods cannot share" in outcome.message

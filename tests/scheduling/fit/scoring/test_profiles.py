@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from dra_builders.values import container, node, pod
 from dra_cases.catalogue import entries
 from dra_cases.command import dra
+from dra_loop.decide_pods import decide_pods
 from dra_operator.settings import Settings
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -18,7 +19,6 @@ from dra_scheduling.basics.scoring import SCORED_RULES
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import node_scores
 from dra_scheduling.cluster.pod_refusals import class_of
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.fit.plugins.node_affinity import preferred_weight
 from dra_scheduling.fit.plugins.taint_toleration import avoided_taints
 from dra_scheduling.fit.pod_class import PodClass
@@ -174,7 +174,7 @@ def _preferring(name: str, weight: int, cpu: str = "1") -> Pod:
 
 
 def _assigned(cluster: Cluster, pods: Iterable[Pod]) -> list[Assignment]:
-    return [one for one in schedule(cluster, pods).outcomes if isinstance(one, Assignment)]
+    return [one for one in decide_pods(cluster, pods).outcomes if isinstance(one, Assignment)]
 
 
 def _with_every_score(profile: Profile) -> tuple[Cluster, PodClass]:

@@ -9,9 +9,9 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_fleets import full, impossible_gang, scattered, single_jobs, with_gangs
 from dra_cases.victim_worlds import VictimWorld
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.cycle import search_policy
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -25,7 +25,7 @@ from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 
 def search(world: Json, settings: EvictionSettings = DEFAULT_EVICTION, is_late: IsLate = never) -> SearchResult:
     cluster = VictimWorld(objects_of(world)).scheduler.cluster
-    refused = [one for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Unschedulable)]
+    refused = [one for one in decide_pods(cluster).outcomes if isinstance(one, Unschedulable)]
     preemptor = preemptor_of(cluster, refused)
     assert preemptor is not None
     return find_victims(Occupants(cluster), preemptor, settings, NOW, is_late=is_late)
