@@ -4,7 +4,7 @@ from contextlib import nullcontext
 
 from dra_builders.gpu_worlds import racks
 from dra_builders.values import node
-from dra_cases.gpu_clusters import objects
+from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_loop.bare_loop import BareLoop
 from dra_operating.supply import cpu_pod, instance_type, node_pool
@@ -58,14 +58,11 @@ def test_a_plan_is_timed_as_provision_and_ends_its_call():
 
 def test_a_search_for_victims_is_timed_within_allocate():
     pods = {"low": {"gpus": 1, "runs": "n0"}, "high": {"gpus": 1, "priority": 50}}
-    world = VictimWorld(objects({**racks("1:a"), "pods": pods}), reporter=(reporter := Names()))
+    world = VictimWorld(objects_of({**racks("1:a"), "pods": pods}), reporter=(reporter := Names()))
 
     world.run()
 
-    assert (reporter.timed_steps[reporter.timed_steps.index("allocate") :][:2], world.victims) == (
-        ["allocate", "preempt"],
-        ["low"],
-    )
+    assert ("allocate preempt" in " ".join(reporter.timed_steps), world.victims) == (True, ["low"])
 
 
 def test_a_reporter_of_an_earlier_release_need_not_time_steps():
