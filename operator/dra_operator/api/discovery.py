@@ -1,6 +1,7 @@
 """What the API server serves of the kinds that are watched, and whether it is new enough."""
 
 import re
+from typing import NamedTuple
 
 from dra_kube.api import Api
 from dra_kube.errors import ApiError, MissingError
@@ -10,6 +11,22 @@ from dra_operator.api_resources import BIND_REQUESTS, EVERY_KIND, NODES, PODS, W
 LEAST_VERSION = (1, 36)
 NEEDED = "Kubernetes {}.{} or newer is needed".format(*LEAST_VERSION)
 APPLY_CRDS = "run `dra install --crds | kubectl apply -f -`, or apply the CustomResourceDefinitions in crds/"
+
+
+class MissingKind(NamedTuple):
+    """A required kind that the API server does not serve."""
+
+    resource: Resource
+
+    @property
+    def problem(self) -> str:
+        """What is missing, in words."""
+        return f"the cluster does not serve {self.resource.plural} in {self.resource.api_version}"
+
+    @property
+    def advice(self) -> str:
+        """What to do about it, if that is known."""
+        return APPLY_CRDS if self.resource is BIND_REQUESTS else "" if self.resource in {PODS, NODES} else NEEDED
 
 
 async def too_old(api: Api) -> tuple[str, ...]:
@@ -28,15 +45,15 @@ async def too_old(api: Api) -> tuple[str, ...]:
 
 async def unserved(api: Api, kinds: WatchedKinds = EVERY_KIND) -> tuple[str, ...]:
     """Return a line for each kind that the API server does not serve in the version needed. Raises `ApiError`."""
-    lines: list[str] = []
-    for root in dict.fromkeys(resource.root for resource in kinds.required):
-        served = await _served(api, root)
-        lines += [
-            f"the cluster does not serve {resource.plural} in {resource.api_version}{_advice(resource)}"
-            for resource in kinds.required
-            if resource.root == root and resource.plural not in served
-        ]
-    return tuple(lines)
+    found = await missing_kinds(api, kinds)
+    return tuple(": ".join(filter(None, (one.problem, one.advice))) for one in found)
+
+
+async def missing_kinds(api: Api, kinds: WatchedKinds = EVERY_KIND) -> list[MissingKind]:
+    """Return the same as values."""
+    served = {root: await _served(api, root) for root in dict.fromkeys(resource.root for resource in kinds.required)}
+    required = (one for root in served for one in kinds.required if one.root == root)
+    return [MissingKind(one) for one in required if one.plural not in served[one.root]]
 
 
 async def optional(api: Api, kinds: WatchedKinds = EVERY_KIND) -> tuple[Resource, ...]:
@@ -59,9 +76,3 @@ async def _served(api: Api, root: str) -> set[str]:
         if error.code == 404:  # noqa: PLR2004  HTTP's Not Found: there is no such group or version
             return set()
         raise
-
-
-def _advice(resource: Resource) -> str:
-    if resource is BIND_REQUESTS:
-        return f": {APPLY_CRDS}"
-    return f": {NEEDED}" if resource not in {PODS, NODES} else ""

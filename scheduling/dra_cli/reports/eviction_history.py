@@ -3,7 +3,6 @@
 The API server drops an Event after an hour, and the others go with their pods, so what has been seen is remembered.
 """
 
-import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -41,7 +40,6 @@ MEANINGS = {
 }
 BY_CONDITION, BY_PROMISE, BY_EVENT = range(3)
 """The sources, of which a later one knows more."""
-_PREEMPTOR = re.compile(r"Preempted by .*?\bpod ([^/ ]+)/(\S+)(?: on node \S+)? \(reason: (\w+)\)")
 
 
 class Eviction(msgspec.Struct, frozen=True, kw_only=True):
@@ -177,15 +175,14 @@ def _of_event(event: EvictionEvent) -> Iterator[Eviction]:
     about = event.involved_object
     if about.kind != LONE_POD or event.reason not in REASONS:
         return
-    said = _PREEMPTOR.fullmatch(event.message) if event.reason == events.PREEMPTED else None
-    reason = said[3] if said else REASONS[event.reason]
+    preemptor, reason = events.read_preemption(event) or (None, REASONS[event.reason])
     yield Eviction(
         pod=ObjectKey(about.namespace or event.metadata.namespace, about.name),
         uid=about.uid,
         time=event.last_timestamp or event.metadata.creation_timestamp,
         reason=reason,
-        message=MEANINGS.get(reason, event.message) if said else event.message,
-        preemptor=ObjectKey(said[1], said[2]) if said else None,
+        message=MEANINGS.get(reason, event.message) if preemptor else event.message,
+        preemptor=preemptor,
         **_places(event.metadata.annotations),
     )
 

@@ -11,7 +11,7 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason, written_state
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
-from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
+from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED, is_about_same_faults
 from dra_scheduling.cycle.status.group_status import BEING_BOUND, NO_PODS, PENDING, SCHEDULED, group_report
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -119,7 +119,7 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
     if report.fault is not None and state.is_true and report.stale is None:
         # Only the operator knows its settings, and so why a pod is not evicted.
         noted = condition_of(group.status.conditions, DEVICE_FAULT)
-        state = noted if noted is not None and noted.message.startswith(report.fault.message) else report.fault
+        state = noted if noted is not None and is_about_same_faults(noted, report.fault) else report.fault
     if state.reason == PENDING:
         written = (one for one in group.status.conditions if one.type.endswith(SCHEDULED) and not one.is_true)
         state = next(written, state)

@@ -1,16 +1,26 @@
-"""Sorts waiting jobs into a few causes, by the reason and the message that the scheduler wrote."""
+"""Sorts waiting jobs into a few causes, by their stored conditions. Who writes a message also reads it."""
 
-import re
 from collections.abc import Callable
 from typing import NamedTuple
 
 from dra_cli.terminal.output import counted
-from dra_scheduling.allocation.refusals import CONSTRAINT, COUNTERS, NO_CHOICE, NO_MATCH, NOT_ALL, NOT_ENOUGH
+from dra_scheduling.allocation.refusals import (
+    CONSTRAINT,
+    COUNTERS,
+    NO_CHOICE,
+    NO_MATCH,
+    NOT_ALL,
+    NOT_ENOUGH,
+    stored_device_reason,
+    without_subject,
+)
+from dra_scheduling.basics.reasons import read_line
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
-from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
+from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, Awaited, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
-from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
+from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
 
 
@@ -48,22 +58,6 @@ _BY_REASON = {
     **dict.fromkeys((UNSCHEDULABLE, NOT_SCHEDULED, NO_NEW_NODE), _NO_NODE),
     WAITING_FOR_NODE: _NEW_NODE,
 }
-_NOMINATIONS = {
-    "waits for NodeClaim ": _NEW_NODE,
-    "waits until all nodes planned ": _NEW_NODE,
-    "waits for the pods that are being deleted ": _VICTIMS,
-    "waits for node ": _VICTIMS,
-}
-_SHORTAGES = {
-    re.compile(r"^reserved "): _RESERVED,
-    re.compile(r": needs? \d+ (matching )?free |: wants all matching|shared counter|^Insufficient \S+/"): _DEVICES,
-    re.compile(r"^Insufficient (cpu|memory)"): _ROOM,
-}
-_NOTHING_MATCHES = ": no device matches"
-_CLAUSE = re.compile(r"(?:nodes fit:|;) on (\d+): ((?:[^;()]|\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)|[()])+)")
-"""One part of `reasons.one_line`. Its brackets may hold semicolons, and selectors that are cut short."""
-_SELECTORS = re.compile(r" \(class .*\)(?=: (needs?|wants) )")
-LONGEST_MESSAGE = 4_000
 
 
 def cause_of(reason: str, message: str, has_devices: Callable[[], bool]) -> tuple[PendingCause, str]:
@@ -75,17 +69,24 @@ def cause_of(reason: str, message: str, has_devices: Callable[[], bool]) -> tupl
     """
     cause = _BY_REASON.get(reason) or PendingCause(reason, reason)
     is_open = cause in {_NO_NODE, _NO_MATCH, _NEW_NODE}
-    if is_open and (coming := next((one for text, one in _NOMINATIONS.items() if message.startswith(text)), None)):
-        return coming, message
-    clauses = _CLAUSE.findall(message[:LONGEST_MESSAGE]) if is_open or cause in {_GANG, *_SHORTAGES.values()} else []
-    found = [(one, clause) for clause in clauses for phrase, one in _SHORTAGES.items() if phrase.search(clause[1])]
-    unmatched = [(_NO_MATCH, clause) for clause in clauses if _NOTHING_MATCHES in clause[1]]
-    if unmatched and all(one is not _DEVICES for one, _ in found) and not has_devices():
+    if is_open and (awaited := stored_nomination(message)):
+        return _NEW_NODE if awaited in {Awaited.NODE_CLAIM, Awaited.NODES_OF_GANG} else _VICTIMS, message
+    clauses = read_line(message) if is_open or cause in {_GANG, _RESERVED, _DEVICES, _ROOM} else []
+    known = [(one, nodes, text) for nodes, text in clauses if (one := _cause_on_nodes(text))]
+    found, unmatched = [one for one in known if one[0] is not _NO_MATCH], [one for one in known if one[0] is _NO_MATCH]
+    if unmatched and all(one[0] is not _DEVICES for one in found) and not has_devices():
         found = unmatched
     if not found:
         return _NO_NODE if unmatched and cause is _NO_MATCH else cause, message
-    first, (nodes, text) = found[0]
-    if first is not _NO_MATCH:
-        text = _SELECTORS.sub("", text)
+    first, nodes, text = found[0]
     whose = "the gang does not fit; " if cause is _GANG else ""
-    return cause if cause is _NEW_NODE else first, f"{whose}on {counted(int(nodes[:9]), 'node')}: {text}"
+    text = text if first is _NO_MATCH else without_subject(text)
+    return cause if cause is _NEW_NODE else first, f"{whose}on {counted(nodes, 'node')}: {text}"
+
+
+def _cause_on_nodes(message: str) -> PendingCause | None:
+    if is_stored_reservation(message):
+        return _RESERVED
+    if resource := stored_shortage(message):
+        return _DEVICES if "/" in resource else _ROOM if resource in {"cpu", "memory"} else None
+    return _BY_REASON.get(stored_device_reason(message))

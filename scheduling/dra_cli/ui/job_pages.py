@@ -1,6 +1,5 @@
 """The pages of a job and of a pod."""
 
-import re
 from collections import Counter
 from typing import NamedTuple
 
@@ -14,6 +13,7 @@ from dra_cli.reports.volume_claims import volume_rows
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering
 from dra_cli.ui.queue_pages import queue_test
+from dra_scheduling.allocation.refusals import without_subject
 from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PriorityClass
@@ -24,8 +24,6 @@ MEMBERS, GROUPS, NAMES, OTHER_ROWS = 50, 10, 200, 20
 """Rows on a page."""
 GONE = "Finished jobs are deleted after a while, and the API server keeps the Events of evictions for about an hour."
 HIDDEN = " It may also be in a namespace that you may not read."
-SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
-REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
 
 
 class MemberRow(NamedTuple):
@@ -112,8 +110,7 @@ def _verdicts(request: PageRequest, report: JobReport) -> dict[str, object]:
 
     def short(message: str) -> str:
         """Leave out what the page says once, above all verdicts."""
-        text = SELECTION.sub("", message) if requests else message
-        return REQUEST.sub("", text) if len(requests) == 1 else text
+        return without_subject(message, has_one_request=len(requests) == 1) if requests else message
 
     return {
         "requests": requests,

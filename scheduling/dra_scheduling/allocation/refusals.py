@@ -1,5 +1,6 @@
 """The sentences for claims that a node cannot serve. What differs from node to node stays out of the message itself."""
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
@@ -33,6 +34,9 @@ ANY_DEVICE_CHANGE = ClusterEvent.DEVICES | ClusterEvent.SLICES | ClusterEvent.CL
 SHOWN = 2
 SHOWN_SELECTOR = 120
 NOTHING_PUBLISHED = "the node has published no ResourceSlices"
+_SHORTAGE = re.compile(r": needs? \d+ (matching )?free |: wants all matching|shared counter")
+SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
+REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
 
 
 def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
@@ -238,6 +242,17 @@ def subject_of(asks: Sequence[FlatRequest]) -> str:
     return f"{title.text} requests {quoted(ask.alternative.name for ask in asks)}"
 
 
+def without_subject(message: str, *, has_one_request: bool = False) -> str:
+    """Return a message without the classes and selectors of `subject_of`, for a page that shows them once."""
+    text = SELECTION.sub("", message)
+    return REQUEST.sub("", text) if has_one_request else text
+
+
+def stored_device_reason(message: str) -> str:
+    """Return `NOT_ENOUGH` for the stored message of any shortage of devices, `NO_MATCH` for that one, else nothing."""
+    return NOT_ENOUGH if _SHORTAGE.search(message) else NO_MATCH if ": no device matches" in message else ""
+
+
 def asides_of(asks: Sequence[FlatRequest]) -> tuple[str, ...]:
     """Return what `subject_of` says of the selectors of a request's own, cut where they are long."""
     selectors = " ".join(" and ".join(asks[0].alternative.selectors).split()) if len(asks) == 1 else ""
@@ -250,7 +265,7 @@ def claims_of(asks: Sequence[FlatRequest]) -> str:
     titles = list({ask.claim_index: ask.claim.title for ask in asks}.values())
     if len(titles) == 1:
         return titles[0].text
-    return f"claims {listed([title.text.removeprefix('claim ') for title in titles])}"
+    return f"claims {listed([title.name if title.words else quoted([title.name]) for title in titles])}"
 
 
 def quoted(names: Iterable[str]) -> str:

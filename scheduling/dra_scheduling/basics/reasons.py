@@ -1,5 +1,6 @@
 """Refusals are values: a reason word, a sentence, and what change could help; folded into one line over all nodes."""
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from enum import IntFlag, auto
@@ -8,6 +9,9 @@ from functools import cache
 import msgspec
 
 SHOWN_REASONS = 6
+LONGEST_READ = 4_000
+_CLAUSE = re.compile(r"(?:nodes fit:|;) on (\d{1,9}): ((?:[^;()]|\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)|[()])+)")
+"""One part of `one_line`. Its brackets may hold semicolons, and selectors that are cut short."""
 
 
 class ClusterEvent(IntFlag):
@@ -78,6 +82,8 @@ class Refusal(msgspec.Struct, frozen=True, kw_only=True):
     asides: tuple[str, ...] = ()
     after_name: str = ""
     """The message to use after the name of a NodePool or NodeClaim, if `message` only suits a count of nodes."""
+    queue: str = ""
+    """The queue whose limit or quota refuses the pod, which may be an ancestor of its own."""
 
 
 class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
@@ -87,6 +93,7 @@ class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
     message: str
     nodes: int
     asides: tuple[str, ...] = ()
+    queue: str = ""
 
 
 def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = ()) -> tuple[FoldedReason, ...]:
@@ -106,10 +113,10 @@ def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = 
         best = nearest.get(key)
         if best is None or _nearness(refusal) > _nearness(best):
             nearest[key] = refusal
-    ordered = sorted(counts, key=lambda key: (-counts[key], key))
+    ordered = [(nearest[key], counts[key]) for key in sorted(counts, key=lambda key: (-counts[key], key))]
     return tuple(
-        FoldedReason(reason=key[0], message=_sentence(nearest[key]), nodes=counts[key], asides=nearest[key].asides)
-        for key in ordered
+        FoldedReason(reason=one.reason, message=_sentence(one), nodes=nodes, asides=one.asides, queue=one.queue)
+        for one, nodes in ordered
     )
 
 
@@ -130,6 +137,11 @@ def one_line(folded: tuple[FoldedReason, ...], nodes: int) -> str:
     if rest:
         shown.append(f"on {rest}: {len(folded) - SHOWN_REASONS} other reasons")
     return without_repeated_hints(f"0/{nodes} nodes fit: {'; '.join(shown)}", folded)
+
+
+def read_line(stored: str) -> list[tuple[int, str]]:
+    """Return the nodes and the message of each reason in a stored condition, which holds only `one_line`."""
+    return [(int(nodes), message) for nodes, message in _CLAUSE.findall(stored[:LONGEST_READ])]
 
 
 def without_repeated_hints(text: str, reasons: Iterable[FoldedReason]) -> str:

@@ -26,7 +26,6 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import INFINITE, Amounts, figure
 
 OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
-WOULD_EXCEED = "queue {} would exceed"
 FREES_QUOTA = (
     ClusterEvent.CHARGES | ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CLASSES
 )
@@ -51,8 +50,8 @@ class Ceiling(NamedTuple):
         total, bound = figure(name, self.used + amounts.get(name, 0)), figure(name, self.bound)
         noun = "limit" if self.reason == OVER_LIMIT else "quota for non-preemptible pods"
         figures = f"{total} > {bound}" if total != bound else f"{figure(name, self.used)} of {bound} in use"
-        message = f"{WOULD_EXCEED.format(self.queue)} its {name} {noun}: {figures}{remark}"
-        return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA)
+        message = f"queue {self.queue} would exceed its {name} {noun}: {figures}{remark}"
+        return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA, queue=self.queue)
 
 
 class Headroom(NamedTuple):
@@ -193,7 +192,7 @@ class QueueLimits:
         if ceiling.resource not in self._planned_sums.get(ceiling.queue, Figure.CHARGED):
             return refusal
         message = f"{refusal.message}, counting the pods that wait for new nodes"
-        return Refusal(reason=refusal.reason, message=message, wake=refusal.wake | ClusterEvent.SUPPLY)
+        return replace(refusal, message=message, wake=refusal.wake | ClusterEvent.SUPPLY)
 
     def _has_limit(self, leaf: str) -> bool:
         tree = self._sources.tree

@@ -10,7 +10,7 @@ from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Holder, Ledger, holder_of, special_holder
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
-from dra_scheduling.model.device_faults import CLAIM_PREFIX, DeviceFault, health_fault, unhealthy_resources
+from dra_scheduling.model.device_faults import CLAIM_PREFIX, DeviceFault, GuardState, health_fault, unhealthy_resources
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintSelector
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import Taint
@@ -34,8 +34,10 @@ class FaultyPods:
         """The pods that the loop is about to evict for their faults, or has evicted."""
         self.spared: dict[ObjectKey, str] = {}
         """Why the loop does not evict a pod although the key of its taint is listed."""
+        self.guarded: dict[ObjectKey, GuardState] = {}
+        """Those of them that the guard against mass faults spares."""
         self.watchers: list[Callable[[ObjectKey], None]] = []
-        """Are called with each pod whose entry in one of these three changes."""
+        """Are called with each pod whose entry in one of these changes."""
         self.revision = 0
         """Grows whenever a taint may have changed, be its device in use or not."""
         self._uids: dict[ObjectKey, str] = {}
@@ -69,11 +71,14 @@ class FaultyPods:
         """Whether it is worth asking for the taints of the pool's devices."""
         return pool in self._slices_by_pool or pool.pool in self._rules_by_pool or ANY_POOL in self._rules_by_pool
 
-    def judge(self, key: ObjectKey, *, is_evicting: bool = False, spared: str = "") -> None:
+    def judge(
+        self, key: ObjectKey, *, is_evicting: bool = False, spared: str = "", guard: GuardState | None = None
+    ) -> None:
         """Take note of what the loop does about a faulty pod."""
         if key in self.pods and (key in self.evicting, self.spared.get(key, "")) != (is_evicting, spared):
             (self.evicting.add if is_evicting else self.evicting.discard)(key)
             exchange(self.spared, key, spared or None)
+            exchange(self.guarded, key, guard)
             self._notify(key)
 
     def pod_changed(self, key: ObjectKey, pod: Pod | None) -> None:
@@ -185,6 +190,7 @@ class FaultyPods:
         if not faults or not is_same_pod:
             self.evicting.discard(key)
             self.spared.pop(key, None)
+            self.guarded.pop(key, None)
         exchange(self.pods, key, faults or None)
         exchange(self._uids, key, uid if faults else None)
         self._notify(key)

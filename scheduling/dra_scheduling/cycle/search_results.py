@@ -8,6 +8,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.provisioning.result import ProvisioningResult
+from dra_scheduling.state.gang_refusals import GangRefusal
 from dra_scheduling.victims.units import Tier
 
 
@@ -27,6 +28,7 @@ class FoundRefusal(Value, frozen=True):
     message: str
     reasons: tuple[FoldedReason, ...]
     wake: ClusterEvent
+    gang: GangRefusal | None = None
 
 
 class FoundUnit(Value, frozen=True):

@@ -4,25 +4,30 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.gangs.domain_room import RoomTree, fullest_first
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import MemberKind, Shortfall
 from dra_scheduling.gangs.topology_domains import DomainPath, Levels, enclosing, nodes_in, paths_of
+from dra_scheduling.state.gang_refusals import Obstacle, TriedDomain
 from dra_scheduling.topology.node_sets import NodeMask, Partition
-
-CLOSEST = "that comes closest"
 
 
 class NodeScope(NamedTuple):
-    """The nodes that members may go to, and what messages call them.
+    """The nodes that members may go to, and the `domain` that they form.
 
     `packed` is the group that wants as few domains of its preferred level as possible among these nodes.
     """
 
     nodes: NodeMask
-    title: str = ""
+    domain: TriedDomain | None = None
     packed: Shortfall | None = None
+
+    @property
+    def title(self) -> str:
+        """How messages call the nodes."""
+        return self.domain.text() if self.domain else ""
 
 
 def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeScope) -> Iterator[NodeScope]:
@@ -34,10 +39,10 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
         nodes = nodes_in(gang.cluster, levels.labels, path, outer.nodes)
         if nodes not in seen and (not running or path[: levels.required] in running):
             seen.add(nodes)
-            title = _title(group, levels, path) if path else outer.title
-            yield NodeScope(nodes, title, group if len(path) < levels.preferred else outer.packed)
+            domain = _domain(group, levels, path) if path else outer.domain
+            yield NodeScope(nodes, domain, group if len(path) < levels.preferred else outer.packed)
     if len(seen) == 1:
-        gang.miss(_no_domain(gang, group, levels), group.main_kind)
+        gang.miss(Obstacle(detail=_no_domain(gang, group, levels)), group.main_kind)
 
 
 def _no_domain(gang: PartialGang, group: Shortfall, levels: Levels) -> str:
@@ -106,7 +111,8 @@ def _tree(gang: PartialGang, kind: MemberKind, labels: tuple[str, ...]) -> RoomT
     return RoomTree(()) if view is None else view.tree(labels)
 
 
-def _title(group: Shortfall, levels: Levels, path: DomainPath) -> str:
-    role = "that its running pods are in" if group.anchors else CLOSEST
-    owner = f"for subgroup {group.name}, " if group.name else ""
-    return f"{owner}in the {levels.labels[len(path) - 1]} {role} ({'/'.join(path)}), "
+def _domain(group: Shortfall, levels: Levels, path: DomainPath) -> TriedDomain:
+    return TriedDomain(group.name, levels.labels[len(path) - 1], "/".join(path), bool(group.anchors))
+
+
+keep_old_names(__name__)

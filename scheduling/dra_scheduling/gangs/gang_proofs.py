@@ -1,10 +1,15 @@
-"""Proofs that some nodes cannot hold what a group lacks. Each returns a sentence, empty if it proves nothing."""
+"""Proves by counting that some nodes cannot hold what a group lacks, which saves the search for a placement there.
+
+Each proof compares an upper bound on the room with the least that the group needs, so it never refuses a gang that
+fits. It returns the obstacle, or None if it proves nothing.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial, reduce
 from operator import and_
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
@@ -17,6 +22,7 @@ from dra_scheduling.gangs.node_room import UNBOUNDED, PodRoom
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import Shortfall, terms_of_class
 from dra_scheduling.gangs.topology_domains import enclosing, nodes_in
+from dra_scheduling.state.gang_refusals import Obstacle, ObstacleKind
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.topology.node_sets import NodeMask
 
@@ -24,30 +30,26 @@ Supply = str | tuple[DeviceCriteria, str]
 """A resource of nodes by name, or the devices that match some criteria, with the name of their class."""
 
 
-def room_text(view: MemberView, room: PodRoom, wanted: int) -> str:
-    """Return the sentence for too little room."""
-    name = view.pod.metadata.name
-    if wanted == 1:
-        return f"no node takes pod {name}"
-    limit = f" (limited by {room.limit})" if room.limit else ""
-    return f"there is room for {room.pods} of {wanted} pods like {name}{limit}"
+def too_little_room(view: MemberView, room: PodRoom, wanted: int) -> Obstacle:
+    """Return that there is room for fewer than `wanted` pods like this member."""
+    return Obstacle(ObstacleKind.ROOM, room.limit, view.pod.metadata.name, room.pods, wanted)
 
 
-def room_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:
+def room_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Obstacle | None:
     """Prove that there is too little room for one kind of members, for all of them, or for equal subgroups."""
     total = 0
     for kind, pending in group.pending.items():
         view = gang.view(kind)
         if view is None:
             # The search finds the refusal, which says more than a bound.
-            return ""
+            return None
         room = view.room(nodes, min(pending, group.size))
         if room.pods < group.demand[kind]:
-            return room_text(view, room, group.demand[kind])
+            return too_little_room(view, room, group.demand[kind])
         total += min(room.pods, pending)
     if total < group.size:
-        return f"there is room for {total} of {group.size} pods"
-    return next(_slice_shortages(gang, group, nodes), "")
+        return Obstacle(detail=f"there is room for {total} of {group.size} pods")
+    return next((Obstacle(detail=one) for one in _slice_shortages(gang, group, nodes)), None)
 
 
 def _slice_shortages(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Iterator[str]:
@@ -71,7 +73,7 @@ def _slice_shortages(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> It
             yield f"there is room for {found} of {wanted} subgroups that need {size} pods in one {labels[depth - 1]}"
 
 
-def spread_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:
+def spread_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Obstacle | None:
     """Prove that a spread constraint stops the gang: no domain may get far ahead of the one that fills up first."""
     for kind, wanted in group.demand.items() if group is gang.root else ():
         view = gang.view(kind)
@@ -84,11 +86,11 @@ def spread_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str
             most = min((count + room for count, room in figures), default=0) + term.slack + 1
             pods = sum(max(min(room, most - count), 0) for count, room in figures)
             if pods < wanted:
-                return room_text(view, PodRoom(pods, f"topology spread by {term.key}"), wanted)
-    return ""
+                return too_little_room(view, PodRoom(pods, f"topology spread by {term.key}"), wanted)
+    return None
 
 
-def sum_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:
+def sum_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Obstacle | None:
     """Prove that the members together request more than the nodes have. A device that many reach counts once.
 
     This reads every node that fits, so it is for a search that has met a dead end.
@@ -101,10 +103,11 @@ def sum_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:
         if isinstance(supply, str):
             free = sum(state.free.get(supply, 0) for state in states)
             if free < wanted:
-                return f"its pods request {amount_text(supply, wanted)} {supply}, with {amount_text(supply, free)} free"
+                asked, left = amount_text(supply, wanted), amount_text(supply, free)
+                return Obstacle(detail=f"its pods request {asked} {supply}, with {left} free")
         elif (free := _free_devices(cluster, supply[0], states, wanted)) < wanted:
-            return f"its pods request {wanted} devices of class {supply[1]}, with {free} free"
-    return ""
+            return Obstacle(detail=f"its pods request {wanted} devices of class {supply[1]}, with {free} free")
+    return None
 
 
 def _demands(
@@ -140,3 +143,6 @@ def _free_devices(cluster: Cluster, criteria: DeviceCriteria, states: Sequence[N
             return UNBOUNDED
         devices.update((pool.key, pool.device(number).name) for number in members(free))
     return len(devices)
+
+
+keep_old_names(__name__)

@@ -12,10 +12,11 @@ from typing import NamedTuple
 from dra_scheduling.cluster.pod_placement import assignment_of
 from dra_scheduling.gangs.device_choices import placements_on
 from dra_scheduling.gangs.domain_choice import NodeScope, nearest_nodes, scopes_of
-from dra_scheduling.gangs.gang_proofs import room_shortage, room_text, spread_shortage, sum_shortage
+from dra_scheduling.gangs.gang_proofs import room_shortage, spread_shortage, sum_shortage, too_little_room
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import Shortfall
+from dra_scheduling.state.gang_refusals import Obstacle, ObstacleKind
 from dra_scheduling.topology.node_sets import NodeMask
 
 PLACEMENT_STEPS = 100
@@ -112,7 +113,7 @@ class GangSearch:
             if not proof and (is_complete or gang.misses) and (levels or group is gang.root):
                 proof = sum_shortage(gang, group, scope.nodes) or spread_shortage(gang, group, scope.nodes)
             if proof:
-                gang.miss(scope.title + proof, group.main_kind)
+                gang.miss(proof, group.main_kind, scope.domain)
                 continue
             if group is gang.root:
                 self._retries = 0
@@ -135,7 +136,7 @@ class GangSearch:
         view = gang.view(kind, pods[0])
         most = 0 if view is None else min(len(pods), goal.needed)
         if view is not None and (room := view.room(goal.scope.nodes, most)).pods < most:
-            gang.miss(goal.scope.title + room_text(view, room, most), kind)
+            gang.miss(too_little_room(view, room, most), kind, goal.scope.domain)
             most = room.pods
         for count in range(most, least - 1, -1):
             these = (_Place(goal.group, goal.scope, goal.start, range(count)),) if count else ()
@@ -170,7 +171,7 @@ class GangSearch:
         # The first pod may have tied the others to its node or domain.
         is_tied = goal.pods[0] == 1 and (gang.step.domains or gang.step.shared_claims)
         if is_tied and (room := view.room(untried, len(goal.pods))).pods < len(goal.pods):
-            gang.miss(scope.title + room_text(view, room, len(goal.pods)), kind)
+            gang.miss(too_little_room(view, room, len(goal.pods)), kind, scope.domain)
             return
         twins: dict[str, Hashable] = {}
         while node := self._next_node(view, scope, untried, len(goal.pods)):
@@ -189,7 +190,7 @@ class GangSearch:
             if not self._depends_on_order and view.room(untried, len(goal.pods)).pods < len(goal.pods):
                 break
         gang.note_limit(view)
-        gang.miss(f"{scope.title}no node takes pod {pod.metadata.name}", kind)
+        gang.miss(Obstacle(ObstacleKind.ROOM, member=pod.metadata.name), kind, scope.domain)
 
     def _next_node(self, view: MemberView, scope: NodeScope, untried: NodeMask, pods: int) -> str | None:
         gang, bits = self._gang, self._sets.bits

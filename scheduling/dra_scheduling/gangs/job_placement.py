@@ -20,6 +20,7 @@ from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind
 from dra_scheduling.topology.node_sets import NodeMask
 
 GANG_STEPS = 200_000
@@ -160,15 +161,17 @@ def _not_placed(
 ) -> JobPlacement:
     step = gang.step
     optional = (kind for kind in step.kinds if isinstance(kind.pod_class, Refusal) and not gang.root.demand.get(kind))
-    if gang.refused and gang.obstacle and any(gang.refused[0] in kind.pods for kind in optional):
+    if gang.refused and gang.obstacle_depth >= 0 and any(gang.refused[0] in kind.pods for kind in optional):
         # The minimum can do without that pod, so more room would help.
         gang.refused = None
     refusal: Unschedulable | OutOfBudget = _refusal(gang)
     if not gang.refused and (search.is_cut or _is_undecided(gang, nodes)):
         ended = "ran out of time" if budget.is_late() else f"found no placement in {budget.steps} steps"
-        message = f"the search for {step.job.key} {ended}; {_obstacle(gang)}"
-        reasons = (replace(refusal.reasons[0], message=message),)
-        refusal = OutOfBudget(pod=refusal.pod, message=message, reasons=reasons, wake=refusal.wake, steps=steps)
+        cause = replace(_dead_end(gang), gave_up=ended)
+        reasons = (replace(refusal.reasons[0], message=cause.text()),)
+        refusal = OutOfBudget(
+            pod=refusal.pod, message=cause.text(), reasons=reasons, wake=refusal.wake, steps=steps, gang=cause
+        )
     refusals = (
         waiting(pod, step.unready[pod.key]) if pod.key in step.unready else replace(refusal, pod=pod)
         for pod in step.pods
@@ -182,37 +185,32 @@ def _is_undecided(gang: PartialGang, nodes: NodeMask) -> bool:
     return gang.effort.is_undecided or bool(gang.cluster.topology.nodes.known(undecided) & nodes)
 
 
+def _dead_end(gang: PartialGang) -> GangRefusal:
+    step, later = gang.step, sum(map(is_stand_in, gang.step.pods))
+    return GangRefusal(
+        str(step.job.key), gang.obstacle, gang.obstacle_domain, gang.obstacle_depth, later, step.is_surplus
+    )
+
+
 def _refusal(gang: PartialGang) -> Unschedulable:
-    job, first = gang.step.job, gang.step.pods[0]
+    pods, cause, wake, folded = gang.step.pods, _dead_end(gang), MAY_HELP, tuple[FoldedReason, ...]()
     if gang.refused is not None:
         pod, refusal = gang.refused
-        reason = replace(fold([refusal])[0], nodes=0)
-        message = f"{job.key} cannot place pod {pod.metadata.name}: {reason.message}"
+        reason = fold([refusal])[0]
+        cause = GangRefusal(cause.job, Obstacle(ObstacleKind.MEMBER, reason.message, pod.metadata.name))
+        reason = replace(reason, message=cause.text(), nodes=0)
         wake = MAY_HELP if gang.misses else refusal.wake | ClusterEvent.CLAIMS
-        return Unschedulable(pod=first, message=message, reasons=(replace(reason, message=message),), wake=wake)
-    subject = f"{job.key} has its minimum, but the surplus" if gang.step.is_surplus else str(job.key)
-    verdict = f"{subject} does not fit"
-    if later := sum(map(is_stand_in, gang.step.pods)):
-        verdict += f" with the {later} pods that are" if later > 1 else " with the pod that is"
-        verdict += " not created yet"
-    message, folded = f"{verdict}: {_obstacle(gang)}", tuple[FoldedReason, ...]()
-    wake = MAY_HELP
+        return Unschedulable(pod=pods[0], message=reason.message, reasons=(reason,), wake=wake, gang=cause)
     for kind in gang.step.kinds:
         # If one kind fits nowhere, the nodes say why.
         if gang.root.demand.get(kind) and not gang.placed and (view := gang.view(kind)) and (summary := view.summary()):
-            folded = summary.folded
-            member = f"pod {view.pod.metadata.name}: " if len(gang.step.pods) > 1 else ""
-            message = f"{verdict}: {member}{one_line(folded, summary.nodes)}"
-            if may_ignore_room(gang.cluster, gang.step.pods, summary.wake):
+            folded, member = summary.folded, view.pod.metadata.name if len(pods) > 1 else ""
+            obstacle = Obstacle(ObstacleKind.NODES, one_line(folded, summary.nodes), member)
+            cause = replace(cause, obstacle=obstacle, domain=None, placed=0)
+            if may_ignore_room(gang.cluster, pods, summary.wake):
                 wake &= ~ClusterEvent.ROOM
             break
-    reason = FoldedReason(reason="GangDoesNotFit", message=message, nodes=max(len(gang.cluster.nodes), 1))
+    reason = FoldedReason(reason="GangDoesNotFit", message=cause.text(), nodes=max(len(gang.cluster.nodes), 1))
     is_tied_to_plan = any(kind.only is not None for kind in gang.step.kinds)
     wake = wake | ClusterEvent.SUPPLY if is_tied_to_plan else wake
-    return Unschedulable(pod=first, message=message, reasons=(reason, *folded), wake=wake)
-
-
-def _obstacle(gang: PartialGang) -> str:
-    return (
-        f"with {gang.obstacle_depth} of its pods placed, {gang.obstacle}" if gang.obstacle_depth > 0 else gang.obstacle
-    )
+    return Unschedulable(pod=pods[0], message=reason.message, reasons=(reason, *folded), wake=wake, gang=cause)

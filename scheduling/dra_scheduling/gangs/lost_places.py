@@ -22,6 +22,8 @@ from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import key_of
 
+_REPLACEMENT_OF = "replacement of "
+
 
 def left_place(cluster: Cluster, job: Job, pod: Pod) -> Hold:
     """Return the hold of a bound pod's room and devices, without an end.
@@ -61,6 +63,11 @@ def standing_in(cluster: Cluster, lost: Iterable[Pod]) -> Iterator[list[Pod]]:
     finally:
         for value in reversed(objects):
             cluster.remove(type(value), key_of(value))
+
+
+def member_name(pod: Pod) -> str:
+    """Return the name of a pod, or of the lost member that it is `standing_in` for."""
+    return pod.metadata.name.removeprefix(_REPLACEMENT_OF)
 
 
 def has_grown(cluster: Cluster, job: Job, lent: Iterable[Hold] = ()) -> bool:
@@ -123,7 +130,7 @@ def _claims_of(cluster: Cluster, pod: Pod) -> tuple[ResourceClaim, ...]:
 
 
 def _replacement_of(pod: Pod) -> Pod:
-    meta = replace(pod.metadata, name=f"replacement of {pod.metadata.name}", uid=STAND_IN + pod.metadata.uid)
+    meta = replace(pod.metadata, name=_REPLACEMENT_OF + pod.metadata.name, uid=STAND_IN + pod.metadata.uid)
     return Pod(replace(meta, deletion_timestamp=""), replace(pod.spec, node_name="", volumes=_lasting_volumes(pod)))
 
 

@@ -20,6 +20,7 @@ from dra_scheduling.gangs.topology_domains import path_of
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.gang_refusals import Obstacle, TriedDomain
 from dra_scheduling.topology.node_sets import NodeMask
 
 
@@ -37,9 +38,10 @@ class PartialGang:
         """The number of dead ends that other nodes might have avoided."""
         self.crowded_out: MemberKind | None = None
         """The first kind that found no room after others were placed."""
-        self.obstacle = ""
+        self.obstacle = Obstacle()
+        self.obstacle_domain: TriedDomain | None = None
         self.obstacle_depth = -1
-        """How many members were placed when the search met the `obstacle`."""
+        """How many members were placed when the search met the `obstacle`; negative if it has met none."""
         self.refused: tuple[Pod, Refusal] | None = None
         """The first member that was refused whatever the node, for example by the limit of its queue."""
         # Reading a charge derives those of all pods that the trial has touched, such as thousands of victims.
@@ -86,20 +88,23 @@ class PartialGang:
         for view in views.values():
             view.expire()
 
-    def miss(self, obstacle: str, kind: MemberKind) -> None:
+    def miss(self, obstacle: Obstacle, kind: MemberKind, domain: TriedDomain | None = None) -> None:
         """Take note of a dead end for members of this kind."""
         if self.placed:
             self.crowded_out = self.crowded_out or kind
         self.misses += 1
         if len(self.placed) > self.obstacle_depth:
-            self.obstacle, self.obstacle_depth = obstacle, len(self.placed)
+            self.obstacle, self.obstacle_domain, self.obstacle_depth = obstacle, domain, len(self.placed)
 
     def note_limit(self, view: MemberView) -> None:
         """Remember it if every node with room would take the pod's queue over a limit."""
         summary = view.summary() if self.has_varying_charges and self.refused is None else None
         for one in summary.folded if summary else ():
             if one.reason in {OVER_LIMIT, OVER_QUOTA}:
-                self.refused = view.pod, Refusal(reason=one.reason, message=one.message, wake=FREES_QUOTA)
+                self.refused = (
+                    view.pod,
+                    Refusal(reason=one.reason, message=one.message, wake=FREES_QUOTA, queue=one.queue),
+                )
 
     def planned_nodes(self, pod: Pod) -> list[str]:
         """Return the nodes that were promised to the pod or are meant for it."""

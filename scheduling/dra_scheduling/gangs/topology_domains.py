@@ -21,7 +21,15 @@ class Levels(NamedTuple):
 
 
 def levels_of(cluster: Cluster, job: Job, constraint: TopologyConstraint) -> Levels | Refusal:
-    """Return the levels that a constraint of the job names, or what does not exist."""
+    """Return the levels that a constraint of the job names, or the refusal of its members."""
+    found = named_levels(cluster, constraint)
+    if isinstance(found, Levels):
+        return found
+    return Refusal(reason="TopologyUnknown", message=f"{job.key}: {found}", wake=ClusterEvent.POD)
+
+
+def named_levels(cluster: Cluster, constraint: TopologyConstraint) -> Levels | str:
+    """Return the levels that a constraint names, or in words what does not exist."""
     names = constraint.required_topology_level, constraint.preferred_topology_level
     if not constraint.topology:
         labels = aliases = tuple(dict.fromkeys(filter(None, names)))
@@ -29,11 +37,11 @@ def levels_of(cluster: Cluster, job: Job, constraint: TopologyConstraint) -> Lev
         labels = tuple(level.node_label for level in topology.spec.levels)
         aliases = tuple(level.alias for level in topology.spec.levels)
     else:
-        return _unknown(job, f"Topology {constraint.topology} does not exist")
+        return f"Topology {constraint.topology} does not exist"
     depths = {name: depth for known in (aliases, labels) for depth, name in enumerate(known, start=1)} | {"": 0}
     for name in names:
         if name not in depths:
-            return _unknown(job, f"Topology {constraint.topology} has no level {name}, only {', '.join(labels)}")
+            return f"Topology {constraint.topology} has no level {name}, only {', '.join(labels)}"
     required, preferred = depths[names[0]], depths[names[1]]
     return Levels(labels, required, preferred if preferred > required else 0)
 
@@ -81,7 +89,3 @@ def required_domains(cluster: Cluster, job: Job) -> dict[str, list[str]] | None:
         if path and (not pinned or path in pinned):
             found.setdefault("/".join(path), []).append(node)
     return found
-
-
-def _unknown(job: Job, problem: str) -> Refusal:
-    return Refusal(reason="TopologyUnknown", message=f"{job.key}: {problem}", wake=ClusterEvent.POD)

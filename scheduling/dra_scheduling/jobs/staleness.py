@@ -108,11 +108,6 @@ def noted_since(jobs: JobIndex, job: Job) -> dict[str, float]:
     return {part_of(noted): since} if noted is not None and noted.is_true and since else {}
 
 
-def part_of(stale: Condition) -> str:
-    """Return the part that a condition `Stale` is about."""
-    return "" if stale.reason == BELOW_MINIMUM else stale.message.removeprefix("subgroup ").partition(" of ")[0]
-
-
 def progress(jobs: JobIndex, job: Job, part: str, pods: Sequence[Pod]) -> str:
     """Return how far these pods take a part of the job, such as `2 of 3 pods` or `1 of 2 subgroups`."""
     group = next(one for one in job.root.walk() if one.name == part)
@@ -126,6 +121,11 @@ def stale_message(jobs: JobIndex, job: Job, part: str, pods: Sequence[Pod]) -> s
     """Return what a stale part lacks."""
     subject = f"subgroup {part} of {job.key}" if part else job.key
     return f"{subject} runs below its minimum, with {progress(jobs, job, part, pods)}"
+
+
+def part_of(stale: Condition) -> str:
+    """Return the part that a condition `Stale` is about. Only its `stale_message` can store that."""
+    return "" if stale.reason == BELOW_MINIMUM else stale.message.removeprefix("subgroup ").partition(" of ")[0]
 
 
 def _below_minimum(group: MemberGroup, counts: Mapping[str, int]) -> Iterator[MemberGroup]:

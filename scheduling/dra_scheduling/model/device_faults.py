@@ -1,6 +1,7 @@
 """What is wrong with a device that a pod runs on: a taint, or the health that kubelet reports."""
 
 from collections.abc import Iterator, Sequence
+from enum import Enum, auto
 
 import msgspec
 
@@ -13,6 +14,14 @@ DEVICE_FAULT = "DeviceFault"
 UNHEALTHY = "Unhealthy"
 CLAIM_PREFIX = "claim:"
 LONGEST_DETAIL = 200
+
+
+class GuardState(Enum):
+    """Why the guard against mass faults spares a pod."""
+
+    ENGAGED = auto()
+    CALMING = auto()
+    """It was engaged a moment ago."""
 
 
 class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):

@@ -1,11 +1,13 @@
 """The causes of evictions, and the Events (v1) about evicted pods. Only these keep why a pod went, and for whom."""
 
+import re
 from enum import StrEnum
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 EVENT_SELECTOR = "source=dra-scheduler,involvedObject.kind=Pod,reason!=Scheduled,reason!=FailedScheduling"
@@ -13,6 +15,7 @@ EVENT_SELECTOR = "source=dra-scheduler,involvedObject.kind=Pod,reason!=Scheduled
 PREEMPTED = "Preempted"
 STALE_EVICTED, UNREADY_EVICTED, FAULTY_EVICTED = "StaleGangEvicted", "UnreadyGangEvicted", "FaultyPodEvicted"
 VICTIM_NODE, VICTIM_OWNER, VICTIM_GROUP = (f"dra-scheduler.dev/{name}" for name in ("node", "owner", "pod-group"))
+_PREEMPTED_BY = re.compile(r"Preempted by .*?\bpod ([^/ ]+)/(\S+)(?: on node \S+)? \(reason: (\w+)\)")
 
 
 class EvictionCause(StrEnum):
@@ -59,3 +62,21 @@ def victim_annotations(pod: Pod) -> dict[str, str]:
         VICTIM_GROUP: pod.metadata.annotations.get(POD_GROUP_ANNOTATION) or pod.spec.scheduling_group.pod_group_name,
     }
     return {name: value for name, value in found.items() if value}
+
+
+def preempted_by(pod: Pod, node: str, reason: str) -> str:
+    """Return the message of a victim's Event. The first words are kube-scheduler's, which tools look for."""
+    group = pod.spec.scheduling_group.pod_group_name
+    whose = f"podgroup {pod.key.namespace}/{group} for " if group else ""
+    return f"Preempted by {whose}pod {pod.key} on node {node} (reason: {reason})"
+
+
+def preempted_for_spare(member: ObjectKey, reason: str) -> str:
+    """Return the message for a victim that makes room for the replacement of a gang's member."""
+    return f"Preempted by the replacement of pod {member} (reason: {reason})"
+
+
+def read_preemption(event: EvictionEvent) -> tuple[ObjectKey, str] | None:
+    """Return the preemptor and the reason that an Event with one of these messages names."""
+    found = _PREEMPTED_BY.fullmatch(event.message) if event.reason == PREEMPTED else None
+    return (ObjectKey(found[1], found[2]), found[3]) if found else None

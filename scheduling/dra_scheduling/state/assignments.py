@@ -5,6 +5,8 @@ from collections.abc import Mapping
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.bindrequests import (
     BindPromise,
     ExtendedResourceClaimAllocation,
@@ -14,6 +16,7 @@ from dra_scheduling.model.crds.bindrequests import (
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
+from dra_scheduling.state.gang_refusals import GangRefusal
 
 
 class Assignment(msgspec.Struct, frozen=True, kw_only=True):
@@ -75,6 +78,17 @@ class Promise(msgspec.Struct, frozen=True, kw_only=True):
     victim_claims: tuple[ObjectKey, ...] = ()
 
 
+class PreemptionDelay(Value, frozen=True):
+    """A job may not evict `until` this time, in seconds since 1970: by its own setting, or after failed binds."""
+
+    until: float
+    has_failed_binds: bool = False
+
+    def __str__(self) -> str:
+        cause = ", because its binds keep failing" if self.has_failed_binds else ""
+        return f"preemption: delayed until {time_of(self.until)}{cause}"
+
+
 class Unschedulable(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     """No node takes the pod: one line for people, the folded reasons for scripts, and what change could help."""
 
@@ -84,6 +98,9 @@ class Unschedulable(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     wake: ClusterEvent
     is_delayed: bool = False
     """Whether its search for victims was put off."""
+    delay: PreemptionDelay | None = None
+    gang: GangRefusal | None = None
+    """The obstacle that the search for a gang has met. The message begins with its text."""
 
 
 class Waiting(msgspec.Struct, frozen=True, kw_only=True, tag=True):
@@ -103,6 +120,8 @@ class OutOfBudget(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     reasons: tuple[FoldedReason, ...]
     wake: ClusterEvent
     steps: int = 0
+    delay: PreemptionDelay | None = None
+    gang: GangRefusal | None = None
 
 
 class Nominated(msgspec.Struct, frozen=True, kw_only=True, tag=True):

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet, HoldSetSpec
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet, HoldSetSpec, upgraded
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.shards import INHERITED
 from dra_scheduling.state.hold_book import HoldBook
@@ -37,7 +37,7 @@ class StoredHolds:
     def set_object(self, key: ObjectKey, value: HoldSet | None) -> ClusterEvent:
         """Take in a HoldSet, or with None its removal; return whom that could help."""
         node = key.name
-        holds = None if value is None else {one.key: replace(one, node=node) for one in value.spec.holds}
+        holds = None if value is None else {one.key: replace(upgraded(one), node=node) for one in value.spec.holds}
         before, after = exchange(self._seen, node, holds) or {}, holds or {}
         if self.is_writing:
             self._outdated.add(node)

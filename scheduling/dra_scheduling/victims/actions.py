@@ -8,9 +8,10 @@ import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget, never
-from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.state.assignments import PreemptionDelay
 from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
@@ -22,7 +23,6 @@ from dra_scheduling.victims.search.victim_search import NoVictims, Victims, Vict
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.victims.units import FREE
 
-DELAYED = "preemption: delayed until "
 SPARING_STEPS = 2_000
 """What the second search of a reclaim may spend, on top of three times the first."""
 MEMBER_STEPS = 2_000
@@ -214,7 +214,7 @@ def ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
     if job.preemption_delay:
         start = max(job.created, min(pod.metadata.creation_timestamp for pod in preemptor.pods))
         if now < (end := seconds_of(start) + job.preemption_delay):
-            return SearchResult(message=DELAYED + time_of(end), retry_at=end, is_delayed=True)
+            return SearchResult(message=str(PreemptionDelay(end)), retry_at=end, is_delayed=True)
     return None
 
 

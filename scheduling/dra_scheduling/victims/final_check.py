@@ -20,7 +20,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
-from dra_scheduling.victims.mass_fault_guard import FaultWaves, is_blocking, listed_faults
+from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, is_blocking, listed_faults
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
@@ -64,6 +64,13 @@ def eviction_refusal(
     cluster: Cluster, eviction: ForJob | Stranded | OnFaultyDevice, settings: EvictionSettings, now: float
 ) -> str:
     """Return why the eviction may not be carried out, empty if it may. No statement may be open."""
+    return str(eviction_obstacle(cluster, eviction, settings, now))
+
+
+def eviction_obstacle(
+    cluster: Cluster, eviction: ForJob | Stranded | OnFaultyDevice, settings: EvictionSettings, now: float
+) -> str | MassFault:
+    """Return the same, but a mass fault as a value."""
     if settings.mode is EvictionMode.OFF:
         return "eviction is off"
     if isinstance(eviction, OnFaultyDevice):
@@ -114,7 +121,9 @@ def _of_stranded(cluster: Cluster, eviction: Stranded, settings: EvictionSetting
     yield from _of_budgets(cluster, (pod for pod in pods if not cluster.placements.is_victim(pod.metadata.uid)))
 
 
-def _of_faulty(cluster: Cluster, eviction: OnFaultyDevice, settings: EvictionSettings, now: float) -> Iterator[str]:
+def _of_faulty(
+    cluster: Cluster, eviction: OnFaultyDevice, settings: EvictionSettings, now: float
+) -> Iterator[str | MassFault]:
     pod = eviction.pod
     if pod.spec.scheduler_name not in cluster.scheduler_names:
         yield FOREIGN
@@ -132,7 +141,7 @@ def _of_faulty(cluster: Cluster, eviction: OnFaultyDevice, settings: EvictionSet
         yield "evictions are only reported"
 
 
-def _of_taints(faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str]:
+def _of_taints(faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str | MassFault]:
     """Yield why none of the listed taints calls for an eviction."""
     if not faults:
         yield "none of its devices has a listed taint"
@@ -143,8 +152,8 @@ def _of_taints(faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str
         yield "its claim tolerates the taint"
     if not (faults := [one for one in faults if not one.is_claim_shared]):
         yield "its claim is shared, and would keep the device"
-    if all(messages := list(map(waves.message, faults))):
-        yield from messages
+    if all(found := list(map(waves.mass_fault, faults))):
+        yield from filter(None, found)
 
 
 def _of_budgets(cluster: Cluster, pods: Iterable[Pod]) -> Iterator[str]:

@@ -9,10 +9,11 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import NamedTuple
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.taints import BLOCKING_EFFECTS
-from dra_scheduling.model.device_faults import DeviceFault
+from dra_scheduling.model.device_faults import DeviceFault, GuardState
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.victims.settings import EvictionSettings
 
@@ -21,6 +22,24 @@ WINDOW_SECONDS = 600.0
 FEW_DEVICES = 2
 """So many are never too many, however small the cluster is."""
 MANY_FAULTS = "too many devices turned faulty at once"
+CALMING = "many devices were faulty less than a minute ago"
+
+
+class MassFault(NamedTuple):
+    """So many of a driver's devices turned faulty together, which is above the limit in `percent`."""
+
+    driver: str
+    faulty: int
+    total: int
+    percent: float
+
+    def __str__(self) -> str:
+        return f"{MANY_FAULTS}: {self.faulty} of {self.total} of {self.driver}, above the limit of {self.percent:g}%"
+
+
+def stored_guard(message: str) -> GuardState | None:
+    """Return whether the guard spares a pod, given what a recording stores of it."""
+    return GuardState.ENGAGED if message.startswith(MANY_FAULTS) else GuardState.CALMING if message == CALMING else None
 
 
 def listed_faults(faults: Iterable[DeviceFault], settings: EvictionSettings) -> list[DeviceFault]:
@@ -47,21 +66,23 @@ class _DriverFaults(NamedTuple):
 
 
 class FaultWaves:
-    """Answers for one state of the cluster."""
+    """Finds mass faults, in one state of the cluster."""
+
+    message = OldAttribute("mass_fault", lambda find: lambda fault: str(find(fault) or ""))
 
     def __init__(self, cluster: Cluster, settings: EvictionSettings) -> None:
         self._cluster, self._settings = cluster, settings
         self._drivers: dict[str, _DriverFaults] = {}
-        self._messages: dict[tuple[str, float], str] = {}
+        self._found: dict[tuple[str, float], MassFault | None] = {}
 
-    def message(self, fault: DeviceFault) -> str:
-        """Return why nobody is evicted for this taint; empty unless it is one of many."""
+    def mass_fault(self, fault: DeviceFault) -> MassFault | None:
+        """Return the mass fault that this taint is a part of, if any."""
         if fault.device is None:
-            return ""
+            return None
         key = (fault.device.driver, added_at(fault))
-        if key not in self._messages:
-            self._messages[key] = self._judged(*key)
-        return self._messages[key]
+        if key not in self._found:
+            self._found[key] = self._judged(*key)
+        return self._found[key]
 
     @cached_property
     def losses(self) -> Counter[str]:
@@ -75,19 +96,19 @@ class FaultWaves:
             and (owner := pod.metadata.controller)
         )
 
-    def _judged(self, driver: str, time: float) -> str:
+    def _judged(self, driver: str, time: float) -> MassFault | None:
         if driver not in self._drivers:
             self._drivers[driver] = self._counted(driver)
         total, times, devices = self._drivers[driver]
         wave = set(devices[bisect_left(times, time - WINDOW_SECONDS) : bisect_right(times, time + WINDOW_SECONDS)])
         percent = self._settings.fault_limit_percent
         if len(wave) <= max(FEW_DEVICES, total * percent / 100):
-            return ""
+            return None
         # The devices of one machine often fail together.
         pools = {one.pool_key for one in wave}
         if len(pools) == 1 and 2 * len(wave) < total and not self._cluster.pools.is_shared(min(pools)):
-            return ""
-        return f"{MANY_FAULTS}: {len(wave)} of {total} of {driver}, above the limit of {percent:g}%"
+            return None
+        return MassFault(driver, len(wave), total, percent)
 
     def _counted(self, driver: str) -> _DriverFaults:
         faults, pools = self._cluster.faults, self._cluster.pools

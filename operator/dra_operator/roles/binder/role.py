@@ -30,7 +30,7 @@ from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.eviction_events import PREEMPTED
+from dra_scheduling.model.eviction_events import PREEMPTED, preempted_by
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.claim_releases import releases_of
 from dra_scheduling.model.pods import Pod
@@ -81,10 +81,7 @@ class EventReport:
     def evicted(self, request: BindRequest, pod: Pod, victim: Pod, reason: str) -> None:
         """Record the eviction, and an Event on both pods."""
         why = f"on node {request.spec.selected_node} (reason: {reason})"
-        # The first words are kube-scheduler's, which tools look for.
-        group = pod.spec.scheduling_group.pod_group_name
-        preemptor = f"podgroup {pod.key.namespace}/{group} for pod {pod.key}" if group else f"pod {pod.key}"
-        message = f"Preempted by {preemptor} {why}"
+        message = preempted_by(pod, request.spec.selected_node, reason)
         record_eviction(victim, reason, message, pod.key)
         self._recorder.tell(evicted(victim, EventType.NORMAL, PREEMPTED, message))
         self._tell(pod, EventType.NORMAL, PREEMPTING, f"Evicted pod {victim.key} to run {why}")

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.job_metadata import priority_class_remarks, time_remarks
 from dra_cli.emulation.loaded_manifests import World
-from dra_scheduling.basics.reasons import Refusal, in_short
+from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.gangs.topology_domains import levels_of
+from dra_scheduling.gangs.topology_domains import named_levels
 from dra_scheduling.jobs.ignored_topology import ignored_levels
 from dra_scheduling.jobs.job import POD_GROUP, Job, JobKey
 from dra_scheduling.jobs.members.membership import GroupSource
@@ -66,7 +66,7 @@ class GroupChecks:
                     name, classes = value.spec.priority_class_name, self.jobs.priority_classes
                     yield from priority_class_remarks(name, "$.spec.priorityClassName", classes)
                 for constraint, path in _constraints(value, job).items():
-                    yield from self._constraint_remarks(job, constraint, path)
+                    yield from self._constraint_remarks(constraint, path)
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield the topology of a pod that its job ignores, and why a pending pod cannot join the group it names."""
@@ -106,11 +106,10 @@ class GroupChecks:
             found = progress(self.jobs, job, "", members)
             yield warning("$.spec", f"the minimum is above the members: only {found} exist, so none of them starts")
 
-    def _constraint_remarks(self, job: Job, constraint: TopologyConstraint, path: str) -> Remarks:
-        levels = levels_of(self._cluster, job, constraint)
-        if isinstance(levels, Refusal):
-            message = levels.message.removeprefix(f"{job.key}: ")
-            yield (error if constraint.topology in self.jobs.topologies else warning)(path, message)
+    def _constraint_remarks(self, constraint: TopologyConstraint, path: str) -> Remarks:
+        levels = named_levels(self._cluster, constraint)
+        if isinstance(levels, str):
+            yield (error if constraint.topology in self.jobs.topologies else warning)(path, levels)
         elif constraint.preferred_topology_level and not levels.preferred:
             yield warning(path, "the preferred level has no effect: it is not narrower than the required one")
         elif not constraint.topology:

@@ -10,7 +10,7 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
-from dra_operator.api.discovery import APPLY_CRDS, optional, unserved
+from dra_operator.api.discovery import missing_kinds, optional
 from dra_operator.api_resources import BIND_REQUESTS
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -27,12 +27,12 @@ async def check_crds(cluster: ExaminedCluster, installation: Installation) -> li
     except ApiError as error:
         found.append(Diagnosis(Health.UNKNOWN, f"fields are not checked: {error}", "ask for the right to get CRDs"))
     apply = f"run `dra install --crds{without_flags(installed)} | kubectl apply -f -`"
-    for line in await unserved(cluster):
-        message, _, advice = line.partition(": ")
-        if advice != APPLY_CRDS:
-            found.append(Diagnosis(Health.ERROR, message, advice or "check --runtime-config of kube-apiserver"))
+    for kind in await missing_kinds(cluster):
+        if kind.resource is not BIND_REQUESTS:
+            advice = kind.advice or "check --runtime-config of kube-apiserver"
+            found.append(Diagnosis(Health.ERROR, kind.problem, advice))
         else:
-            found.append(Diagnosis(Health.ERROR if installation.is_expected else Health.NOTE, message, apply))
+            found.append(Diagnosis(Health.ERROR if installation.is_expected else Health.NOTE, kind.problem, apply))
     served = {f"{one.plural}.{one.group}" for one in (BIND_REQUESTS, *await optional(cluster))}
     if absent := tuple(sorted(shipped.keys() - served - installed.keys())):
         message = f"the features of these kinds are off, since they are not installed: {some_of(absent)}"

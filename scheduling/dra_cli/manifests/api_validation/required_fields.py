@@ -31,6 +31,10 @@ NOT_A_SOURCE = frozenset(
 )
 
 
+class _LeftOut(WireFault):
+    """A fault that a sketch may have."""
+
+
 def _demands(*fields: str) -> Validator:
     present = all_of(*map(required, fields))
     # A value of another type is refused for that.
@@ -39,9 +43,7 @@ def _demands(*fields: str) -> Validator:
 
 def _needs(*fields: str) -> Validator:
     present = _demands(*fields)
-    return lambda value, path: (
-        WireFault(fault.path, f"expected a value, {LEFT_OUT}") for fault in present(value, path)
-    )
+    return lambda value, path: (_LeftOut(fault.path, f"expected a value, {LEFT_OUT}") for fault in present(value, path))
 
 
 def _has_ports(spec: Json, path: str) -> Faults:
@@ -55,7 +57,7 @@ def _has_ports(spec: Json, path: str) -> Faults:
 
 def _has_source(spec: Json, path: str) -> Faults:
     if isinstance(spec, Mapping) and spec.keys() <= NOT_A_SOURCE:
-        yield WireFault(path, f"expected a source such as csi or nfs, {LEFT_OUT}")
+        yield _LeftOut(path, f"expected a source such as csi or nfs, {LEFT_OUT}")
 
 
 _CONTAINER = all_of(
@@ -94,5 +96,5 @@ def missing_fields(raw: Mapping[str, object]) -> tuple[tuple[WireFault, ...], tu
     """Return what a new object is refused for, and what a sketch may leave out."""
     validator = REQUIRED_FIELDS.get(f"{raw.get('apiVersion')} {raw.get('kind')}")
     faults = () if validator is None else tuple(validator(raw, "$"))
-    left_out = tuple(one for one in faults if one.problem.endswith(LEFT_OUT))
+    left_out = tuple(one for one in faults if isinstance(one, _LeftOut))
     return tuple(one for one in faults if one not in left_out), left_out

@@ -9,13 +9,13 @@ from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import by_steps, other_members
-from dra_scheduling.gangs.domain_choice import CLOSEST
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Refused
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -111,10 +111,7 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
         pending=sum(cluster.is_pending(one) and not is_stand_in(one) for one in cluster.jobs.members(job)),
         verdict=_verdict(job, tried) if pods else "",
         level=job.root.constraint.required_topology_level,
-        domains={
-            name: _verdict(job, _tried(cluster, pods, nodes)).replace(f" {CLOSEST} ({name})", "")
-            for name, nodes in shown
-        },
+        domains={name: _verdict(job, _tried(cluster, pods, nodes), name) for name, nodes in shown},
         domains_not_shown=max(len(domains) - MOST_DOMAINS, 0),
     )
 
@@ -124,9 +121,12 @@ def _minimum(group: MemberGroup) -> str:
     return f"{group.minimum} of ({below})" if below else str(group.minimum)
 
 
-def _verdict(job: Job, tried: JobPlacement) -> str:
-    if tried.refusal is not None:
-        return tried.refusal.message.removeprefix(f"{job.key} ")
+def _verdict(job: Job, tried: JobPlacement, domain: str = "") -> str:
+    """Return the result without the names that the reader has before it: those of the job and of the domain."""
+    refusal = tried.refusal
+    if refusal is not None:
+        gang = refusal.gang if isinstance(refusal, Refused) else None
+        return (gang.text(domain) if gang else refusal.message).removeprefix(f"{job.key} ")
     return f"fits on {in_short(sorted({one.node for one in tried.assignments}), SHOWN)}"
 
 

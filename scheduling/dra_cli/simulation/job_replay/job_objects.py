@@ -1,5 +1,6 @@
 """The objects that stand for a row: a Job that survives any eviction, its PodGroup, and pods with their claims."""
 
+import re
 from collections.abc import Iterator, Sequence
 from math import ceil
 
@@ -42,6 +43,11 @@ NO_BACKOFF_LIMIT = 2**31 - 1
 def job_name(index: int) -> str:
     """Return the name of a row's Job and PodGroup. Names sort as the jobs arrive, which decides within one second."""
     return f"job-{index:07d}"
+
+
+def around_names(text: str, index: int) -> tuple[str, ...]:
+    """Return the pieces of a text between the names of a row's job and pods, which only the replay knows."""
+    return tuple(re.split(rf"(?:{NAMESPACE}/)?{job_name(index)}(?:-\d+-\d+)?", text))
 
 
 class JobObjects:

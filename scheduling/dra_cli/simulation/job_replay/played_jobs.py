@@ -1,7 +1,6 @@
 """Plays the users and the Job controller: jobs arrive, run, are evicted or lose a GPU, return and end."""
 
 import heapq
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -11,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.cluster import SimulatedCluster
-from dra_cli.simulation.job_replay.job_objects import NAMESPACE, JobObjects, job_name
+from dra_cli.simulation.job_replay.job_objects import JobObjects, around_names, job_name
 from dra_cli.simulation.job_replay.job_shapes import JobShapes, PodSize
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.result import GpuFailure, JobEviction, JobOutcome, run_seconds
@@ -139,8 +138,7 @@ class PlayedJobs:
         for job in list(self._live.values()):
             said = (self._played.outcomes.get(key) for key in job.pods)
             messages = (one.message for one in said if one is not None and not isinstance(one, Assignment))
-            message, name = " ".join(next(messages, "it never had a turn").split()), job_name(job.index)
-            self._record(job, None, job.row.name.join(re.split(rf"(?:{NAMESPACE}/)?{name}(?:-\d+-\d+)?", message)))
+            self._record(job, None, *around_names(" ".join(next(messages, "it never had a turn").split()), job.index))
 
     def owns(self, pod: Pod) -> bool:
         """Whether the pod is of one of these jobs."""
@@ -318,7 +316,7 @@ class PlayedJobs:
             keys.discard(key)
         self._played.outcomes.pop(key, None)
 
-    def _record(self, job: _Job, end: float | None, reason: str) -> None:
+    def _record(self, job: _Job, end: float | None, *cause: str) -> None:
         if end is None:
             self._in_vain(job, lambda _: True)
         del self._live[job.index]
@@ -332,7 +330,8 @@ class PlayedJobs:
             end=None if end is None else end - self.start,
             evictions=job.evictions,
             is_timed_out=end is not None and run_seconds(job.row) < job.row.duration,
-            reason=reason,
+            reason=job.row.name.join(cause),
+            cause=cause,
         )
 
     def _in_vain(self, job: _Job, is_so: Callable[[JobEviction], bool]) -> None:

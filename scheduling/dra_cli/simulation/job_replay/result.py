@@ -26,6 +26,8 @@ class JobOutcome(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     evictions: int = 0
     is_timed_out: bool = False
     reason: str = ""
+    cause: tuple[str, ...] = ()
+    """The reason without the name of the job, so that it is equal for equal jobs."""
 
     @property
     def gpus(self) -> int:

@@ -65,7 +65,14 @@ def as_places(outcomes: Iterable[Outcome]) -> tuple[FoundPlace, ...]:
 def as_refusals(outcomes: Iterable[Outcome]) -> tuple[FoundRefusal, ...]:
     """Return the other outcomes."""
     return tuple(
-        FoundRefusal(one.pod.metadata.uid, cast("Any", type(one).__name__), one.message, one.reasons, one.wake)
+        FoundRefusal(
+            one.pod.metadata.uid,
+            cast("Any", type(one).__name__),
+            one.message,
+            one.reasons,
+            one.wake,
+            None if isinstance(one, Waiting) else one.gang,
+        )
         for one in outcomes
         if not isinstance(one, Assignment)
     )
@@ -101,9 +108,11 @@ def refusals_of(
 ) -> tuple[Unschedulable | Waiting | OutOfBudget, ...]:
     """Return the outcomes of the pods as they are now."""
     by_uid = {pod.metadata.uid: pod for pod in pods}
-    return tuple(
-        _KINDS[one.kind](pod=by_uid[one.uid], message=one.message, reasons=one.reasons, wake=one.wake) for one in found
-    )
+    outcomes = []
+    for one in found:
+        outcome = _KINDS[one.kind](pod=by_uid[one.uid], message=one.message, reasons=one.reasons, wake=one.wake)
+        outcomes.append(outcome if one.gang is None else replace(outcome, gang=one.gang))
+    return tuple(outcomes)
 
 
 def checked_places(

@@ -15,20 +15,27 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.device_faults import GuardState
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff
-from dra_scheduling.victims.final_check import OnFaultyDevice, eviction_refusal
-from dra_scheduling.victims.mass_fault_guard import MANY_FAULTS, FaultWaves, added_at, listed_faults
+from dra_scheduling.victims.final_check import OnFaultyDevice, eviction_obstacle
+from dra_scheduling.victims.mass_fault_guard import (
+    CALMING,
+    FaultWaves,
+    MassFault,
+    added_at,
+    listed_faults,
+    stored_guard,
+)
 from dra_scheduling.victims.settings import EvictionSettings
 
 SETTLE_SECONDS = 3.0
 """So old a taint must be: each node publishes its own, and the guard has to see whether others follow."""
 CALM_SECONDS = 60.0
 """So long evictions wait after the guard is released, since false taints also go one by one."""
-CALMING = "many devices were faulty less than a minute ago"
 RETRY_SECONDS = 10.0
 """A pod that is still there is evicted again after this time."""
 LOOK_SECONDS = 1.0
@@ -61,7 +68,7 @@ class FaultEvictions(LoopPart):
         for key in state.evicting:
             self._faults.judge(key, is_evicting=True)
         for key, why in state.spared:
-            self._faults.judge(key, spared=why)
+            self._faults.judge(key, spared=why, guard=stored_guard(why))
         self._faults.watchers.append(self._touch)
 
     def saved(self) -> Mapping[str, object]:
@@ -139,19 +146,19 @@ class FaultEvictions(LoopPart):
     def _judge(self, eviction: OnFaultyDevice, now: float) -> bool:
         """Evict the pod if it is time; return whether it passes the last check."""
         cluster, pod, key = self._cluster, eviction.pod, eviction.pod.key
-        if why := eviction_refusal(cluster, eviction, self._settings, now):
+        if why := eviction_obstacle(cluster, eviction, self._settings, now):
             self._not_before.pop(key, None)
-            self._faults.judge(key, spared=why)
+            self._faults.judge(key, spared=str(why), guard=GuardState.ENGAGED if isinstance(why, MassFault) else None)
             if until := EvictionBackoff(cluster, now).spared_until((pod,)):
                 self._due[key] = until
             return False
         faults = listed_faults(self._faults.of(pod), self._settings)
-        before = self._faults.spared.get(key, "")
-        if before.startswith(MANY_FAULTS):
+        guard = self._faults.guarded.get(key)
+        if guard is GuardState.ENGAGED:
             self._not_before[key] = now + CALM_SECONDS
         start = self._not_before.setdefault(key, min(now, max(map(added_at, faults))) + SETTLE_SECONDS)
-        if now < start and before.startswith((MANY_FAULTS, CALMING)):
-            self._faults.judge(key, spared=CALMING)
+        if now < start and guard is not None:
+            self._faults.judge(key, spared=CALMING, guard=GuardState.CALMING)
             self._due[key] = start
             return False
         self._faults.judge(key, is_evicting=True)

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.reasons import ClusterEvent, in_short
-from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
@@ -22,7 +21,7 @@ from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
 from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts
-from dra_scheduling.state.assignments import Outcome, Refused, Unschedulable
+from dra_scheduling.state.assignments import Outcome, PreemptionDelay, Refused, Unschedulable
 from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
@@ -121,7 +120,7 @@ class Preemption(LoopPart):
             woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
             return woken, result.steps
         told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
-        return _as_delayed(told) if result.is_delayed else told, result.steps
+        return _as_delayed(told, PreemptionDelay(result.retry_at)) if result.is_delayed else told, result.steps
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
@@ -161,8 +160,8 @@ class Preemption(LoopPart):
     def delayed(self, refused: Sequence[Refused], end: float) -> Sequence[Outcome]:
         """Return the outcomes of a job that may not evict before `end` because of its failed binds."""
         self.promises.retries[refused[0].pod.metadata.uid] = end
-        why = f"preemption: delayed until {time_of(end)}, because its binds keep failing"
-        return _as_delayed(replace(one, message=f"{one.message}; {why}") for one in refused)
+        delay = PreemptionDelay(end, has_failed_binds=True)
+        return _as_delayed((replace(one, message=f"{one.message}; {delay}") for one in refused), delay)
 
     def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
         """Return the outcomes of a job that only waits for the devices of abandoned binds."""
@@ -196,8 +195,9 @@ class Preemption(LoopPart):
         return self._results[key]
 
 
-def _as_delayed(refused: Iterable[Refused]) -> list[Refused]:
-    return [replace(one, is_delayed=True) if isinstance(one, Unschedulable) else one for one in refused]
+def _as_delayed(refused: Iterable[Refused], delay: PreemptionDelay | None = None) -> list[Refused]:
+    noted = (replace(one, delay=delay) for one in refused)
+    return [replace(one, is_delayed=True) if isinstance(one, Unschedulable) else one for one in noted]
 
 
 def _report(found: Victims) -> str:

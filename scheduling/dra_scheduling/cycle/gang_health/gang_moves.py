@@ -14,13 +14,13 @@ from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import place_hold
 from dra_scheduling.cycle.decisions import EvictionRequest
-from dra_scheduling.cycle.holds.held_moves import GANG_MOVE, is_moving
-from dra_scheduling.gangs.lost_places import former_of, has_grown, is_alive, standing_in
+from dra_scheduling.cycle.holds.held_moves import is_moving
+from dra_scheduling.gangs.lost_places import former_of, has_grown, is_alive, member_name, standing_in
 from dra_scheduling.gangs.relocation import NewPlace, Relocation, find_relocation
 from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
-from dra_scheduling.model.crds.holds import LONGEST_WAIT_SECONDS, MOVE, Hold
+from dra_scheduling.model.crds.holds import LONGEST_WAIT_SECONDS, MOVE, Hold, gang_move_reason
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
@@ -84,9 +84,9 @@ def _hold_of(job: Job, new: NewPlace, until: float) -> Hold:
         member.metadata.uid.removeprefix(STAND_IN),
         new.place,
         beneficiary=job.key,
-        reason=f"{GANG_MOVE} {job.key} (pod {member.metadata.name.removeprefix('replacement of ')})",
+        reason=gang_move_reason(job.key, member_name(member)),
         until=until,
         subgroup=new.subgroup,
         charge=new.charge,
     )
-    return replace(hold, former_pod=member.key) if member.spec.node_name else hold
+    return replace(hold, former_pod=member.key if member.spec.node_name else None, is_gang_move=True)

@@ -33,7 +33,7 @@ from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import MOVE, Hold
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_events import EvictionCause, preempted_for_spare
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, is_leaving
 from dra_scheduling.victims.search.victim_search import Victims
@@ -195,7 +195,7 @@ class GangRepair(LoopPart):
             self._count_as_victim(one.uid, now + EVICTION_SECONDS + len(running) // EVICTIONS_A_SECOND)
         self._preemption.follow(found, now)
         member = min(one.former_pod for one in holds if one.former_pod)
-        message = f"Preempted by the replacement of pod {member} (reason: {found.reason})"
+        message = preempted_for_spare(member, found.reason)
         for key, same in groupby(running, key=lambda one: one.job.key):
             yield EvictionRequest(key, tuple(one.pod for one in same), message, EvictionCause(found.reason), member)
 

@@ -19,9 +19,6 @@ from dra_scheduling.victims.eviction_backoff import is_being_evicted
 from dra_scheduling.victims.promises import is_leaving
 from dra_scheduling.victims.search.trials import Trials
 
-GANG_MOVE = "for the move of"
-"""How the reason of a hold begins if `gang_moves` has made it. No promise stands behind such a hold."""
-
 
 class HeldMove(Value, frozen=True):
     """The `place` for the replacement of the pod with the UID `victim`; `until` is in seconds since 1970."""
@@ -110,20 +107,16 @@ def needless_moves(cluster: Cluster) -> list[Hold]:
     """Return the holds of moves whose victims stay after all."""
     moves = cluster.holds.of_kind(MOVE)
     running = [one for one in moves if cluster.placements.takes_room(one.id) and not is_leaving(cluster, one.id)]
-    gangs = {one.beneficiary for one in running if _is_of_gang(one) and one.former_pod is not None}
+    gangs = {one.beneficiary for one in running if one.is_gang_move and one.former_pod is not None}
     # A part of a gang's places is of no use.
     staying = {one for one in gangs if not is_being_evicted(cluster, JobKey(*one))}
-    of_gangs = (one for one in moves if one.beneficiary in staying and _is_of_gang(one)) if staying else ()
-    return [*(one for one in running if not _is_of_gang(one)), *of_gangs]
+    of_gangs = (one for one in moves if one.beneficiary in staying and one.is_gang_move) if staying else ()
+    return [*(one for one in running if not one.is_gang_move), *of_gangs]
 
 
 def is_moving(cluster: Cluster, gang: JobKey) -> bool:
     """Whether new places are held for a gang that could not be repaired where it ran."""
-    return any(map(_is_of_gang, cluster.holds.held_for(gang)))
-
-
-def _is_of_gang(hold: Hold) -> bool:
-    return hold.kind == MOVE and hold.reason.startswith(GANG_MOVE)
+    return any(one.is_gang_move for one in cluster.holds.held_for(gang))
 
 
 def _move_of(hold: Hold) -> HeldMove:

@@ -8,7 +8,7 @@ from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.holds.held_moves import needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
-from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.holds import Hold, upgraded
 from dra_scheduling.model.pods import Node
 
 
@@ -20,7 +20,7 @@ class HoldEnds(LoopPart):
         self._cluster, self._book, self._stored = cluster, cluster.holds, cluster.stored_holds
         if state is not None:
             self._book.lift(list(self._book))
-            self._book.put(*state)
+            self._book.put(*map(upgraded, state))
         self._stored.set_writing(is_writing=is_writing)
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent:

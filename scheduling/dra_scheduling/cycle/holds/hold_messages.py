@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
@@ -50,7 +50,8 @@ def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     if own := reserved.of(job.key):
         when = "at an unknown time" if own.free_at is None else f"by {time_of(own.free_at)}"
         return f"room on {in_short(own.nodes, SHOWN_NODES)} is reserved for it, and is expected to be free {when}"
-    if not job.is_gang or "reserved for " in outcome.message:
+    # The gang's own reason comes before those of the nodes.
+    if not job.is_gang or any(one.reason == NODE_RESERVED for one in outcome.reasons[: 1 + SHOWN_REASONS]):
         return ""
     pod_class = present_class(cluster, outcome.pod)
     checks = () if isinstance(pod_class, Refusal) else pod_class.checks

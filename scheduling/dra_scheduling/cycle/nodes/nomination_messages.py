@@ -1,5 +1,6 @@
 """The texts of pod conditions and Events about NodeClaims."""
 
+from enum import Enum
 from typing import TypeVar
 
 import msgspec
@@ -18,9 +19,23 @@ R = TypeVar("R", bound=Refused)
 TIED_TO_PLAN = "WaitingForPlannedPods"
 
 
+class Awaited(Enum):
+    """What a nominated pod waits for. Each value is how its message begins."""
+
+    NODE_CLAIM = "waits for NodeClaim"
+    NODES_OF_GANG = "waits until all nodes planned for"
+    TERMINATING_PODS = "waits for the pods that are being deleted on node"
+    OTHER_PODS = "waits for node"
+
+
+def stored_nomination(message: str) -> Awaited | None:
+    """Return what a pod waits for, given its stored condition; None if it is not nominated."""
+    return next((one for one in Awaited if message.startswith(f"{one.value} ")), None)
+
+
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
-    message = f"waits for NodeClaim {claim.name} ({_pool_and_types(claim)})"
+    message = f"{Awaited.NODE_CLAIM.value} {claim.name} ({_pool_and_types(claim)})"
     if answer := launch_answer(claim):
         message += f", which is not launched yet: {answer}"
     return Nominated(
@@ -35,21 +50,23 @@ def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
 
 def nominated_to_node(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that waits until terminating pods have left a node."""
-    message = f"waits for the pods that are being deleted on node {node}"
+    message = f"{Awaited.TERMINATING_PODS.value} {node}"
     wake = _events_for(pod) | ClusterEvent.NODE
     return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
 
 
 def nominated_behind_others(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that a node takes once other pods have come or gone."""
-    message = f"waits for node {node}, which takes it once planned pods are bound and terminating pods are gone"
+    message = (
+        f"{Awaited.OTHER_PODS.value} {node}, which takes it once planned pods are bound and terminating pods are gone"
+    )
     wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
     return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
 
 
 def nominated_with_gang(pod: Pod, node: str, gang: JobKey) -> Nominated:
     """Return the message for a member that has room on a node, while others of its gang wait for theirs."""
-    message = f"waits until all nodes planned for {gang} are ready"
+    message = f"{Awaited.NODES_OF_GANG.value} {gang} are ready"
     return msgspec.structs.replace(nominated_behind_others(pod, node), message=message, reasons=(_reason(message),))
 
 

@@ -1,8 +1,8 @@
 """What makes two refused jobs equal: the nodes and the search for victims give both the same answer."""
 
-import re
 from collections import Counter
 from collections.abc import Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -21,9 +21,8 @@ from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.state.gang_refusals import stored_text_of_equal
 from dra_scheduling.state.node_state import DAEMON_SET
-
-_NAMED_POD = re.compile(r"(?:(?<=\bpod )|(?<=\bpods like ))[a-z0-9]([-.a-z0-9]*[a-z0-9])?")
 
 
 def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]:
@@ -58,13 +57,13 @@ def told_to(outcome: Unschedulable, job: Job, pods: Sequence[Pod], other: tuple[
     """Return the refusal of a gang with the names of another one, which is equal to it."""
     pairs = zip(sorted(pods, key=member_rank), sorted(other[1], key=member_rank), strict=True)
     names = {own.metadata.name: new.metadata.name for own, new in pairs}
-    group = re.compile(rf"{re.escape(str(job.key))}(?![-.a-z0-9])")
-
-    def renamed(text: str) -> str:
-        return _NAMED_POD.sub(lambda one: names.get(one[0], one[0]), group.sub(lambda _: str(other[0].key), text))
-
-    reasons = tuple(replace(one, message=renamed(one.message)) for one in outcome.reasons)
-    return replace(outcome, message=renamed(outcome.message), reasons=reasons)
+    if outcome.gang is None:
+        renamed = partial(stored_text_of_equal, job=str(job.key), other=str(other[0].key), members=names)
+        reasons = tuple(replace(one, message=renamed(one.message)) for one in outcome.reasons)
+        return replace(outcome, message=renamed(outcome.message), reasons=reasons)
+    gang, (first, *of_nodes) = outcome.gang.of_equal(str(other[0].key), names), outcome.reasons
+    text, remarks = gang.text(), outcome.message[len(first.message) :]
+    return replace(outcome, message=text + remarks, reasons=(replace(first, message=text), *of_nodes), gang=gang)
 
 
 def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:

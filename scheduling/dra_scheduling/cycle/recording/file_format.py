@@ -48,6 +48,7 @@ from dra_scheduling.wire.faults import fault_of, missing_field
 FORMAT = "dra-scheduler/recording/v1"
 WORD = re.compile(r"[\w.:/+-]{0,253}")
 """What an annotation of a pod must be to be recorded: decisions read names, numbers and durations only."""
+_OF_REASON = ("reason", "message", "nodes", "asides")
 
 Json = dict[str, Any]
 LateCall = tuple[int, int]
@@ -187,7 +188,7 @@ def _condition(one: PodCondition) -> Json:
         "uid": one.pod.metadata.uid,
         "outcome": type(one).__name__,
         "message": one.message,
-        "reasons": [msgspec.to_builtins(reason) for reason in one.reasons],
+        "reasons": [{name: getattr(reason, name) for name in _OF_REASON} for reason in one.reasons],
         "wake": int(one.wake),
     }
     if isinstance(one, Nominated):

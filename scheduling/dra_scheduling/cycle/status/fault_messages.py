@@ -29,3 +29,8 @@ def fault_condition(cluster: Cluster, pods: Iterable[Pod]) -> Condition | None:
         message += f"; pod {pod.metadata.name} is not evicted: {why}"
     is_tainted = any(one.taint is not None for pod in faulty for one in faults.of(pod))
     return Condition(DEVICE_FAULT, "True", TAINTED if is_tainted else NOT_HEALTHY, message)
+
+
+def is_about_same_faults(stored: Condition, fault: Condition) -> bool:
+    """Whether a stored condition names the same faults, with or without why their pods are not evicted."""
+    return stored.message.startswith(fault.message)

@@ -29,12 +29,13 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.queues.queue_status import quantities
-from dra_scheduling.state.assignments import Nominated
+from dra_scheduling.state.assignments import Nominated, PreemptionDelay, Refused
 
 SCHEDULED, UNSCHEDULABLE = "Scheduled", "Unschedulable"
 NO_PODS, BEING_BOUND, PENDING, INCOMPLETE = "NoPods", "GangBeingBound", "Pending", "GangIncomplete"
 PASSING_REASONS = frozenset({NO_PODS, BEING_BOUND, PENDING, INCOMPLETE, "ClaimNotCreated"})
 """Every gang goes through these on its way."""
+UNDECIDED = Condition(SCHEDULED, "False", PENDING, "no decision yet")
 
 
 class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
@@ -48,6 +49,7 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     stale: Condition | None
     resources: GroupResources
     details: ReasonDetails | None = None
+    delay: PreemptionDelay | None = None
     disruption: Condition | None = None
     reached: Condition | None = None
     fault: Condition | None = None
@@ -91,16 +93,18 @@ def _report(
     pending = [pod for pod in members if not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)]
     pending = [pod for pod in pending if not cluster.placements.is_committed(pod.key)]
     completed = list(filter(has_completed, members))
-    scheduled = _progress(cluster, job, [*placed, *completed], pending) or _why_pending(cluster, pending, waiting)
+    scheduled = _progress(cluster, job, [*placed, *completed], pending)
+    why = None if scheduled else _last_outcome(pending, waiting)
     return GroupReport(
         key=job.key,
         uid=job.uid,
         placed=len(placed),
         pending=len(pending),
-        scheduled=scheduled,
+        scheduled=scheduled or _why_pending(cluster, pending, why),
         stale=None,
         resources=_resources(cluster, job, placed, pending),
-        details=reason_details(cluster, job, scheduled, pending),
+        details=None if why is None else reason_details(cluster, job, why, pending),
+        delay=why.delay if isinstance(why, Refused) else None,
         fault=fault_condition(cluster, members),
         never_ready=cluster.failed_starts.condition(job),
     )
@@ -129,21 +133,23 @@ def _progress(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequen
     return None
 
 
-def _refused(pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) -> Condition:
+def _last_outcome(pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) -> PodCondition | None:
     for pod in pending:
         outcome = waiting.get(pod.key)
-        if outcome is not None and outcome.pod.metadata.uid == pod.metadata.uid:
-            has_reason = outcome.reasons and not isinstance(outcome, Nominated)
-            reason = outcome.reasons[0].reason if has_reason else type(outcome).__name__
-            # The group exists by now, and the pod is about to be decided again.
-            if reason != NOT_CREATED:
-                return Condition(SCHEDULED, "False", reason, outcome.message)
-    return Condition(SCHEDULED, "False", PENDING, "no decision yet")
+        # With NOT_CREATED, the group exists by now, and the pod is about to be decided again.
+        if outcome is not None and outcome.pod.metadata.uid == pod.metadata.uid and _reason(outcome) != NOT_CREATED:
+            return outcome
+    return None
 
 
-def _why_pending(cluster: Cluster, pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) -> Condition:
+def _reason(outcome: PodCondition) -> str:
+    has_reason = outcome.reasons and not isinstance(outcome, Nominated)
+    return outcome.reasons[0].reason if has_reason else type(outcome).__name__
+
+
+def _why_pending(cluster: Cluster, pending: Sequence[Pod], outcome: PodCondition | None) -> Condition:
     """Prefer a failed bind to the passing reasons that members give while they back off from it."""
-    refused = _refused(pending, waiting)
+    refused = UNDECIDED if outcome is None else Condition(SCHEDULED, "False", _reason(outcome), outcome.message)
     for pod in pending if refused.reason in PASSING_REASONS else ():
         if why := cluster.placements.bind_failure(pod):
             return Condition(SCHEDULED, "False", "BindFailed", f"pod {pod.metadata.name} was not bound: {why}")
@@ -175,7 +181,7 @@ def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> P
     if not report.is_waiting:
         return PodGroupStatus(conditions, (), report.resources)
     why = condition_of(conditions, SCHEDULED) or report.scheduled
-    unschedulable = scheduling_condition(why, report.details, before.scheduling_conditions)
+    unschedulable = scheduling_condition(why, report.details, before.scheduling_conditions, report.delay)
     return PodGroupStatus(conditions, (unschedulable,), report.resources, report.line or before.line)
 
 

@@ -74,12 +74,16 @@ def line_condition(place: LinePlace) -> Condition:
     return Condition(IN_LINE, "True", RESERVED if place.reserved_nodes else UNRESERVED, "; ".join(parts))
 
 
+def read_position(stored: Condition) -> LinePlace | None:
+    """Return the position in such a condition, with the first few of its nodes; None if it cannot be read."""
+    found = _MESSAGE.fullmatch(stored.message)
+    return LinePlace(int(found[1]), found[2] or "", tuple(found[3].split(", ")) if found[3] else ()) if found else None
+
+
 def stored_place(cluster: Cluster, key: JobKey) -> LinePlace | None:
     """Return the place in a group's status. Where only the condition was stored, the first few nodes are known."""
     group = cluster.jobs.groups.get(key)
     if isinstance(group, PodGroup) and group.status.line is not None:
         return group.status.line
     condition = None if group is None else condition_of(group.status.conditions, IN_LINE)
-    if condition is None or (written := _MESSAGE.fullmatch(condition.message)) is None:
-        return None
-    return LinePlace(int(written[1]), written[2] or "", tuple(written[3].split(", ")) if written[3] else ())
+    return None if condition is None else read_position(condition)

@@ -1,5 +1,6 @@
 """The pod's requests must fit into the free resources of the host."""
 
+import re
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import ClassVar
@@ -60,3 +61,9 @@ def insufficient(name: str, wanted: int, left: int, wake: ClusterEvent) -> Refus
         found=found,
         found_text=f"{amount_text(name, found)} free at most",
     )
+
+
+def stored_shortage(message: str) -> str:
+    """Return the resource that a stored message calls insufficient; empty for any other message."""
+    found = re.match(r"Insufficient ([^\s,:]+)", message)
+    return found[1] if found else ""

@@ -78,3 +78,8 @@ def _refusal(hold: Hold, room: ReservedRoom, wake: ClusterEvent) -> Refusal:
     until = room.terms.lent_until
     lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
     return Refusal(reason=NODE_RESERVED, message=f"reserved {hold.reason}{lent}", wake=wake)
+
+
+def is_stored_reservation(message: str) -> bool:
+    """Whether a stored message is that of this rule."""
+    return message.startswith("reserved ")

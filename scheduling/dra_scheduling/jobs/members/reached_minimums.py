@@ -39,6 +39,15 @@ class ReachedMinimums(Value, frozen=True):
         message = " ".join(word for word, end in zip(words, ends, strict=True) if end <= LONGEST_MESSAGE)
         return Condition(REACHED, "True", REACHED, message)
 
+    @staticmethod
+    def read(stored: Condition) -> "ReachedMinimums":
+        """Return the minimums in a `condition`. What cannot be read is left out."""
+        words = (word.rpartition("=") for word in stored.message.split())
+        values = {"" if name == _ROOT else name: value for name, _, value in words if name}
+        completed = tuple(name for name, value in values.items() if value == _DONE)
+        numbers = {name: int(text) for name, text in values.items() if text.isdecimal() and len(text) <= _MOST_DIGITS}
+        return ReachedMinimums(dict.fromkeys(completed, 0) | numbers, completed)
+
     def applied_to(self, group: MemberGroup, replicated: Container[str]) -> MemberGroup:
         """Return the tree without what was added to it, or has completed, since the gang was whole."""
         children = tuple(self.applied_to(one, replicated) for one in group.children if one.name in self.minimums)
@@ -123,10 +132,4 @@ def _first_seen(job: Job, counts: Mapping[str, int]) -> Iterator[tuple[str, int]
 def _stored(jobs: JobIndex, job: Job) -> ReachedMinimums | None:
     group = jobs.groups.get(job.key)
     noted = None if group is None else condition_of(group.status.conditions, REACHED)
-    if noted is None:
-        return None
-    words = (word.rpartition("=") for word in noted.message.split())
-    values = {"" if name == _ROOT else name: value for name, _, value in words if name}
-    completed = tuple(name for name, value in values.items() if value == _DONE)
-    numbers = {name: int(text) for name, text in values.items() if text.isdecimal() and len(text) <= _MOST_DIGITS}
-    return ReachedMinimums(dict.fromkeys(completed, 0) | numbers, completed)
+    return None if noted is None else ReachedMinimums.read(noted)

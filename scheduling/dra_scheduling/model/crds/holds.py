@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -12,7 +14,7 @@ from dra_scheduling.model.volume_sources import Volume
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
 RESERVATION = "reservation"
 """The kinds of holds. Each has one part of the loop that makes them."""
-_BIND = "bind "
+_BIND, _GANG_MOVE = "bind ", "for the move of "
 CONTROLLER = "controller"
 """The kind of a beneficiary that is the next pod of a controller. Its name is the controller's UID."""
 LONGEST_WAIT_SECONDS = 3_600.0
@@ -108,6 +110,8 @@ class Hold(Value, frozen=True, kw_only=True):
     """The PodGroup of Kubernetes that this pod named."""
     reservation: ReservedRoom | None = None
     """It takes no room. A rule keeps other pods from what the job will need."""
+    is_gang_move: bool = False
+    """Whether it is a new place of a gang that could not be repaired where it ran. No promise stands behind it."""
 
     @property
     def key(self) -> ObjectKey:
@@ -132,6 +136,18 @@ class Hold(Value, frozen=True, kw_only=True):
 def hold_key(kind: str, id_: str, namespace: str = "") -> ObjectKey:
     """Return the key of a hold, given the namespace of its beneficiary."""
     return ObjectKey(namespace, f"{kind} {id_}")
+
+
+def gang_move_reason(gang: object, member: str) -> str:
+    """Return the `reason` of the new place of a moving gang's member."""
+    return f"{_GANG_MOVE}{gang} (pod {member})"
+
+
+def upgraded(stored: Hold) -> Hold:
+    """Return a stored hold with the field that releases before 0.7.0 have only in its reason."""
+    return (
+        replace(stored, is_gang_move=True) if stored.kind == MOVE and stored.reason.startswith(_GANG_MOVE) else stored
+    )
 
 
 def bind_hold_id(pod_uid: str, holder: str, device: DeviceID) -> str:

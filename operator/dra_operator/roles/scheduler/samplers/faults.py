@@ -6,8 +6,8 @@ from dra_operator.api.events import EventMessage, EventType, Regarding
 from dra_operator.metrics import FAULT_BRAKED_PODS, FAULTY_PODS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import fault_condition
+from dra_scheduling.model.device_faults import GuardState
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.victims.mass_fault_guard import MANY_FAULTS
 
 
 class FaultSampler:
@@ -47,7 +47,7 @@ class FaultSampler:
         self._causes[key] = {one.key for one in cluster.faults.of(pod)}
         for cause in self._causes[key]:
             FAULTY_PODS.labels(cause).inc()
-        if cluster.faults.spared.get(key, "").startswith(MANY_FAULTS):
+        if cluster.faults.guarded.get(key) is GuardState.ENGAGED:
             self._braked.add(key)
         if self._was_leading:
             self._told[key] = (pod.metadata.uid, fault.message)

@@ -97,7 +97,7 @@ def _unfinished(run: str, result: ReplayResult) -> Iterator[Block]:
     """Yield the jobs that could not finish; those that ask for the same share a row."""
     equal: dict[tuple[object, ...], list[JobOutcome]] = {}
     for one in result.unfinished:
-        equal.setdefault((one.queue, one.gpus, one.reason.replace(one.row.name, "")), []).append(one)
+        equal.setdefault((one.queue, one.gpus, one.cause), []).append(one)
     rows = [
         (
             job.row.name + (f" (+{len(others)})" if others else ""),

@@ -1,0 +1,95 @@
+"""Why a gang does not fit, as a value. Its text is made last, so an equal gang can have the same in its own names."""
+
+import re
+from collections.abc import Mapping
+from enum import StrEnum
+
+from msgspec.structs import replace
+
+from dra_scheduling.model.base import Value
+
+_NAMED_POD = re.compile(r"(?:(?<=\bpod )|(?<=\bpods like ))[a-z0-9]([-.a-z0-9]*[a-z0-9])?")
+
+
+class TriedDomain(Value, frozen=True):
+    """The topology domain in which a gang, or a `subgroup` of it, was tried."""
+
+    subgroup: str
+    level: str
+    name: str
+    has_members: bool
+
+    def text(self, known: str = "") -> str:
+        """Return the start of a sentence. The name is left out if the reader has asked for this `known` domain."""
+        owner = f"for subgroup {self.subgroup}, " if self.subgroup else ""
+        if self.has_members:
+            return f"{owner}in the {self.level} that its running pods are in ({self.name}), "
+        return f"{owner}in the {self.level}{'' if self.name == known else f' that comes closest ({self.name})'}, "
+
+
+class ObstacleKind(StrEnum):
+    """What has stopped the search."""
+
+    ROOM = "room"
+    """There is room for too few pods like the member; `detail` names the resource that runs out."""
+    BOUND = "bound"
+    """Another count proves that the gang does not fit, as `detail` says."""
+    NODES = "nodes"
+    """Every node refuses the member, as `detail` says."""
+    MEMBER = "member"
+    """The member is refused whatever the node, as `detail` says."""
+
+
+class Obstacle(Value, frozen=True):
+    """A dead end of the search. `member` is the name of a pod; there is room for `pods` of the `wanted` ones."""
+
+    kind: ObstacleKind = ObstacleKind.BOUND
+    detail: str = ""
+    member: str = ""
+    pods: int = 0
+    wanted: int = 1
+
+    def __str__(self) -> str:
+        if self.kind is not ObstacleKind.ROOM:
+            return f"pod {self.member}: {self.detail}" if self.member else self.detail
+        if self.wanted == 1:
+            return f"no node takes pod {self.member}"
+        limit = f" (limited by {self.detail})" if self.detail else ""
+        return f"there is room for {self.pods} of {self.wanted} pods like {self.member}{limit}"
+
+
+class GangRefusal(Value, frozen=True):
+    """The obstacle of a job, met with `placed` members in a `domain`. `later` members are not created yet."""
+
+    job: str
+    obstacle: Obstacle
+    domain: TriedDomain | None = None
+    placed: int = 0
+    later: int = 0
+    is_surplus: bool = False
+    gave_up: str = ""
+    """How the search has ended, if that was before it had tried everything."""
+
+    def text(self, known_domain: str = "") -> str:
+        """Return the sentence with which the message of each member begins."""
+        if self.obstacle.kind is ObstacleKind.MEMBER:
+            return f"{self.job} cannot place {self.obstacle}"
+        placed = f"with {self.placed} of its pods placed, " if self.placed > 0 else ""
+        dead_end = f"{placed}{self.domain.text(known_domain) if self.domain else ''}{self.obstacle}"
+        if self.gave_up:
+            return f"the search for {self.job} {self.gave_up}; {dead_end}"
+        verdict = f"{self.job}{' has its minimum, but the surplus' if self.is_surplus else ''} does not fit"
+        if self.later:
+            verdict += f" with the {f'{self.later} pods that are' if self.later > 1 else 'pod that is'} not created yet"
+        return f"{verdict}: {dead_end}"
+
+    def of_equal(self, job: str, members: Mapping[str, str]) -> "GangRefusal":
+        """Return the same refusal of an equal job, given its pod for each of this one's."""
+        member = self.obstacle.member
+        return replace(self, job=job, obstacle=replace(self.obstacle, member=members.get(member, member)))
+
+
+def stored_text_of_equal(text: str, job: str, other: str, members: Mapping[str, str]) -> str:
+    """Return what `of_equal` would say, where only the text is known: in recordings made before 0.7.0."""
+    text = re.sub(rf"{re.escape(job)}(?![-.a-z0-9])", lambda _: other, text)
+    return _NAMED_POD.sub(lambda one: members.get(one[0], one[0]), text)

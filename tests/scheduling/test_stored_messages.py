@@ -1,0 +1,168 @@
+"""Where only a message is stored, the module that writes it reads the same values back."""
+
+import pytest
+
+from dra_cases.gpu_clusters import cluster_of
+from dra_scheduling.allocation.refusals import NO_MATCH, NOT_ENOUGH, stored_device_reason, without_subject
+from dra_scheduling.basics.reasons import ClusterEvent, fold, one_line, read_line
+from dra_scheduling.cycle.allocate import allocate, by_steps
+from dra_scheduling.cycle.nodes import nomination_messages as messages
+from dra_scheduling.cycle.nodes.nomination_messages import Awaited, stored_nomination
+from dra_scheduling.cycle.status.queue_positions import line_condition, read_position
+from dra_scheduling.fit.plugins.node_resources_fit import insufficient, stored_shortage
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
+from dra_scheduling.jobs.staleness import part_of, stale_condition
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds import bindrequests as binds
+from dra_scheduling.model.crds.holds import MOVE, Hold, HoldSet, HoldSetSpec, gang_move_reason
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.device_faults import GuardState
+from dra_scheduling.model.eviction_events import (
+    PREEMPTED,
+    EvictionEvent,
+    preempted_by,
+    preempted_for_spare,
+    read_preemption,
+)
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain, stored_text_of_equal
+from dra_scheduling.victims.mass_fault_guard import CALMING, MassFault, stored_guard
+from dra_scheduling.wire import read_as
+
+POD = Pod(ObjectMeta(name="p", namespace="a"))
+GANG = JobKey("default", "g")
+
+
+def test_a_line_gives_back_its_reasons_and_their_nodes():
+    refusals = [insufficient(name, 2, 1, ClusterEvent.ROOM) for name in ("cpu", "cpu", "example.com/gpu")]
+    folded = fold(refusals)
+
+    found = read_line(f"{one_line(folded, 3)}; preemption: no victims")
+
+    assert found == [(one.nodes, one.message) for one in folded]
+    assert [stored_shortage(message) for _, message in found] == ["cpu", "example.com/gpu"]
+
+
+@pytest.mark.parametrize(
+    ("gpus", "reason", "short"),
+    [
+        (0, NO_MATCH, "no device matches, the node has published no ResourceSlices"),
+        (1, NOT_ENOUGH, "needs 2 matching free devices (at most 1 free)"),
+    ],
+)
+def test_a_refusal_of_devices_gives_back_its_reason(gpus, reason, short):
+    cluster = cluster_of({"nodes": {"n": {"gpus": gpus}}, "pods": {"p": {"gpus": 2}}})
+
+    (refused,) = allocate(cluster, *cluster.pending(), by_steps())[0].reasons
+
+    assert stored_device_reason(refused.message) == refused.reason == reason
+    assert without_subject(refused.message, has_one_request=True) == short
+
+
+def test_a_nomination_gives_back_what_it_awaits():
+    claim = read_as(
+        NodeClaim,
+        {
+            "metadata": {"name": "c"},
+            "spec": {"requirements": [], "nodeClassRef": {"group": "g", "kind": "K", "name": "n"}},
+        },
+    )
+    written = (
+        messages.nominated_to_nodeclaim(POD, claim),
+        messages.nominated_with_gang(POD, "n", GANG),
+        messages.nominated_to_node(POD, "n"),
+        messages.nominated_behind_others(POD, "n"),
+        messages.plan_only(POD, claim),
+    )
+
+    assert [stored_nomination(one.message) for one in written] == [*Awaited, None]
+
+
+def test_an_event_gives_back_the_preemptor_and_the_reason():
+    member = read_as(
+        Pod, {"metadata": {"name": "p", "namespace": "a"}, "spec": {"schedulingGroup": {"podGroupName": "g"}}}
+    )
+    written = (*(preempted_by(pod, "n", "Reclaim") for pod in (POD, member)), preempted_for_spare(POD.key, "Reclaim"))
+
+    found = [read_preemption(EvictionEvent(ObjectMeta(), reason=PREEMPTED, message=one)) for one in written]
+
+    assert found == [(POD.key, "Reclaim")] * 3
+
+
+def test_a_failed_bind_request_gives_back_the_victim():
+    victim = binds.Victim("a", "v", "uid")
+    spec = binds.BindRequestSpec("p", "n", promise=binds.BindPromise(reason=binds.PREEMPT))
+    status = binds.BindRequestStatus(binds.FAILED, f"{victim.refusal_prefix}403 a/b: no")
+
+    assert binds.BindRequest(ObjectMeta(), spec, status).refused_victim == (victim.key, "403 a/b: no")
+
+
+@pytest.mark.parametrize("position", [LinePlace(1), LinePlace(12, "2026-01-01T00:00:00Z", ("a", "b"))])
+def test_a_condition_gives_back_the_queue_position(position):
+    assert read_position(line_condition(position)) == position
+
+
+def test_a_condition_gives_back_the_reached_minimums():
+    reached = ReachedMinimums({"": 2, "init": 0, "composite/a": 4}, ("init",))
+
+    assert ReachedMinimums.read(reached.condition) == reached
+
+
+@pytest.mark.parametrize(
+    ("group", "pods", "part"),
+    [
+        ({"min": 2}, {"p": {}}, ""),
+        (
+            {"minGroups": 1, "subgroups": {"a": {"min": 1}, "b": {"min": 2}}},
+            {"p": {"group": "g/a"}, "q": {"group": "g/b"}},
+            "b",
+        ),
+    ],
+)
+def test_a_condition_gives_back_the_stale_subgroup(group, pods, part):
+    members = {name: {"group": "g", "runs": "n", **one} for name, one in pods.items()}
+    jobs = cluster_of({"nodes": {"n": {}}, "groups": {"g": group}, "pods": members}).jobs
+    job = jobs.get(GANG)
+
+    assert part_of(stale_condition(jobs, job, reached_minimums(jobs, job, None))) == part
+
+
+def test_a_recording_gives_back_the_state_of_the_guard():
+    written = (str(MassFault("gpu", 5, 8, 10.0)), CALMING, "no controller would replace it")
+
+    assert [stored_guard(one) for one in written] == [GuardState.ENGAGED, GuardState.CALMING, None]
+
+
+@pytest.mark.parametrize(
+    ("reason", "is_gang_move"),
+    [
+        (gang_move_reason(GANG, "m"), True),
+        ("for the move of PodGroup default/g (pod m)", True),
+        ("for the replacement of pod default/m", False),
+    ],
+)
+def test_the_hold_set_of_an_older_release_gives_back_the_move_of_a_gang(reason, is_gang_move):
+    cluster = cluster_of({"nodes": {"n": {}}})
+
+    cluster.apply(HoldSet(ObjectMeta(name="n"), HoldSetSpec((Hold(kind=MOVE, id="m", node="n", reason=reason),))))
+
+    assert [one.is_gang_move for one in cluster.holds] == [is_gang_move]
+
+
+@pytest.mark.parametrize(
+    "obstacle",
+    [
+        Obstacle(ObstacleKind.ROOM, "cpu", "g-1", 1, 3),
+        Obstacle(ObstacleKind.ROOM, member="g-1"),
+        Obstacle(ObstacleKind.NODES, "0/1 nodes fit: on 1: reserved for PodGroup default/g-1", "g-1"),
+        Obstacle(ObstacleKind.MEMBER, "queue q would exceed its gpu limit", "g-1"),
+        Obstacle(detail="there is room for 1 of 3 pods"),
+    ],
+)
+def test_the_refusal_in_an_older_recording_is_renamed_like_its_value(obstacle):
+    refusal = GangRefusal(str(GANG), obstacle, TriedDomain("", "rack", "a", has_members=False), placed=1)
+    other, members = "PodGroup default/h", {"g-1": "h-1"}
+
+    assert stored_text_of_equal(refusal.text(), str(GANG), other, members) == refusal.of_equal(other, members).text()
