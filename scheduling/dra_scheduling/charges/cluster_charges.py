@@ -26,7 +26,7 @@ from dra_scheduling.queues.device_hours import DevicesInUse
 
 
 class ClusterCharges:
-    """Implements `QueueCharges`. Every figure includes the queue's descendants, and follows an open statement."""
+    """The `QueueCharges` of a cluster. Each figure includes the queue's descendants, and follows an open statement."""
 
     def __init__(self, sources: ChargeSources, journal: Journal, gpu: DeviceResource) -> None:
         self.sources, self.gpu = sources, gpu

@@ -105,14 +105,14 @@ class JobPositions:
         return JobSortKey(queue, -priority, place is None, place or 0, fullness, age, rank, task, own)
 
     def next_pods(self, pod: Pod) -> list[Pod]:
-        """Return about the pods that are placed in this pod's turn."""
+        """Return about the pods that are placed in this pod's attempt."""
         job = self._cluster.jobs.group_of(pod)
         if job is None or (missing := self._missing_of(job)) <= 1:
             return [pod]
         return list(filter(self._cluster.is_pending, self._cluster.jobs.members(job)))[:missing]
 
     def decided(self, pod: Pod) -> None:
-        """Take note that the pod has had its turn."""
+        """Take note that the pod has had its attempt."""
         job = self._cluster.jobs.group_of(pod)
         if job is not None and self._missing.get(job.key, -1) >= 0 and not self._cluster.is_pending(pod):
             del self._missing[job.key]

@@ -18,9 +18,8 @@ from dra_scheduling.cycle.holds.forced_deletions import PodCooldown
 from dra_scheduling.cycle.holds.held_moves import HeldMove
 from dra_scheduling.cycle.nodes.disrupt import DisruptState
 from dra_scheduling.cycle.nodes.provisioner import ProvisionState
+from dra_scheduling.cycle.pending.new_eviction_rights import Shares, VictimChangeState
 from dra_scheduling.cycle.pending.pending_pods import PendingState
-from dra_scheduling.cycle.pending.share_changes import Shares
-from dra_scheduling.cycle.pending.victim_changes import VictimChangeState
 from dra_scheduling.cycle.search_policy import PausedSearch
 from dra_scheduling.devices.ledger import Charge, Holder
 from dra_scheduling.model.base import Value

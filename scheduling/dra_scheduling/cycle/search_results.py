@@ -1,4 +1,4 @@
-"""What a search in the background has found. Findings are proposals, and name pods by UID."""
+"""What a search in the background has found. Results are proposals, and name pods by UID."""
 
 from typing import Literal
 

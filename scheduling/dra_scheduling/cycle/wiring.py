@@ -31,10 +31,9 @@ from dra_scheduling.cycle.nodes.new_nodes import NewNodes
 from dra_scheduling.cycle.nodes.provisioner import Provisioner
 from dra_scheduling.cycle.part import LoopParts
 from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
+from dra_scheduling.cycle.pending.new_eviction_rights import ShareChanges, VictimChanges
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
-from dra_scheduling.cycle.pending.share_changes import ShareChanges
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
-from dra_scheduling.cycle.pending.victim_changes import VictimChanges
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState

@@ -38,7 +38,7 @@ class ClaimDevices(msgspec.Struct, frozen=True):
 
 
 class NodeHost(ResourceHost):
-    """Answers for one pod on one node after another (`visit`), within one search budget.
+    """The host for one pod on one node after another (`visit`), within one search budget.
 
     It finds out whether devices can be allocated, without building the allocation. With a change log, these answers are
     cached with the query and shared by all pods with equal claims.

@@ -44,9 +44,8 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
-from dra_scheduling.fit.ranking.domain_ranking import DomainRanking
+from dra_scheduling.fit.ranking.domain_ranking import DomainRanking, OrderedNodes
 from dra_scheduling.fit.ranking.node_ranking import Fit, Ranking, Refused
-from dra_scheduling.fit.ranking.ordered_nodes import OrderedNodes
 from dra_scheduling.fit.ranking.signature_rules import group_scores
 from dra_scheduling.fit.rule import RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
@@ -67,7 +66,7 @@ KEPT_VARIANTS = 4_096
 KEPT_SPECS = 256
 FEW_CLASSES = 4
 FEW_NODES = 64
-"""Up to so many classes, or nodes, asking every changed node costs less than sorting the nodes into kinds."""
+"""Up to so many classes, or nodes, asking every changed node costs less than grouping the nodes by signature."""
 
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -148,7 +147,7 @@ class PodClass:
         self.ordered = OrderedNodes(ranking, self.profile.order(), rulebook.view.topology.nodes.bits)
         checked = (rule for rule, _ in (*self.checks, *self.resource_checks))
         self.by_kinds = group_scores(pod, rulebook, (*checked, *scores))
-        """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
+        """The verdicts of groups of nodes; None if nodes with one signature may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
         self.kind = ""
         """What `cycle/pending/equivalence` has found its pods to be."""
@@ -206,25 +205,8 @@ class PodClassCache:
     """The pod classes seen last, the least used forgotten first; all of them once a DeviceClass changes.
 
     Their number is bounded by what they hold, not by itself: with one pod class more than are kept, each of them would
-    be forgotten just before its turn, and every pod would cost a look at every node.
+    be forgotten just before its attempt, and every pod would cost a look at every node.
     """
-
-    __slots__ = (
-        "_domain_rules",
-        "_kept_verdicts",
-        "_last",
-        "_other_signers",
-        "_period",
-        "_pod_classes",
-        "_queries",
-        "_revision",
-        "_rulebook",
-        "_signed_specs",
-        "_spec_signers",
-        "_unweighed",
-        "_variants",
-        "_variants_weight",
-    )
 
     def __init__(
         self,
@@ -247,7 +229,7 @@ class PodClassCache:
         self._revision = -1
 
     def is_mixed(self, nodes: int) -> bool:
-        """Whether so many classes take turns on so many nodes that they are better ranked by kinds of nodes."""
+        """Whether so many classes take turns on so many nodes that they are better ranked by node signatures."""
         return len(self._pod_classes) > FEW_CLASSES and nodes > FEW_NODES
 
     def class_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
@@ -275,7 +257,7 @@ class PodClassCache:
     def end_period(self, waiting: int) -> bool:
         """Forget the classes that nobody has asked for since the last call; return whether there were any.
 
-        One stays for each of so many waiting pods, whose next turn may be far off.
+        One stays for each of so many waiting pods, whose next attempt may be far off.
         """
         known, before = self._pod_classes, len(self._pod_classes)
         while len(known) > KEPT_CLASSES + waiting and next(iter(known.values())).used_in < self._period:

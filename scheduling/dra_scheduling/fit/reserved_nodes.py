@@ -75,7 +75,7 @@ class JobReservation(NamedTuple):
 
 
 class ReservedNodes:
-    """Follows the book. Until `now` is set, no pod counts as ending in time."""
+    """An index of the reservations in the book of holds. Until `now` is set, no pod counts as ending in time."""
 
     def __init__(self, book: HoldBook, charges: ClusterCharges, shares: FairShares) -> None:
         self._book, self._charges, self._shares = book, charges, shares

@@ -81,6 +81,16 @@ class RuleView(NamedTuple):
     failed_starts: FailedStarts | None = None
 
 
+class OnlyRequests:
+    """A base for rules that read only the requests and claims of a pod, which are part of its class anyway."""
+
+    signs_only_spec: ClassVar[bool] = True
+
+    def signature(self, _: Pod, _view: RuleView) -> object:
+        """Return nothing."""
+        return None
+
+
 class Rule(Generic[Prepared]):
     """One rule, named as the plugin of kube-scheduler that it stands for."""
 

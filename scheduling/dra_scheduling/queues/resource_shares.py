@@ -27,7 +27,7 @@ class _Siblings:
 
 
 class ResourceShares:
-    """Holds while the queues' terms and the usage record stay the same. `shares` is replaced, never changed."""
+    """The shares of one resource, valid while terms and usage record stay. `shares` is replaced, never changed."""
 
     def __init__(self, resource: str, tree: QueueTree, charges: QueueCharges, part: int = 0) -> None:
         """With `part`, shares are rounded to that part of a device instead of whole ones."""

@@ -1,7 +1,7 @@
-"""Spares waiting jobs the turns that would be in vain.
+"""Spares waiting jobs the attempts that would be wasted.
 
-Refused jobs that are equal wait as one set. A change wakes only the first of a set, and only if it has a chance. Once
-that one has a place or a promise, the next is ready, so a release costs about as many turns as it starts jobs.
+Refused jobs that are equal wait as one set. A change wakes only the first of a set, and only if it passes a precheck.
+Once that one has a place or a promise, the next is ready, so a release costs about as many attempts as it starts jobs.
 """
 
 from collections.abc import Iterable, Sequence
@@ -23,7 +23,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
 
 COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
-"""What `Prechecks` counts. A job that waits for none of this would have more turns in a set than alone."""
+"""What `Prechecks` counts. A job that waits for none of this would have more attempts in a set than alone."""
 FREES_ROOM = COUNTED | ClusterEvent.DOMAINS
 FEW_JOBS, EAGER_TRIES = 2, 10
 """While no more jobs wait, each change brings their messages up to date, for so many tries."""
@@ -32,15 +32,15 @@ LONGEST_SILENCE = 1_800.0
 
 
 class EqualJobs:
-    """Decides which of the jobs in the sets of the queue have a turn."""
+    """Decides which of the jobs in the sets of the queue have an attempt."""
 
     after_turn = OldAttribute("after_attempt")
 
     def __init__(self, cluster: Cluster, queue: SchedulingQueue, preemption: Preemption, *, has_plans: bool) -> None:
         self._cluster, self._queue, self._sets = cluster, queue, queue.sets
         self._has_plans = has_plans
-        self._chances = Prechecks(cluster, preemption)
-        self._to_tell: dict[EquivalenceKey, str] = {}
+        self._prechecks = Prechecks(cluster, preemption)
+        self._to_report: dict[EquivalenceKey, str] = {}
         """By set, the UID of the pod whose refusal the other jobs are to be told."""
         self._may_be_outrun = self._has_hold_ended = False
         cluster.holds.end_watchers.append(self._hold_ended)
@@ -49,7 +49,7 @@ class EqualJobs:
         """Make the first job of each set ready that the changes since the last call, or the time, may have helped."""
         self._may_be_outrun = self._has_hold_ended = False
         change, new_terms = self._sets.take_changes()
-        self._chances.begin(() if new_terms else list(self._sets))
+        self._prechecks.begin(() if new_terms else list(self._sets))
         if not self._sets:
             return
         if change:
@@ -65,10 +65,10 @@ class EqualJobs:
                 self._rouse(equal, now)
 
     def follow_holds(self, now: float) -> None:
-        """Wake the jobs that a hold kept out which the last turn has ended, before later jobs take its room."""
+        """Wake the jobs that a hold kept out which the last attempt has ended, before later jobs take its room."""
         if self._has_hold_ended:
             self._has_hold_ended = False
-            self._chances.outdate()
+            self._prechecks.outdate()
             for equal in self._sets:
                 self._rouse(equal, now)
 
@@ -92,7 +92,7 @@ class EqualJobs:
         refused = [one for one in found if type(one) is Unschedulable]
         is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
         if not is_refused:
-            self._chances.outdate()
+            self._prechecks.outdate()
             self._may_be_outrun = True
             if not self._sets:
                 return
@@ -111,13 +111,13 @@ class EqualJobs:
 
     def retold(self, conditions: Iterable[object]) -> list[Unschedulable]:
         """Return the refusals of one call as the other jobs of their sets are told them, where that is due."""
-        if not self._to_tell:
+        if not self._to_report:
             return []
         told = {one.pod.metadata.uid: one for one in conditions if isinstance(one, Unschedulable)}
-        due, self._to_tell = self._to_tell.values(), {}
-        return [each for uid in due if uid in told for each in self._told_like(told[uid], told)]
+        due, self._to_report = self._to_report.values(), {}
+        return [each for uid in due if uid in told for each in self._reported_like(told[uid], told)]
 
-    def _told_like(self, outcome: Unschedulable, told: dict[str, Unschedulable]) -> Iterable[Unschedulable]:
+    def _reported_like(self, outcome: Unschedulable, told: dict[str, Unschedulable]) -> Iterable[Unschedulable]:
         entry, job_of = self._queue.entry(outcome.pod), self._cluster.jobs.job_of
         if entry is None or entry.seat is None or (equal := self._sets.of(entry)) is None:
             return
@@ -137,15 +137,15 @@ class EqualJobs:
             return None
         seat, equal = entries[0].seat, self._sets.of(entries[0])
         if seat is not None and equal is not None and len(equal.jobs) == 1 and self._is_seated(entries, seat):
-            # It stands for nobody else. A job that joins has this one's likeness checked at its next turn.
+            # It stands for nobody else. A job that joins has this one's key checked at its next attempt.
             return seat
         job = cluster.jobs.job_of(pods[0])
-        likeness = equivalence_key_of(cluster, job, pods)
-        if likeness is None or not self._sets.has_room_for(likeness):
+        key = equivalence_key_of(cluster, job, pods)
+        if key is None or not self._sets.has_room_for(key):
             return None
         positions = JobPositions(cluster, self._queue.arrival_or_zero)
-        turn, first = min((positions.sort_key(one.pod, one.arrived), one.uid) for one in entries)
-        return SetSeat(likeness, turn, first, owners_of(job, pods))
+        sort_key, first = min((positions.sort_key(one.pod, one.arrived), one.uid) for one in entries)
+        return SetSeat(key, sort_key, first, owners_of(job, pods))
 
     def _is_seated(self, entries: Sequence[QueueEntry], seat: SetSeat) -> bool:
         """Whether these pods, and no others, have the seat."""
@@ -162,13 +162,13 @@ class EqualJobs:
         if is_news or now >= terms.told_at + pause / 2 or len(equal.jobs) == 1:
             terms.told_at, terms.reasons, terms.reserving = now, reasons, reserving
             terms.knows_holds = self._has_holds()
-            self._to_tell[equal.likeness] = outcome.pod.metadata.uid
+            self._to_report[equal.likeness] = outcome.pod.metadata.uid
         terms.is_owed_turn, terms.due = False, terms.told_at + pause
         # A NodePool that appears is to be used.
         terms.wake = outcome.wake | ClusterEvent.SUPPLY if self._has_plans else outcome.wake
 
     def _release_beneficiaries(self) -> None:
-        """Let jobs have turns of their own for which something is held since they joined a set."""
+        """Let jobs have attempts of their own for which something is held since they joined a set."""
         for hold in self._cluster.holds:
             for entry in self._sets.of_owner(hold.beneficiary):
                 if entry.seat is not None and (hold.pod is not None or not entry.seat.likeness.is_own):
@@ -178,9 +178,9 @@ class EqualJobs:
         first = equal.first
         if first[0].state is not EntryState.WAITING:
             return
-        if (chance := self._chance(equal)) is PrecheckResult.ROOM:
+        if (result := self._precheck(equal)) is PrecheckResult.ROOM:
             self._queue.rouse(first[0], now, at_once=True)
-        elif chance or equal.terms.is_owed_turn:
+        elif result or equal.terms.is_owed_turn:
             for entry in first:
                 self._queue.rouse(entry, now, at_once=False)
 
@@ -192,10 +192,10 @@ class EqualJobs:
         self._has_hold_ended = True
 
     def _is_hopeless(self, equal: WaitingSet) -> bool:
-        return not equal.terms.is_owed_turn and not self._chance(equal)
+        return not equal.terms.is_owed_turn and not self._precheck(equal)
 
-    def _chance(self, equal: WaitingSet) -> PrecheckResult:
+    def _precheck(self, equal: WaitingSet) -> PrecheckResult:
         try:
-            return self._chances.of(equal)
-        except Exception:  # noqa: BLE001  the turn meets the same defect, and reports it for this job alone
+            return self._prechecks.of(equal)
+        except Exception:  # noqa: BLE001  the attempt meets the same defect, and reports it for this job alone
             return PrecheckResult.UNSURE

@@ -1,6 +1,7 @@
-"""Gives pending jobs their turns: on the nodes first, then in a plan for new nodes.
+"""Makes an attempt for each ready job: a free place, else the promised one, else the place of victims.
 
-The queue holds pods. When a member of a gang has its turn, the other pending members are decided with it.
+The queue holds pods. When a member of a gang is taken, the other pending members are decided with it. Pods that no node
+takes are gathered for a plan of new nodes, and tried once more before it.
 """
 
 from collections.abc import Generator, Iterable, Iterator, Sequence
@@ -17,10 +18,7 @@ from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import allocate_job, other_members
 from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
-from dra_scheduling.cycle.background.attempt_search import (
-    BackgroundAttempts,
-    ForegroundSearch,
-)
+from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
 from dra_scheduling.cycle.background.plan_search import find_plan
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
@@ -80,7 +78,7 @@ class JobAttempts:
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
         self._lent = NOTHING_LENT
-        """By pod UID, the held places of the job that has its turn."""
+        """By pod UID, the held places of the job that has its attempt."""
         self._preemption, self._promises = preemption, preemption.promises
         self._background = BackgroundAttempts(cluster, pods.queue, searches, deadlines, self, self._promises.retries)
         self._releases = GroupReleases(cluster, forced, self._promises)
@@ -93,7 +91,7 @@ class JobAttempts:
         found: dict[str, Outcome] = {}
         searches, find = self._searches, cast("FindPlan", plan_in_steps)
         if searches.has_plan:
-            # They have had no turn since their plan began.
+            # They have had no attempt since their plan began.
             for one in provisioner.take_these(searches.by_key[PLAN].uids):
                 found |= {
                     pod.metadata.uid: replace(one, pod=pod)
@@ -174,12 +172,12 @@ class JobAttempts:
         for nominated in (one for order in orders for one in order.nominated):
             outcomes.pop(nominated.pod.metadata.uid, None)
             self._settle(nominated, now)
-        told = self._considered(outcomes.values(), now)
-        decisions = decided(*told, *self._equal.retold(told))
+        reported = self._considered(outcomes.values(), now)
+        decisions = decided(*reported, *self._equal.retold(reported))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
 
     def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
-        """Let the turn count towards a flood of its tenant; return the paced pods that are ready because of it."""
+        """Count the attempt towards a flood of its tenant; return the rate-limited pods that this makes ready."""
         queue = self._pods.queue
         entry = queue.entry(pod)
         if entry is None or not queue.rate_limiter.is_crowded(entry.tenant) or isinstance(outcome, Waiting):
@@ -193,18 +191,15 @@ class JobAttempts:
         return self._promises.added_to(self._releases.added_to(decisions))
 
     def _attempt(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_defer: bool = True) -> int:
-        """Add the outcomes of the pod's turn by UID, none after a defect or if it is put off; return its steps."""
+        """Add the outcomes of the pod's attempt by UID, none after a defect or if it is deferred; return its steps."""
         self._reservations.before_attempt(pod, now)
         self._reporter.allocating(pod)
         budget = attempt_budget(self._deadlines)
         try:
             others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
             pods = (pod, *others)
-            if self.cluster.holds:
-                with (
-                    lent_to(self.cluster, pods) as self._lent,
-                    passing_reservations(self.cluster, pods, self._lent.values()),
-                ):
+            if (cluster := self.cluster).holds:
+                with lent_to(cluster, pods) as self._lent, passing_reservations(cluster, pods, self._lent.values()):
                     found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
             else:
                 self._lent = NOTHING_LENT
@@ -224,10 +219,10 @@ class JobAttempts:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             outcomes[outcome.pod.metadata.uid] = with_remark(self._forced.explained(outcome), remark)
             if isinstance(outcome, Assignment):
-                # Before the next turn, so that the next in line can reserve.
+                # Before the next attempt, so that the next in line can reserve.
                 self._reservations.note(outcome, now)
         if pod.metadata.uid not in outcomes:
-            # The minimum was met without it, so it has another turn as surplus.
+            # The minimum was met without it, so it has another attempt as surplus.
             self._pods.queue.put_back((pod,), now)
         return steps
 
@@ -313,16 +308,18 @@ class JobAttempts:
         """Return what is decided about these pods; those that are to be planned for first are left out."""
         found: list[Assignment | PodCondition] = []
         for outcome in outcomes:
-            told = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
-            told = self._promises.told(outcome) or told
-            self._settle(told or outcome, now, is_told=told is not None)
+            reported = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
+            reported = self._promises.told(outcome) or reported
+            self._settle(reported or outcome, now, is_told=reported is not None)
             if isinstance(outcome, Unschedulable):
                 self.refused[outcome.pod.metadata.uid] = outcome
-            if isinstance(told, Assignment) and self.cluster.queues:
-                was_promised = told.was_promised or self._promises.is_withdrawn(told.pod)
-                told = replace(told, queue=self.cluster.jobs.queue_to_keep(told.pod), was_promised=was_promised)
-            if told is not None:
-                found.append(told)
+            if isinstance(reported, Assignment) and self.cluster.queues:
+                was_promised = reported.was_promised or self._promises.is_withdrawn(reported.pod)
+                reported = replace(
+                    reported, queue=self.cluster.jobs.queue_to_keep(reported.pod), was_promised=was_promised
+                )
+            if reported is not None:
+                found.append(reported)
         return found
 
     def _settle(self, outcome: Outcome | Nominated, now: float, *, is_told: bool = True) -> None:
@@ -347,7 +344,7 @@ class JobAttempts:
             repairs.set_blocked(key, is_blocked=isinstance(outcome, Unschedulable) and self._is_final(outcome))
 
     def _is_final(self, outcome: Unschedulable) -> bool:
-        """Whether the search for victims was neither put off nor cut short."""
+        """Whether the search for victims was neither deferred nor cut short."""
         unfinished = self._preemption.pauses.unfinished
         pods = (outcome.pod, *other_members(self.cluster, outcome.pod)) if unfinished else ()
         return not outcome.is_delayed and unfinished.isdisjoint(pod.metadata.uid for pod in pods)

@@ -1,6 +1,7 @@
-"""Tells, for a fraction of the cost of a turn, whether a refused job could start or evict by now.
+"""Finds out, for a fraction of the cost of an attempt, whether a refused job could start or evict by now.
 
-Only `PrecheckResult.NONE` is a proof. For everything else the job has a turn, which decides.
+It counts the pods that each node would take, without the rules across nodes, and then asks whether the job has a right
+to evict anybody. Only `PrecheckResult.NONE` is a proof. For everything else the job has an attempt, which decides.
 """
 
 from collections.abc import Collection, Hashable
@@ -31,7 +32,7 @@ NO_MORE = QueueSums()
 
 
 class PrecheckResult(IntEnum):
-    """What a turn would bring."""
+    """What an attempt would bring."""
 
     NONE = 0
     UNSURE = 1
@@ -51,7 +52,7 @@ class _Ask(NamedTuple):
 
 
 class Prechecks:
-    """Answers for the first jobs of sets. Sets that differ only in part share that part of the answer."""
+    """The prechecks for the first jobs of sets. Sets that differ only in part share that part of the answer."""
 
     def __init__(self, cluster: Cluster, preemption: Preemption) -> None:
         self._cluster, self._preemption = cluster, preemption
@@ -73,9 +74,9 @@ class Prechecks:
         self._rights.clear()
 
     def of(self, equal: WaitingSet) -> PrecheckResult:
-        """Return the chance of the first job of a set."""
-        likeness = equal.likeness
-        shape = likeness.pods, likeness.terms
+        """Return the result for the first job of a set."""
+        key = equal.likeness
+        shape = key.pods, key.terms
         if self._room.get(shape) is PrecheckResult.NONE and self._rights.get(shape) is False:
             return PrecheckResult.NONE
         ask = self._ask(equal)
@@ -85,8 +86,8 @@ class Prechecks:
         if shape not in self._room:
             with self._cluster.reservations.waived():
                 self._room[shape] = self._room_for(equal, ask, ()) if is_within else PrecheckResult.NONE
-        if self._room[shape] and (chance := self._beside_reservations(equal, ask, self._room[shape])):
-            return chance
+        if self._room[shape] and (result := self._beside_reservations(equal, ask, self._room[shape])):
+            return result
         if shape not in self._rights:
             preemptor = ask.preemptor if is_within else replace(ask.preemptor, is_over_limit=True)
             self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)

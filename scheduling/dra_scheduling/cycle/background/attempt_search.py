@@ -1,4 +1,8 @@
-"""The searches of one turn: short ones in the loop, long ones by way of the background."""
+"""The searches of one attempt: short ones in the loop, long ones by way of the background.
+
+An attempt that exceeds the foreground time limit is given up, and repeated in full on a snapshot. Meanwhile jobs that
+rank behind it are kept from the nodes that it may need. Its next attempt checks the result instead of searching.
+"""
 
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
@@ -50,11 +54,11 @@ Decided = tuple[Sequence[Outcome], int]
 
 
 class ForegroundSearch(PlaceSearch):
-    """Raises `TooLongError` unless a search ends before it `is_long`, or the job's `finding` still holds."""
+    """A search in the loop. It raises `TooLongError` once it `is_long`, unless the background's `finding` holds."""
 
     def __init__(self, is_long: IsLate, finding: BackgroundResult | None = None, *, is_hard: bool = False) -> None:
         """For a job that `is_hard`, no search for victims is begun."""
-        self._ask, self._finding, self._is_hard = is_long, finding, is_hard
+        self._ask, self._result, self._is_hard = is_long, finding, is_hard
         self._was_long = False
         self._is_thorough = bool(finding and finding.victims and finding.victims.places and not finding.refusals)
         """Whether the job may fit without the victims by now. Another copy would again miss what is freed meanwhile."""
@@ -62,7 +66,7 @@ class ForegroundSearch(PlaceSearch):
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return what the nodes say to the pod, and the steps."""
-        found = self._finding
+        found = self._result
         if found is not None and found.places:
             outer = cluster.open_statement
             with cluster.statement() if outer is None else nullcontext(outer) as trial:
@@ -78,7 +82,7 @@ class ForegroundSearch(PlaceSearch):
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
     ) -> JobPlacement:
         """Return the places of a gang's next step, or the refusals."""
-        places = () if self._finding is None else self._finding.places
+        places = () if self._result is None else self._result.places
         if places and (placed := checked_places(cluster, trial, places, pods)):
             return JobPlacement(assignments=placed)
         # Where a few places were lost meanwhile, the others are a good start.
@@ -97,10 +101,10 @@ class ForegroundSearch(PlaceSearch):
         settings: EvictionSettings,
         now: float,
         turn: SearchAttempt,
-        is_late: IsLate,  # noqa: ARG002  the patience ends first
+        is_late: IsLate,  # noqa: ARG002  the foreground time limit ends first
     ) -> SearchResult:
         """Return what the function of that name returns."""
-        known = None if self._finding is None else self._finding.victims
+        known = None if self._result is None else self._result.victims
         if known is not None and (result := checked_victims(occupants, preemptor, known, now)) is not None:
             self.has_used_finding = True
             return result
@@ -124,10 +128,10 @@ class ForegroundSearch(PlaceSearch):
 
     def _refusals(self, pods: Sequence[Pod], *, fits: bool) -> JobPlacement:
         """Return the refusals that were found in the background, unless a search that was cut short says it `fits`."""
-        if fits or self._finding is None or not self._finding.refusals:
+        if fits or self._result is None or not self._result.refusals:
             raise TooLongError
         self.has_used_finding = True
-        return JobPlacement(refusals=refusals_of(self._finding.refusals, pods))
+        return JobPlacement(refusals=refusals_of(self._result.refusals, pods))
 
 
 class Attempts(Protocol):
@@ -237,7 +241,7 @@ def search_in_full(
 def current_result(
     cluster: Cluster, own: LongSearch | None, pods: Sequence[Pod], hints: HintsOf
 ) -> BackgroundResult | None:
-    """Return the finding of a search unless the job has changed since, without the refusals that must not count."""
+    """Return the result of a search unless the job has changed since, without the refusals that must not count."""
     if own is None or (found := own.finding) is None:
         return None
     if found.basis != job_basis(cluster, pods, hints, places_in(found)):
@@ -267,7 +271,7 @@ def would_overtake(
         if uid in other.uids or not members or isinstance(wanted := present_class(cluster, members[-1]), Refusal):
             continue
         if other.stale:
-            # It has lost one finding to other pods already.
+            # It has lost one result to other pods already.
             is_behind = job.priority <= other.priority and other.number > 0
         elif wanted.has_devices and not own.has_devices:
             is_behind = False

@@ -1,6 +1,6 @@
-"""Turns the results of searches into findings, and findings back into results for the cluster as it is by now.
+"""Turns what a search has found into a `BackgroundResult`, and that back into decisions for the cluster as it is now.
 
-A finding only says where to look. Every place is asked of the rules again, so a stale one cannot give a device twice.
+A result only says where to look. Every place is asked of the rules again, so a stale one cannot give a device twice.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -79,7 +79,7 @@ def as_refusals(outcomes: Iterable[Outcome]) -> tuple[FoundRefusal, ...]:
 
 
 def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult) -> FoundVictims:
-    """Return the result of a search for victims as a finding."""
+    """Return the result of a search for victims in the form that leaves the background."""
     if (found := result.victims) is None:
         retry_at = result.retry_at if result.retry_at < inf else None
         return FoundVictims(
@@ -158,13 +158,13 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
         # A member may fit elsewhere by now, without its victims.
         return None
     changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
-    doubtful = [unit for unit in units if _is_doubtful(unit, bounds, changed)]
+    suspects = [unit for unit in units if _may_be_needless(unit, bounds, changed)]
     moves: dict[str, Assignment] = {}
     with cluster.statement() as statement:
         trials = Trials(cluster, statement, preemptor.pods, SearchBudget())
         trials.evict_only(pods)
         assignments = checked_places(cluster, statement, found.places, preemptor.pods)
-        if not assignments or any(_can_spare(trials, unit, units, assignments) for unit in doubtful):
+        if not assignments or any(_can_spare(trials, unit, units, assignments) for unit in suspects):
             return None
         if found.reason == CONSOLIDATE:
             moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
@@ -223,7 +223,7 @@ def _bounds(occupants: Occupants, preemptor: Preemptor, node: str, units: Iterab
     return bounds
 
 
-def _is_doubtful(unit: Unit, bounds: Iterable[RoomBound], changed: set[str]) -> bool:
+def _may_be_needless(unit: Unit, bounds: Iterable[RoomBound], changed: set[str]) -> bool:
     """Whether pods may have left the unit's nodes, and counting does not prove that it is still needed."""
     if unit.tier == FREE or changed.isdisjoint(one.node for one in unit.occupants):
         return False

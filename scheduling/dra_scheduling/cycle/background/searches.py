@@ -30,7 +30,7 @@ MOST_REMEMBERED = 1_000
 
 
 class TooLongError(Exception):
-    """A search has used up the loop's patience. It has left nothing behind."""
+    """A search has used up the foreground time limit. It has left nothing behind."""
 
 
 class Background(Protocol):
@@ -41,7 +41,7 @@ class Background(Protocol):
 
 
 class NoBackground:
-    """For a replay, whose recording has the findings."""
+    """For a replay, whose recording has the results."""
 
     def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
         """Do nothing."""
@@ -59,20 +59,20 @@ class LongSearch(msgspec.Struct, kw_only=True):
     tenant: str
     rank: ShareRank
     is_repeated: bool
-    """Whether the job's last long search was in vain. Other jobs have passed it since, and still do."""
+    """Whether the job's last long search was wasted. Other jobs have passed it since, and still do."""
     number: int = 0
     has_ended: bool = False
     was_called: bool = False
-    """Whether its pods were given the turn in which it starts, or in which its finding is used."""
+    """Whether its pods were given the attempt in which it starts, or in which its result is used."""
     finding: BackgroundResult | None = None
     stale: int = 0
-    """How many of its findings were of no use."""
+    """How many of its results were of no use."""
     missed: ClusterEvent = ClusterEvent.NOTHING
     """What has changed since its snapshot."""
 
     @property
     def is_last(self) -> bool:
-        """Whether the loop searches by itself if this finding is of no use either."""
+        """Whether the loop searches by itself if this result is of no use either."""
         return self.stale + 1 >= MOST_ATTEMPTS
 
 
@@ -86,7 +86,7 @@ class BackgroundState(Value, frozen=True, kw_only=True):
 
 
 def search_key(cluster: Cluster, pods: Sequence[Pod]) -> str:
-    """Return what tells the search for the pods of one turn from others."""
+    """Return what tells the search for the pods of one attempt from others."""
     return "/".join(cluster.jobs.job_of(pods[0]).key) if pods[1:] else pods[0].metadata.uid
 
 
@@ -110,7 +110,7 @@ class BackgroundSearches(LoopPart):
         self._started = state.started
         self._behind = dict.fromkeys(state.behind)
         """The UIDs of the pods that must not pass a job which searches."""
-        self._in_vain = dict.fromkeys(state.in_vain)
+        self._wasted = dict.fromkeys(state.in_vain)
         self._running = {key: one for key, one in self.by_key.items() if one.number}
         self._planned = frozenset(self.by_key[PLAN].uids if PLAN in self.by_key else ())
         queue.wake_watchers.append(self._note)
@@ -118,11 +118,11 @@ class BackgroundSearches(LoopPart):
     def saved(self) -> Mapping[str, object]:
         """Return the searches and who waits for them."""
         searches = tuple((key, copy(one)) for key, one in self.by_key.items())
-        behind, in_vain = tuple(self._behind), tuple(self._in_vain)
+        behind, in_vain = tuple(self._behind), tuple(self._wasted)
         return {"background": BackgroundState(searches=searches, started=self._started, behind=behind, in_vain=in_vain)}
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
-        """Give a job its turn once its search has ended. Findings do not outlast a change of leadership."""
+        """Give a job its attempt once its search has ended. Results do not outlast a change of leadership."""
         if isinstance(event, LeadershipChanged):
             for key in list(self.by_key):
                 self.keep_behind(self._queue.pods_of(self.by_key[key].uids))
@@ -135,13 +135,13 @@ class BackgroundSearches(LoopPart):
                     self._queue.resume(one.uids if key != PLAN else ())
 
     def update(self, now: float) -> None:  # noqa: ARG002  part of the protocol
-        """Give the next job its turn, in which it starts its search; forget those that no longer wait for one."""
+        """Give the next job its attempt, in which it starts its search; forget those that no longer wait for one."""
         while (key := self._next_key()) is not None:
             one = self.by_key[key]
             if self._is_ready(one) or (not one.was_called and self._queue.resume(one.uids)):
                 one.was_called = True
                 return
-            # Its pods are gone, or have had their turn as another job.
+            # Its pods are gone, or have had their attempt as another job.
             self.keep_behind(self._queue.pods_of(one.uids))
             self.end(key)
 
@@ -166,14 +166,14 @@ class BackgroundSearches(LoopPart):
         return self.is_planning and self.by_key[PLAN].has_ended
 
     def is_blocked(self, key: str, pod: Pod) -> bool:
-        """Whether a turn has to wait for a search: the job's own, an earlier job's, or a plan with the pod."""
+        """Whether an attempt has to wait for a search: the job's own, an earlier job's, or a plan with the pod."""
         if self.is_planning and pod.metadata.uid in self._planned:
             return True
         own = self.by_key.get(key)
         return own is not None and not own.has_ended and bool(self._running)
 
     def part_for(self, key: str, pods: Sequence[Pod]) -> float:
-        """Return the part of the patience that a turn of these pods gets."""
+        """Return the part of the foreground time limit that an attempt of these pods gets."""
         return foreground_part(key, pods, self.by_key)
 
     def has_twins(self, pods: Sequence[Pod]) -> bool:
@@ -194,7 +194,7 @@ class BackgroundSearches(LoopPart):
             queue=job.queue,
             tenant="" if entry is None else entry.tenant,
             rank=cluster.reservations.rank_of(job, pods[0]),
-            is_repeated=key in self._in_vain,
+            is_repeated=key in self._wasted,
             stale=0 if before is None else before.stale + before.has_ended,
         )
         if key == PLAN:
@@ -205,7 +205,7 @@ class BackgroundSearches(LoopPart):
             self._background.start(own.number, search)
 
     def keep_behind(self, pods: Iterable[Pod]) -> None:
-        """Give these pods their turn when a search is over."""
+        """Give these pods their attempt when a search is over."""
         self._behind.update(dict.fromkeys(pod.metadata.uid for pod in pods))
 
     def end(self, key: str, *, is_in_vain: bool = False) -> None:
@@ -217,11 +217,11 @@ class BackgroundSearches(LoopPart):
             # Its other searches go to the end of the line.
             for other in [other for other, one in self.by_key.items() if one.tenant == ended.tenant]:
                 self.by_key[other] = self.by_key.pop(other)
-        self._in_vain.pop(key, None)
+        self._wasted.pop(key, None)
         if is_in_vain:
-            self._in_vain[key] = None
-            if len(self._in_vain) > MOST_REMEMBERED:
-                del self._in_vain[next(iter(self._in_vain))]
+            self._wasted[key] = None
+            if len(self._wasted) > MOST_REMEMBERED:
+                del self._wasted[next(iter(self._wasted))]
         behind, self._behind = self._behind, {}
         self._queue.resume(behind)
 
@@ -229,9 +229,9 @@ class BackgroundSearches(LoopPart):
         return any(self._queue.state_of(uid) is EntryState.READY for uid in one.uids)
 
     def _next_key(self) -> str | None:
-        """Return the job that is due a turn: that with a finding, else the most important one that waits.
+        """Return the job that is due an attempt: that with a result, else the most important one that waits.
 
-        Searches that are repeated, and those of floods, only have a turn at the head of the line. They may never end.
+        Searches that are repeated, and those of floods, are only tried at the head of the line. They may never end.
         """
         for key, one in self._running.items():
             if key != PLAN:

@@ -1,11 +1,13 @@
 """Reserves room for jobs that have waited long, as in EASY backfilling. Nobody is evicted for a reservation.
 
-After each change that matters, the first job of each line is reviewed: it gets the room that will be free soonest.
-A reservation that no review renews ends, so none can leak.
+Overdue jobs wait in one line for each queue and kind of hardware. After each change that matters, the first job of each
+line is reviewed: it gets a hold on each node of the room that will be free soonest. Jobs that end before then may still
+use that room (`fit/reserved_nodes.py`). A reservation that no review renews ends, so none can leak.
 """
 
 import heapq
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from enum import Enum, auto
 from itertools import count
 from math import inf
@@ -17,20 +19,21 @@ from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.holds.overdue_jobs import OverdueLines, RefusedPod
-from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import COOLDOWN, ReservationTerms
+from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, Beneficiary, Hold, ReservationTerms, ReservedRoom
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
-from dra_scheduling.state.assignments import Nominated, Outcome, OutOfBudget, Unschedulable
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
+from dra_scheduling.state.node_state import charge_of
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTimes
@@ -106,11 +109,11 @@ class Reservations(LoopPart):
         self._lines = OverdueLines(cluster, seconds, state.refused)
         self._jobs = {one.job: one for one in state.jobs}
         self._staying = frozenset(state.staying)
-        """The UIDs of the pods that a reservation has awaited in vain."""
+        """The UIDs of the pods that a reservation has awaited for too long."""
         self._called = dict(state.called)
-        """By UID, the pods that were given a turn because their room seems free, and whether they were refused.
+        """By UID, the pods that were given an attempt because their room seems free, and whether they were refused.
 
-        Each gets one such turn, or the refusals of two jobs would have each other reviewed without end.
+        Each gets one such attempt, or the refusals of two jobs would have each other reviewed without end.
         """
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
@@ -313,7 +316,7 @@ class Reservations(LoopPart):
         if not is_free:
             self._called.pop(first.uid, None)
         elif not self._called.get(first.uid):
-            # Its turn costs less than a trial, and usually ends the matter.
+            # Its attempt costs less than a trial, and usually ends the matter.
             self._call(first.uid, pod, current.now)
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
         if known and known.counted == best.pods and has_quota and not is_free:
@@ -352,7 +355,7 @@ class Reservations(LoopPart):
         return start + max(STALL_SECONDS, job.progress - first.since)
 
     def _give_up_on_pods(self, job: ReservingJob, first: RefusedPod, now: float) -> _Review | None:
-        """Count the awaited pods as staying once the patience with them has run out."""
+        """Count the awaited pods as staying once they have stalled for too long."""
         if now < self._lapses_at(job, first):
             return None
         rooms = filter(None, (one.reservation for one in self._reserved.holds_of(job.job)))
@@ -410,3 +413,43 @@ class Reservations(LoopPart):
         for key in sorted(keys):
             self._jobs.pop(key, None)
             self._book.end(*self._reserved.holds_of(key))
+
+
+def holds_for(key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold]) -> Iterator[Hold]:
+    """Yield a hold for each node. Without assignments, the job takes what it took `before`."""
+    placed: dict[str, list[Assignment]] = {}
+    for one in room.assignments:
+        placed.setdefault(one.node, []).append(one)
+    for node, ends in room.awaited.items():
+        awaited = tuple(sorted(one.occupant.uid for one in ends))
+        old = before[node].reservation if node in before else None
+        if old is not None and set(awaited) <= set(old.awaited) and old.terms == terms:
+            # The end of a pod is not worth a write.
+            awaited = old.awaited
+        taken = _taken_by(placed[node], terms) if node in placed or old is None else old
+        reserved = replace(taken, terms=terms, awaited=awaited)
+        yield Hold(
+            kind=RESERVATION,
+            id=node,
+            node=node,
+            reason=f"for {key}",
+            beneficiary=Beneficiary(*key),
+            reservation=reserved,
+        )
+
+
+def _taken_by(assignments: Sequence[Assignment], terms: ReservationTerms) -> ReservedRoom:
+    charges = [charge_of(one.pod, one.of_node) for one in assignments]
+    results = (each for one in assignments for found in allocations_of(one) for each in found.devices.results)
+    return ReservedRoom(
+        terms=terms,
+        amounts=dict(sum((Counter(one.amounts) for one in charges), Counter[str]())),
+        pools=tuple(sorted({f"{one.driver}/{one.pool}" for one in results})),
+        has_ports=any(one.ports for one in charges),
+    )
+
+
+def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:
+    """Whether a job that was kept out may pass now."""
+    is_later = (terms.lent_until or 0.0) > (before.lent_until or 0.0)
+    return is_later or (terms.priority, terms.queue, terms.demand) != (before.priority, before.queue, before.demand)

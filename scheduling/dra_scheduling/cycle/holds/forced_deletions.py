@@ -50,8 +50,6 @@ _ByNode = tuple[dict[str, PodCooldown], dict[str, ClusterEvent]]
 class CooldownHolds(LoopPart):
     """Makes the holds of pods in cool-down. Methods that change them return which pods should be tried again."""
 
-    __slots__ = ("_book", "_by_node", "_cluster", "_seconds")
-
     def __init__(self, cluster: Cluster, seconds: float, state: tuple[PodCooldown, ...] = ()) -> None:
         self._cluster, self._book = cluster, cluster.holds
         self._seconds = seconds
@@ -210,8 +208,6 @@ class CooldownHolds(LoopPart):
 
 class ForcedDeletions(CooldownHolds):
     """Cool-downs with their own clock, for a cluster without a loop. In a loop, `HoldEnds` ends them."""
-
-    __slots__ = ()
 
     def advance(self, now: float) -> ClusterEvent:
         """Free the devices whose cool-down is over, with all other holds whose time is up."""

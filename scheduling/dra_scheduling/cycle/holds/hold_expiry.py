@@ -13,7 +13,7 @@ from dra_scheduling.model.pods import Node
 
 
 class HoldEnds(LoopPart):
-    """Comes last among the parts, so that it wakes pods for the holds that the others have ended."""
+    """Ends holds, and wakes pods for them. It comes last among the parts, since the others end holds too."""
 
     def __init__(self, cluster: Cluster, state: Iterable[Hold] | None = None, *, is_writing: bool = False) -> None:
         """With a `state`, the holds are these rather than those of the HoldSets, which may be behind."""

@@ -1,4 +1,4 @@
-"""Lends held places to their beneficiaries for a turn. Each pod that gets a place uses up one of them.
+"""Lends held places to their beneficiaries for an attempt. Each pod that gets a place uses up one of them.
 
 A pod is lent one place, not all of its group's: it could take a part of two, and leave the rest of neither usable.
 """
@@ -27,7 +27,7 @@ class _Place(NamedTuple):
     subgroup: str | None
 
 
-_LIKENESSES: tuple[Callable[[_Place], Hashable], ...] = (
+_MATCH_KEYS: tuple[Callable[[_Place], Hashable], ...] = (
     lambda one: (one.beneficiary, one.subgroup, one.pod.metadata.name),
     lambda one: (one.beneficiary, one.subgroup, pod_requests(one.pod), one.pod.spec.resource_claims),
     lambda one: (one.beneficiary, one.subgroup),
@@ -64,16 +64,16 @@ def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
 
 def _match(pods: Sequence[_Place], held: Sequence[tuple[_Place, Hold]], found: dict[str, Hold]) -> None:
     """Add to `found` a hold for each pod that has none, as far as there are equal ones."""
-    for likeness in _LIKENESSES:
+    for match_key in _MATCH_KEYS:
         if len(found) in {len(pods), len(held)}:
             return
         taken = {one.key for one in found.values()}
         free: dict[Hashable, list[Hold]] = {}
         for place, one in reversed(held):
             if one.key not in taken:
-                free.setdefault(likeness(place), []).append(one)
+                free.setdefault(match_key(place), []).append(one)
         for place in pods:
-            if place.pod.metadata.uid not in found and (alike := free.get(likeness(place))):
+            if place.pod.metadata.uid not in found and (alike := free.get(match_key(place))):
                 found[place.pod.metadata.uid] = alike.pop()
 
 
@@ -81,7 +81,7 @@ def _match(pods: Sequence[_Place], held: Sequence[tuple[_Place, Hold]], found: d
 def lent_to(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[Mapping[str, Hold]]:
     """Let the places that are held for the pods of one job be free within the block; yield them by pod UID."""
     job = cluster.jobs.group_of(pods[0]) if cluster.holds else None
-    # Nothing is tried before the whole minimum exists, and a large gang has many turns until then.
+    # Nothing is tried before the whole minimum exists, and a large gang has many attempts until then.
     is_incomplete = job is not None and job.is_gang and job.root.lacking(cluster.jobs.tally(job).counts) > len(pods)
     lent = NOTHING_LENT if is_incomplete else places_for(cluster, pods)
     cluster.holds.lift(lent.values())
@@ -142,8 +142,8 @@ def _most_alike(cluster: Cluster, holds: Sequence[Hold], place: Assignment) -> H
     devices = {device for one in allocations_of(place) for device in held_by("", one).everything}
     leaf = cluster.jobs.leaf_of(cluster.jobs.job_of(place.pod), place.pod)
 
-    def likeness(hold: Hold) -> tuple[int, bool]:
+    def match_key(hold: Hold) -> tuple[int, bool]:
         held = (device for one in hold.allocations.values() for device in held_by("", one).everything)
         return len(devices.intersection(held)), hold.subgroup == leaf
 
-    return max(holds, key=likeness)
+    return max(holds, key=match_key)

@@ -22,7 +22,7 @@ SPARE_ENTRIES = 100
 
 
 class RefusedPod(Value, frozen=True, kw_only=True):
-    """A pod that no node has taken `since` then. It joins a line at `due`, and has a `turn` while it is in one."""
+    """A pod that no node has taken `since` then. It joins a line at `due`, and has a sort key (`turn`) there."""
 
     pod: ObjectKey
     uid: str
@@ -34,7 +34,7 @@ class RefusedPod(Value, frozen=True, kw_only=True):
 
 
 class OverdueLines:
-    """Heaps with outdated entries, which are skipped. All work is in proportion to the pods that change."""
+    """The refused pods, in a heap for each line. All work is in proportion to the pods that change."""
 
     def __init__(self, cluster: Cluster, seconds: float, state: Iterable[RefusedPod] = ()) -> None:
         self._cluster, self._seconds = cluster, seconds

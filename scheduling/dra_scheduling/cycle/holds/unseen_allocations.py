@@ -19,9 +19,7 @@ from dra_scheduling.state.claim_book import Intent
 
 
 class UnseenAllocations(LoopPart):
-    """Makes and ends these holds. `CooldownHolds` saves them with its own."""
-
-    __slots__ = ("_book", "_cluster", "_dropped", "_in_flight", "_over", "_seconds", "_unanswered")
+    """The cool-downs of decisions whose claims were not seen allocated. `CooldownHolds` saves them with its own."""
 
     def __init__(self, cluster: Cluster, seconds: float, in_flight: Container[str], state: SchedulerState) -> None:
         """`in_flight` is a live view of the UIDs of the pods whose decisions are being written."""

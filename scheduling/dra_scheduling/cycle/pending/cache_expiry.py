@@ -6,7 +6,7 @@ from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 
 
 class CacheExpiry(LoopPart):
-    """Periods begin at multiples of `seconds`, so a replay forgets the same at the same time without any state."""
+    """The expiry of caches. Periods begin at multiples of `seconds`, so a replay forgets the same without a state."""
 
     def __init__(self, cluster: Cluster, queue: SchedulingQueue, seconds: float) -> None:
         self._cluster, self._queue, self._seconds = cluster, queue, seconds

@@ -17,7 +17,7 @@ from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import ServingOrder
 
 EARLY_REFUSALS = 20
-"""After so many pods were tried ahead of their time in vain, a call tries no more of them."""
+"""After so many pods were tried ahead of their time and refused, a call tries no more of them."""
 
 _Heap = list[tuple[JobSortKey, int, QueueEntry]]
 
@@ -59,13 +59,13 @@ class JobOrder:
         self._steady.clear()
         self._sort_in(now)
         for heap in self._heaps_in_order(decided):
-            turn, _, entry = heapq.heappop(heap)
+            sort_key, _, entry = heapq.heappop(heap)
             is_early = entry.state is EntryState.WAITING
             yield from self._queue.take_waiting((entry.pod.metadata.uid,))
             self._positions.decided(entry.pod)
             self._sort_in(now)
             if is_early and self._cluster.is_pending(entry.pod):
-                self._refused_early.add(turn.queue)
+                self._refused_early.add(sort_key.queue)
             else:
                 limit -= 1
             if limit <= 0 or not self._queue.ready:
@@ -90,12 +90,12 @@ class JobOrder:
         for entry in self._queue.hand_over(now):
             self._push(entry, entry.job_turn or self._positions.sort_key(entry.pod, entry.arrived))
 
-    def _push(self, entry: QueueEntry, turn: JobSortKey) -> None:
-        entry.job_turn = turn
-        self._touched.add(turn.queue)
+    def _push(self, entry: QueueEntry, sort_key: JobSortKey) -> None:
+        entry.job_turn = sort_key
+        self._touched.add(sort_key.queue)
         heaps = self._ready if entry.state is EntryState.READY else self._delayed
-        heap = heaps.setdefault(turn.queue, [])
-        heapq.heappush(heap, (turn, entry.ticket, entry))
+        heap = heaps.setdefault(sort_key.queue, [])
+        heapq.heappush(heap, (sort_key, entry.ticket, entry))
         if len(heap) > 2 * len(self._queue):
             heap[:] = sorted(one for one in heap if self._queue.is_current(one[1], one[2].pod.metadata.uid))
 
@@ -145,13 +145,13 @@ class JobOrder:
         """Return a queue's heap once its first pod is still to be decided, and still belongs there."""
         heap = heaps.get(queue, [])
         while heap:
-            turn, ticket, entry = heap[0]
+            sort_key, ticket, entry = heap[0]
             uid = entry.pod.metadata.uid
             is_open = self._queue.is_current(ticket, uid) and uid not in decided
             if is_open and ticket in self._steady:
                 return heap
             current = self._positions.sort_key(entry.pod, entry.arrived) if is_open else None
-            if current == turn:
+            if current == sort_key:
                 if self._cluster.jobs.group_of(entry.pod) is None:
                     self._steady.add(ticket)
                 return heap

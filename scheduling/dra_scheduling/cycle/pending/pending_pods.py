@@ -67,7 +67,7 @@ class PendingPods(LoopPart):
         return {"pending": self.state}
 
     def next_time(self) -> float | None:
-        """Return when the next pod has a turn."""
+        """Return when the next pod has an attempt."""
         return self.queue.next_time()
 
     def before_change(self, change: ObservedChange) -> None:

@@ -40,7 +40,7 @@ NO_FAILURES = BindFailures()
 
 
 class EquivalenceKey(NamedTuple):
-    """Digests of what equal jobs have in common. `is_own` if only pods of one job can have it."""
+    """A key that is the same for equal jobs, made of digests. `is_own` if only pods of one job can have it."""
 
     pods: str
     terms: str
@@ -58,7 +58,7 @@ class SetSeat(NamedTuple):
 
 
 class SetTerms(msgspec.Struct, kw_only=True):
-    """What a set of equal jobs was last refused for, when all of them were told, and when the first is `due` a turn."""
+    """The last refusal of a set of equal jobs, when it was reported to all, and when the first is `due` again."""
 
     wake: ClusterEvent = ClusterEvent.NOTHING
     reasons: tuple[str, ...] = ()
@@ -96,7 +96,7 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     """What lies in a heap counts only while it carries the entry's present ticket."""
     seat: SetSeat | None = None
     tenant: str = ""
-    """Its queue or namespace; empty for a pod that is never paced."""
+    """Its queue or namespace; empty for a pod that is never rate limited."""
     priority: int = 0
     """That of its job."""
 

@@ -70,23 +70,6 @@ class SchedulingQueue:
     pace = OldAttribute("rate_limit")
     pacing = OldAttribute("rate_limiter")
 
-    __slots__ = (
-        "_by_claim",
-        "_by_node_claim",
-        "_by_wake",
-        "_counts",
-        "_delayed",
-        "_entries",
-        "_failures",
-        "_ready",
-        "_tickets",
-        "_timers",
-        "rate_limiter",
-        "sets",
-        "touched_queues",
-        "wake_watchers",
-    )
-
     def __init__(self, state: QueueState = QueueState()) -> None:  # noqa: B008  it is frozen
         self._entries: dict[str, QueueEntry] = {}
         self._failures = dict(state.failures)
@@ -166,14 +149,14 @@ class SchedulingQueue:
         self._make_ready(uid, entry, now)
 
     def assign(self, entry: QueueEntry, tenant: str, priority: int) -> None:
-        """Set the tenant of a pod that is not paced, and the priority of its job."""
+        """Set the tenant of a pod that is not rate limited, and the priority of its job."""
         if tenant != entry.tenant:
             self.rate_limiter.count(entry.tenant, -1)
             self.rate_limiter.count(tenant, 1)
         entry.tenant, entry.priority = tenant, priority
 
     def admit_limited(self, now: float) -> list[QueueEntry]:
-        """Make the paced pods ready whose time has come, and return them."""
+        """Make the rate-limited pods ready whose time has come, and return them."""
         if self.rate_limiter.is_idle:
             return []
         self._ring(now)
@@ -187,10 +170,10 @@ class SchedulingQueue:
                 self.rate_limiter.add(entry)
 
     def count_attempt(self, tenant: str, placed_kind: str | None, now: float) -> list[QueueEntry]:
-        """Follow a turn of a crowded tenant, which placed a pod of that kind or none; return the pods made ready."""
+        """Count an attempt of a crowded tenant that placed a pod of that kind or none; return the pods made ready."""
         limiter = self.rate_limiter
         flooded = limiter.floods(tenant)
-        is_dear = limiter.after_attempt(tenant, placed_kind)
+        is_costly = limiter.after_attempt(tenant, placed_kind)
         if limiter.floods(tenant) and not flooded:
             self.rate_limit([entry for entry in self._entries.values() if entry.tenant == tenant])
             self._ready = sorted(one for one in self._ready if self.is_current(one[1], one[2]))
@@ -202,11 +185,11 @@ class SchedulingQueue:
                 self._admit(entry)
         elif placed_kind is not None and (first := limiter.first(tenant)) is not None:
             # There is room, and the order is to say who gets it.
-            return [self._admit(first)] if not is_dear or limiter.outranks_others(first, now) else []
+            return [self._admit(first)] if not is_costly or limiter.outranks_others(first, now) else []
         return []
 
     def suspend(self, pods: Iterable[Pod], now: float) -> None:
-        """Let pods wait for `resume`, and for no change. The turn that they had is that of the next equal job."""
+        """Let pods wait for `resume`, and for no change. The attempt that they had is that of the next equal job."""
         for entry in filter(None, map(self.entry, pods)):
             self._single_out(entry)
             if entry.state is not EntryState.HELD and not entry.node_claim:
@@ -279,17 +262,17 @@ class SchedulingQueue:
                 self._let_try(pod.metadata.uid, entry, now)
 
     def rouse(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
-        """Give the first pod of a set a turn, if it waits. It keeps its seat."""
+        """Give the first pod of a set an attempt, if it waits. It keeps its seat."""
         if entry.state is EntryState.WAITING:
             (self._make_ready if at_once else self._let_try)(entry.uid, entry, now)
 
     def lull(self, entry: QueueEntry) -> None:
-        """Let a pod with a seat wait on without the turn that it was to have."""
+        """Let a pod with a seat wait on without the attempt that it was to have."""
         self._enter(entry.uid, entry, EntryState.WAITING)
         self._wait_for(entry, entry.wake)
 
     def unseat(self, entry: QueueEntry) -> None:
-        """Take the pod's job out of its set. Nothing else would wake its pods, so they are due a turn."""
+        """Take the pod's job out of its set. Nothing else would wake its pods, so they are due an attempt."""
         for one in self.sets.leave(entry.seat) if entry.seat is not None else ():
             if one.state is EntryState.WAITING:
                 self._set_timer(one.settled + RETRY_INTERVAL if one.tries >= PROMPT_TRIES else 0.0, one.uid, one)
@@ -423,7 +406,7 @@ class SchedulingQueue:
         return first if first < inf else None
 
     def _restore(self, state: QueueState) -> None:
-        # Paced pods have their turns in the order of their tickets.
+        # Rate-limited pods have their attempts in the order of their tickets.
         self._tickets = max((one.ticket for one in state.entries), default=0)
         for one in state.entries:
             entry, uid = copy(one), one.pod.metadata.uid
@@ -442,7 +425,7 @@ class SchedulingQueue:
             heapq.heappush(self._timers, (when, self._entries[uid].ticket, uid))
 
     def _single_out(self, entry: QueueEntry) -> None:
-        """Take a job out of its set because of a change of its own. The turn that it was to have is the next one's."""
+        """Take a job out of its set because of a change of its own. Its attempt passes to the next job."""
         if entry.seat is not None:
             self.unseat(entry)
             self.sets.note(ClusterEvent.VICTIMS)

@@ -19,7 +19,7 @@ from dra_scheduling.cycle.search_policy import FloodTerms
 
 
 class _Flood(msgspec.Struct):
-    """The paced pods of one tenant: by UID in the order in which they came, and in a heap by rank."""
+    """The rate-limited pods of one tenant: by UID in the order in which they came, and in a heap by rank."""
 
     terms: FloodTerms
     paced: dict[str, QueueEntry] = {}
@@ -27,7 +27,7 @@ class _Flood(msgspec.Struct):
 
 
 class TenantRateLimiter:
-    """Counts the pending pods of each tenant. The tenant "" is never paced."""
+    """The rate limits of all tenants, with the pods that wait for them. The tenant "" is never rate limited."""
 
     after_turn = OldAttribute("after_attempt")
 
@@ -61,20 +61,20 @@ class TenantRateLimiter:
             self._crowds.pop(tenant, None)
 
     def is_crowded(self, tenant: str) -> bool:
-        """Whether the turns of the tenant are to be passed to `after_attempt`."""
+        """Whether the attempts of the tenant are to be passed to `after_attempt`."""
         return tenant in self._crowds or (self._pods.get(tenant, 0) >= policy.CROWD and bool(tenant))
 
     def note_overrun(self, tenant: str) -> None:
-        """Take note that a call of `decide` ran out of time in a turn of the tenant."""
+        """Take note that a call of `decide` ran out of time in an attempt of the tenant."""
         if tenant and self._pods.get(tenant, 0) >= policy.SMALL_CROWD:
             self._crowds.setdefault(tenant, _Flood(FloodTerms()))
 
     def floods(self, tenant: str) -> bool:
-        """Whether the ready pods of the tenant are paced."""
+        """Whether the ready pods of the tenant are rate limited."""
         return (crowd := self._crowds.get(tenant)) is not None and crowd.terms.floods
 
     def after_attempt(self, tenant: str, placed_kind: str | None) -> bool:
-        """Count a turn that placed a pod of that kind, or none; return whether it was dear."""
+        """Count an attempt that placed a pod of that kind, or none; return whether it was costly."""
         terms = (self._crowds.get(tenant) or self._crowds.setdefault(tenant, _Flood(FloodTerms()))).terms
         return terms.count(placed_kind, self._pods.get(tenant, 0))
 
@@ -85,7 +85,7 @@ class TenantRateLimiter:
         return is_above_own or (now < self._shared_until and entry.priority > self._least_priority)
 
     def note_other(self, entry: QueueEntry, now: float) -> None:
-        """Take note that a pod is ready which is not paced."""
+        """Take note that a pod is ready which is not rate limited."""
         if self._crowds and not self.floods(entry.tenant):
             is_new = now >= self._shared_until
             self._least_priority = entry.priority if is_new else min(entry.priority, self._least_priority)
@@ -104,11 +104,11 @@ class TenantRateLimiter:
         del self._crowds[entry.tenant].paced[entry.uid]
 
     def hurry(self) -> None:
-        """End the pause, because room is free: the first pods of floods have their turn in order with all others."""
+        """End the pause, because room is free: the first pods of floods have their attempt in order with all others."""
         self._due = 0.0
 
     def first(self, tenant: str) -> QueueEntry | None:
-        """Return the tenant's paced pod that ranks first."""
+        """Return the tenant's rate-limited pod that ranks first."""
         crowd = self._crowds.get(tenant)
         while crowd is not None and crowd.line:
             if _is_current(crowd, *crowd.line[0][2:]):
@@ -117,18 +117,18 @@ class TenantRateLimiter:
         return None
 
     def paced(self, tenant: str) -> list[QueueEntry]:
-        """Return all paced pods of the tenant."""
+        """Return all rate-limited pods of the tenant."""
         return list(self._crowds[tenant].paced.values())
 
     def next_time(self) -> float:
-        """Return when paced pods have turns; at once after a call with some, to see how long it took."""
+        """Return when rate-limited pods have attempts; at once after a call with some, to see how long it took."""
         return 0.0 if self._began is not None else self._due if any(one.paced for one in self._crowds.values()) else inf
 
     def due_pods(self, now: float, *, are_others_ready: bool) -> Iterator[QueueEntry]:
         """Yield the pods that enter the order in this call; each is to leave the state before the next is asked for.
 
         Every other one is that which has waited here longest. Or the first ones, woken again and again, would keep
-        the tenant's later pods from ever having a turn.
+        the tenant's later pods from ever having an attempt.
         """
         is_shared = now < self._shared_until
         if self._began is not None:

@@ -18,8 +18,6 @@ from dra_scheduling.provisioning.expected_devices import VanishedPool
 class VanishedSlices(LoopPart):
     """Pools of single nodes that were complete and then lost a slice. Times are seconds since 1970."""
 
-    __slots__ = ("_cluster", "_pools", "_seconds")
-
     def __init__(self, cluster: Cluster, seconds: float, state: tuple[VanishedPool, ...] = ()) -> None:
         self._cluster = cluster
         self._seconds = seconds

@@ -19,32 +19,32 @@ _NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | Cl
 
 
 class WaitingSet:
-    """The entries of each job by the UID of its first pod."""
+    """Equal jobs that wait as one. `jobs` has the entries of each by the UID of its first pod."""
 
-    __slots__ = ("_line", "jobs", "likeness", "terms")
+    __slots__ = ("_heap", "jobs", "likeness", "terms")
 
     def __init__(self, likeness: EquivalenceKey, terms: SetTerms) -> None:
         self.likeness, self.terms = likeness, terms
         self.jobs: dict[str, list[QueueEntry]] = {}
-        self._line: list[tuple[JobSortKey, str]] = []
+        self._heap: list[tuple[JobSortKey, str]] = []
 
     @property
     def first(self) -> list[QueueEntry]:
         """The entries of the job that is first in the order of the loop."""
-        while not self._is_current(*self._line[0]):
-            heapq.heappop(self._line)
-        return self.jobs[self._line[0][1]]
+        while not self._is_current(*self._heap[0]):
+            heapq.heappop(self._heap)
+        return self.jobs[self._heap[0][1]]
 
     def add(self, seat: SetSeat, entries: list[QueueEntry]) -> None:
         """Take in a job."""
         self.jobs[seat.first] = entries
-        heapq.heappush(self._line, (seat.turn, seat.first))
-        if len(self._line) > SPARE_PLACES + 2 * len(self.jobs):
-            self._line = sorted({one for one in self._line if self._is_current(*one)})
+        heapq.heappush(self._heap, (seat.turn, seat.first))
+        if len(self._heap) > SPARE_PLACES + 2 * len(self.jobs):
+            self._heap = sorted({one for one in self._heap if self._is_current(*one)})
 
-    def _is_current(self, turn: JobSortKey, uid: str) -> bool:
+    def _is_current(self, sort_key: JobSortKey, uid: str) -> bool:
         entries = self.jobs.get(uid)
-        return entries is not None and entries[0].seat is not None and entries[0].seat.turn == turn
+        return entries is not None and entries[0].seat is not None and entries[0].seat.turn == sort_key
 
 
 class WaitingSets:

@@ -5,30 +5,23 @@ must therefore not be used until all pods that were served by the old one have e
 """
 
 from collections.abc import Sequence
-from typing import ClassVar
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.devices.selections import selection
 from dra_scheduling.fit.host import ResourceHost
-from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, RuleView, Wanted
 from kube_cel import CompileError
 
 WAKE = ClusterEvent.ROOM | ClusterEvent.NODE | ClusterEvent.CLASSES | ClusterEvent.SLICES
 
 
-class DevicePluginMigration(ResourceRule[bool]):
+class DevicePluginMigration(OnlyRequests, ResourceRule[bool]):
     """Keeps pods from devices that may be in use through the other mechanism. kube-scheduler has no such plugin."""
 
-    name: ClassVar[str] = "DevicePluginMigration"
-    signs_only_spec: ClassVar[bool] = True
+    name = "DevicePluginMigration"
     # It reads more only of a migrating node, and such a node shares its signature with no other.
-    reads_only_room: ClassVar[bool] = True
-
-    def signature(self, _: Pod, _view: RuleView) -> object:
-        """Return nothing: requests and claims are already part of the class."""
-        return None
+    reads_only_room = True
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices, else None."""

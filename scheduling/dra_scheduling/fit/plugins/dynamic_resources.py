@@ -1,26 +1,19 @@
 """ResourceClaims: allocated ones must be reachable from the host, and the others must find devices there."""
 
 from collections.abc import Sequence
-from typing import ClassVar
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, reach_refusal
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.host import Host, ResourceHost
-from dra_scheduling.fit.rule import ResourceRule, Rule, RuleView, Wanted
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, Rule, RuleView, Wanted
 
 
-class AllocatedClaims(Rule[ResolvedClaims]):
+class AllocatedClaims(OnlyRequests, Rule[ResolvedClaims]):
     """Keeps pods off nodes that cannot use the devices that their claims have; a part of DynamicResources."""
 
-    name: ClassVar[str] = "AllocatedClaims"
-    part_of: ClassVar[str] = "DynamicResources"
-    signs_only_spec: ClassVar[bool] = True
-    is_of_instance_type: ClassVar[bool] = True
-
-    def signature(self, _: Pod, _view: RuleView) -> object:
-        """Return nothing: the claims themselves are part of what makes a class."""
-        return None
+    name = "AllocatedClaims"
+    part_of = "DynamicResources"
+    is_of_instance_type = True
 
     def prepare(self, wanted: Wanted, _: RuleView) -> ResolvedClaims | None:
         """Return the claims, None where none of them has devices."""
@@ -32,16 +25,11 @@ class AllocatedClaims(Rule[ResolvedClaims]):
         return reach_refusal(prepared, host.meets)
 
 
-class DynamicResources(ResourceRule[bool]):
+class DynamicResources(OnlyRequests, ResourceRule[bool]):
     """Keeps pods off hosts that cannot allocate all of their claims at once, the special claim included."""
 
-    name: ClassVar[str] = "DynamicResources"
-    signs_only_spec: ClassVar[bool] = True
-    is_prerequisite: ClassVar[bool] = True
-
-    def signature(self, _: Pod, _view: RuleView) -> object:
-        """Return nothing: requests and claims are already part of the class."""
-        return None
+    name = "DynamicResources"
+    is_prerequisite = True
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices, else None."""

@@ -1,7 +1,5 @@
 """Keeps other pods off the first nodes of a gang. A backlog of small pods would take each node as it comes up."""
 
-from typing import ClassVar
-
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
@@ -14,8 +12,8 @@ _Prepared = tuple[GangNodes, frozenset[str]]
 class HeldForGang(Rule[_Prepared]):
     """Closes a held node to all but the pods planned onto it, DaemonSet pods, and jobs of higher priority."""
 
-    name: ClassVar[str] = "HeldForGang"
-    part_of: ClassVar[str] = "NodeInitialized"
+    name = "HeldForGang"
+    part_of = "NodeInitialized"
 
     def signature(self, pod: Pod, view: RuleView) -> list[str] | None:
         """Return the held nodes that are open to the pod, None if all are."""

@@ -1,7 +1,5 @@
 """Nodes that have already pulled the images of a pod start it sooner."""
 
-from typing import ClassVar
-
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.model.pods import Pod
@@ -10,7 +8,7 @@ from dra_scheduling.model.pods import Pod
 class ImageLocality(Rule[None]):
     """Prefers nodes with the pod's images; the more, the larger they are and the more nodes have them."""
 
-    name: ClassVar[str] = "ImageLocality"
+    name = "ImageLocality"
 
     def signature(self, pod: Pod, view: RuleView) -> object:
         """Return the scores that the images can give, so that images which change no score split no class."""

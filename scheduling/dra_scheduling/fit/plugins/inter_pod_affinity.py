@@ -1,7 +1,6 @@
 """kube-scheduler's InterPodAffinity: a pod's own affinity and anti-affinity, and the terms of others that select it."""
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
-from typing import ClassVar
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.rule import DomainRule, RuleView, Wanted
@@ -20,7 +19,7 @@ CONTRADICTION = "spec.affinity.podAffinity requires what this term forbids: remo
 class InterPodAffinity(DomainRule):
     """Keeps pods near the pods that they need, and apart from those that they exclude or that exclude them."""
 
-    name: ClassVar[str] = "InterPodAffinity"
+    name = "InterPodAffinity"
 
     def signature(self, pod: Pod, view: RuleView) -> Hashable:
         """Return the pod's terms and the terms that select it. Its labels count only through these."""

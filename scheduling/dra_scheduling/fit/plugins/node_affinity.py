@@ -1,7 +1,6 @@
 """Labels that a pod wants its node to have: the node selector and required and preferred node affinity."""
 
 from collections.abc import Mapping
-from typing import ClassVar
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, term_matches, terms_text
@@ -18,9 +17,9 @@ MISMATCH = "node(s) didn't match Pod's node affinity/selector"
 class NodeSelectorRule(Rule[Mapping[str, str]]):
     """Keeps pods off nodes outside of their node selector; a part of kube-scheduler's NodeAffinity."""
 
-    name: ClassVar[str] = "NodeSelector"
-    part_of: ClassVar[str] = "NodeAffinity"
-    signs_only_spec: ClassVar[bool] = True
+    name = "NodeSelector"
+    part_of = "NodeAffinity"
+    signs_only_spec = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
@@ -52,8 +51,8 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
 class NodeAffinityRule(Rule[NodeSelector]):
     """Keeps pods off nodes that no term of their required affinity matches."""
 
-    name: ClassVar[str] = "NodeAffinity"
-    signs_only_spec: ClassVar[bool] = True
+    name = "NodeAffinity"
+    signs_only_spec = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

@@ -1,7 +1,6 @@
 """Whether a node has room for what devices take of its own resources, once it is known which devices (KEP-5517)."""
 
 from collections.abc import Iterable, Sequence
-from typing import ClassVar
 
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.pod_requests import pod_requests, taken_by_claims
@@ -10,7 +9,7 @@ from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.node_allocatable_resources import taken_of_node
 from dra_scheduling.fit.host import MachineDevices, ResourceHost
 from dra_scheduling.fit.plugins.node_resources_fit import shortages
-from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
+from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod
 
 NO_ROOM_FOR_DEVICES = Refusal(
@@ -20,15 +19,10 @@ NO_ROOM_FOR_DEVICES = Refusal(
 )
 
 
-class NodeAllocatableResources(ResourceRule[bool]):
+class NodeAllocatableResources(OnlyRequests, ResourceRule[bool]):
     """Keeps pods off hosts without room for the cpu and memory that their devices take; a part of DynamicResources."""
 
-    name: ClassVar[str] = "NodeAllocatableResources"
-    signs_only_spec: ClassVar[bool] = True
-
-    def signature(self, _: Pod, _view: RuleView) -> object:
-        """Return nothing: requests and claims are already part of the class."""
-        return None
+    name = "NodeAllocatableResources"
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices and the feature gate is on, else None."""

@@ -1,7 +1,6 @@
 """Features that a pod needs kubelet to have, which nodes list in `status.declaredFeatures` (KEP-5328)."""
 
 from collections.abc import Iterator, Sequence
-from typing import ClassVar
 
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
@@ -13,9 +12,9 @@ from dra_scheduling.model.pods import Pod
 class NodeDeclaredFeatures(ResourceRule[frozenset[str]]):
     """Keeps pods off hosts whose kubelet would reject them. For a future node, its InstanceType lists the features."""
 
-    name: ClassVar[str] = "NodeDeclaredFeatures"
-    signs_only_spec: ClassVar[bool] = True
-    needs_prerequisites: ClassVar[bool] = False
+    name = "NodeDeclaredFeatures"
+    signs_only_spec = True
+    needs_prerequisites = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return the features that the pod needs."""

@@ -1,7 +1,5 @@
 """Pods that name the node they want."""
 
-from typing import ClassVar
-
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
@@ -11,8 +9,8 @@ from dra_scheduling.model.pods import Pod
 class NodeName(Rule[str]):
     """Keeps pods off all nodes but the one that they name."""
 
-    name: ClassVar[str] = "NodeName"
-    signs_only_spec: ClassVar[bool] = True
+    name = "NodeName"
+    signs_only_spec = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

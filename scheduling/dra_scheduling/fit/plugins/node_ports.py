@@ -1,7 +1,5 @@
 """Host ports: what somebody on the node listens on already."""
 
-from typing import ClassVar
-
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
@@ -12,8 +10,8 @@ from dra_scheduling.state.host_ports import HostPort, host_ports, port_refusal
 class NodePorts(Rule[tuple[HostPort, ...]]):
     """Keeps pods off hosts where another pod has one of their host ports."""
 
-    name: ClassVar[str] = "NodePorts"
-    signs_only_spec: ClassVar[bool] = True
+    name = "NodePorts"
+    signs_only_spec = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import ClassVar
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import Resources, amount_text
@@ -21,9 +20,9 @@ NO_ROOM_FOR_ALL = Refusal(
 class NodeResourcesFit(ResourceRule[bool]):
     """Keeps pods off hosts with too little cpu, memory or any other resource that the host serves itself."""
 
-    name: ClassVar[str] = "NodeResourcesFit"
-    signs_only_spec: ClassVar[bool] = True
-    reads_only_room: ClassVar[bool] = True
+    name = "NodeResourcesFit"
+    signs_only_spec = True
+    reads_only_room = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return the fields that the pod's requests are computed from."""

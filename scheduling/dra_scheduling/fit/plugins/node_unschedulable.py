@@ -1,7 +1,5 @@
 """Nodes that take no pods now: those that are not set up yet, and cordoned ones."""
 
-from typing import ClassVar
-
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.host import Host
@@ -26,8 +24,8 @@ def starts_with_node(pod: Pod) -> bool:
 class NodeInitialized(Rule[str]):
     """Keeps all pods but daemons off nodes that are still being set up: kube-scheduler knows no such nodes."""
 
-    name: ClassVar[str] = "NodeInitialized"
-    minds_plain_hosts: ClassVar[bool] = False
+    name = "NodeInitialized"
+    minds_plain_hosts = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
@@ -45,9 +43,9 @@ class NodeInitialized(Rule[str]):
 class NodeUnschedulable(Rule[Taint]):
     """Keeps pods off cordoned nodes."""
 
-    name: ClassVar[str] = "NodeUnschedulable"
-    signs_only_spec: ClassVar[bool] = True
-    minds_plain_hosts: ClassVar[bool] = False
+    name = "NodeUnschedulable"
+    signs_only_spec = True
+    minds_plain_hosts = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

@@ -1,7 +1,7 @@
 """NodeVolumeLimits: how many volumes of a CSI driver a node can attach, and drivers that a node lacks."""
 
 from functools import lru_cache
-from typing import ClassVar, NamedTuple
+from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.fit.host import Host
@@ -54,9 +54,9 @@ class WantedAttachments(NamedTuple):
 class NodeVolumeLimits(Rule[WantedAttachments]):
     """Keeps pods off nodes that cannot attach their volumes. Unusable claims are left to VolumeBinding."""
 
-    name: ClassVar[str] = "NodeVolumeLimits"
-    follows_room: ClassVar[bool] = True
-    is_of_instance_type: ClassVar[bool] = True
+    name = "NodeVolumeLimits"
+    follows_room = True
+    is_of_instance_type = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:
         """Return the number of volumes by driver."""

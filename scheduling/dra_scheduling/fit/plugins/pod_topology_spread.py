@@ -2,7 +2,6 @@
 
 import math
 from collections.abc import Hashable, Mapping, Sequence
-from typing import ClassVar
 
 from msgspec.structs import replace
 
@@ -25,7 +24,7 @@ MISMATCH = "node(s) didn't match pod topology spread constraints"
 class PodTopologySpread(DomainRule):
     """Keeps the numbers of matching pods in the domains of a label close to each other."""
 
-    name: ClassVar[str] = "PodTopologySpread"
+    name = "PodTopologySpread"
 
     def signature(self, pod: Pod, view: RuleView) -> Hashable:
         """Return the constraints, and which count the pod itself. Other rules sign node affinity and tolerations."""

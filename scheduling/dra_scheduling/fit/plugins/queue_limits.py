@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 from itertools import islice, product
-from typing import ClassVar
 
 from dra_scheduling.allocation.claims.requests import Alternative
 from dra_scheduling.basics.reasons import Refusal
@@ -87,9 +86,9 @@ class LimitedClaims:
 class QueueLimitsRule(ResourceRule[LimitedClaims]):
     """Keeps pods off hosts whose devices would take their queue over a limit, unless a later alternative does not."""
 
-    name: ClassVar[str] = "QueueLimits"
-    part_of: ClassVar[str] = "DynamicResources"
-    is_prerequisite: ClassVar[bool] = True
+    name = "QueueLimits"
+    part_of = "DynamicResources"
+    is_prerequisite = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:
         """Return the headroom, if it could make a difference. Cached verdicts therefore never outlive it."""

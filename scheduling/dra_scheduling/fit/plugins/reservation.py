@@ -1,6 +1,6 @@
 """Keeps pods off the room that is reserved for a job which has waited long, unless they end before it is free."""
 
-from typing import ClassVar, NamedTuple
+from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.times import time_of
@@ -26,11 +26,11 @@ class _Closed(NamedTuple):
 
 
 class Reservation(Rule[_Closed]):
-    """A pod that does not pass may still have what the reserving job leaves over: other room, and other pools."""
+    """Refuses reserved nodes. A pod that does not pass may still have what is left over: other room, other pools."""
 
-    name: ClassVar[str] = "Reservation"
-    part_of: ClassVar[str] = "NodeResourcesFit"
-    follows_room: ClassVar[bool] = True
+    name = "Reservation"
+    part_of = "NodeResourcesFit"
+    follows_room = True
 
     def signature(self, pod: Pod, view: RuleView) -> list[int] | None:
         """Return the numbers of the reservations that keep the pod out. They are reused, and so are the classes."""

@@ -1,7 +1,7 @@
 """Taints of nodes that pods must tolerate, and those that they had better."""
 
 from collections.abc import Iterable, Iterator
-from typing import ClassVar, NamedTuple
+from typing import NamedTuple
 
 from dra_scheduling.basics.features import COMPARISON_OPERATORS
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
@@ -27,9 +27,9 @@ class PodTolerations(NamedTuple):
 class TaintToleration(Rule[PodTolerations]):
     """Keeps pods off nodes with a taint that they do not tolerate."""
 
-    name: ClassVar[str] = "TaintToleration"
-    signs_only_spec: ClassVar[bool] = True
-    minds_plain_hosts: ClassVar[bool] = False
+    name = "TaintToleration"
+    signs_only_spec = True
+    minds_plain_hosts = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

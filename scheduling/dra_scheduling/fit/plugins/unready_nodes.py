@@ -1,7 +1,5 @@
 """Keeps a gang off the nodes on which it did not get ready."""
 
-from typing import ClassVar
-
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
@@ -12,10 +10,10 @@ _Prepared = tuple[frozenset[str], Refusal]
 
 
 class UnreadyNodes(Rule[_Prepared]):
-    """A rule and no score: in a full cluster, the only free nodes are those that the gang has just left."""
+    """Refuses these nodes. A score would not do: in a full cluster, they are the only free ones."""
 
-    name: ClassVar[str] = "UnreadyNodes"
-    part_of: ClassVar[str] = "NodeAffinity"
+    name = "UnreadyNodes"
+    part_of = "NodeAffinity"
 
     def signature(self, pod: Pod, view: RuleView) -> tuple[str, ...] | None:
         """Return until when which nodes are avoided, None if none are."""

@@ -1,7 +1,7 @@
 """VolumeBinding: bound claims need a node that can access their volume, delayed ones a node where they can get one."""
 
 from collections.abc import Sequence
-from typing import ClassVar, NamedTuple
+from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.scoring import StorageFit
@@ -46,9 +46,9 @@ class VolumeDemand(NamedTuple):
 class VolumeBindingRule(Rule[VolumeDemand]):
     """Keeps pods off nodes where one of their PersistentVolumeClaims cannot have a volume."""
 
-    name: ClassVar[str] = "VolumeBinding"
-    follows_room: ClassVar[bool] = True
-    is_of_instance_type: ClassVar[bool] = True
+    name = "VolumeBinding"
+    follows_room = True
+    is_of_instance_type = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:
         """Return the shape of the claims, and what is on offer for them."""

@@ -1,6 +1,6 @@
 """VolumeRestrictions: ReadWriteOncePod claims that another pod uses, and inline disks that pods cannot share."""
 
-from typing import ClassVar, NamedTuple
+from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.fit.host import Host
@@ -35,9 +35,9 @@ class WantedDisks(NamedTuple):
 class VolumeRestrictions(Rule[WantedDisks]):
     """Keeps pods from volumes that only one pod can have. Missing claims are left to VolumeBinding."""
 
-    name: ClassVar[str] = "VolumeRestrictions"
-    follows_room: ClassVar[bool] = True
-    is_of_instance_type: ClassVar[bool] = True
+    name = "VolumeRestrictions"
+    follows_room = True
+    is_of_instance_type = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:
         """Return the inline disks, or the refusal for a claim in use."""

@@ -1,7 +1,7 @@
 """VolumeZone: the zone and region labels of bound PersistentVolumes, which predate their node affinity."""
 
 from collections.abc import Iterable
-from typing import ClassVar, NamedTuple
+from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import FORMER_NAMES
@@ -32,9 +32,9 @@ class ZoneLabel(NamedTuple):
 class VolumeZone(Rule[list[ZoneLabel]]):
     """Keeps pods off nodes in other zones than their volumes. Unusable claims are left to VolumeBinding."""
 
-    name: ClassVar[str] = "VolumeZone"
-    follows_room: ClassVar[bool] = True
-    is_of_instance_type: ClassVar[bool] = True
+    name = "VolumeZone"
+    follows_room = True
+    is_of_instance_type = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:
         """Return the labels of the pod's volumes."""

@@ -2,23 +2,139 @@
 
 Node-local verdicts stay in the `Ranking`, which all classes share that differ only in these rules. For each pod, the
 verdicts and scores of domains are applied to it as bit masks. A zone that opens or closes costs no evaluation.
+
+To find the best node of a mask in a few steps, the nodes that fit are kept sorted, in blocks that each have the mask of
+their nodes. A search skips the blocks that have no node of the set.
 """
 
 import heapq
-from collections.abc import Collection, Iterator, Sequence
+from bisect import bisect_left, insort
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from typing import NamedTuple, Protocol
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold
-from dra_scheduling.fit.ranking.node_ranking import Evaluate, Summary
-from dra_scheduling.fit.ranking.ordered_nodes import OrderedNodes, RankedNode
-from dra_scheduling.fit.scoring.profiles import DomainPoints, Profile
-from dra_scheduling.state.change_log import ChangeLog
+from dra_scheduling.fit.ranking.node_ranking import Evaluate, Ranking, Summary
+from dra_scheduling.fit.scoring.profiles import DomainPoints, Profile, Score, ScoreOrder
+from dra_scheduling.state.change_log import ChangeLog, Everything
 from dra_scheduling.topology.domain_counts import toggle
 from dra_scheduling.topology.domains import MAY_OPEN, Domains, DomainScore
 from dra_scheduling.topology.node_sets import NodeMask, NodeSets
 
+BLOCK = 48
+
+
+class RankedNode(NamedTuple):
+    """A node that fits; `key` and `name` order it."""
+
+    key: Score
+    name: str
+    score: Score
+    bit: NodeMask
+
+
+class RankingFollower(Protocol):
+    """Keeps figures by node that are valid as long as the node's verdict is."""
+
+    def __len__(self) -> int:
+        """The number of kept figures."""
+
+    def forget(self, nodes: Collection[str]) -> None:
+        """Forget the figures of nodes that have changed."""
+
+
+class OrderedNodes:
+    """An index of one `Ranking`. It costs nothing before the first `update`."""
+
+    __slots__ = ("_bits", "_blocks", "_by_name", "_masks", "_order", "followers", "groups", "nodes", "ranking")
+
+    def __init__(self, ranking: Ranking, order: ScoreOrder, bits: Mapping[str, NodeMask]) -> None:
+        """`order` is told of no node, so that its keys never change."""
+        self.ranking, self._order, self._bits = ranking, order, bits
+        self.nodes: NodeMask = 0
+        self.groups: dict[Score, NodeMask] = {}
+        """Nodes by their terms that get normalized. Within a group, the order holds whichever nodes are feasible."""
+        self.followers: dict[Hashable, RankingFollower] = {}
+        self._by_name: dict[str, RankedNode] = {}
+        self._blocks: list[list[RankedNode]] = []
+        self._masks: list[NodeMask] = []
+
+    def __len__(self) -> int:
+        return len(self._by_name) + sum(map(len, self.followers.values()))
+
+    def update(self) -> None:
+        """Take over what has changed in the ranking."""
+        changed, fits = self.ranking.take_changed(), self.ranking.fits
+        if changed is Everything.EVERYTHING:
+            self._rebuild()
+            return
+        for follower in self.followers.values():
+            follower.forget(changed)
+        # Removals come first: a new node may have the bit of a removed one.
+        for name in changed:
+            if name in self._by_name:
+                self._remove(self._by_name.pop(name))
+        for name in changed:
+            if name in fits:
+                self._insert(self._register(name, fits[name]))
+
+    def first(self, among: NodeMask) -> RankedNode:
+        """Return the best node of a set. `KeyError` if none of them fits."""
+        for mask, block in zip(self._masks, self._blocks, strict=True):
+            if mask & among:
+                for node in block:
+                    if node.bit & among:
+                        return node
+        raise KeyError("none of these nodes fits")
+
+    def _rebuild(self) -> None:
+        self.nodes, self.groups, self._by_name, self.followers = 0, {}, {}, {}
+        ranked = sorted(self._register(name, score) for name, score in self.ranking.fits.items())
+        self._blocks = [ranked[start : start + BLOCK] for start in range(0, len(ranked), BLOCK)]
+        self._masks = list(map(_mask_of, self._blocks))
+
+    def _register(self, name: str, score: Score) -> RankedNode:
+        node = self._by_name[name] = RankedNode(self._order.key(score), name, score, self._bits[name])
+        self._toggle(node)
+        return node
+
+    def _toggle(self, node: RankedNode) -> None:
+        self.nodes ^= node.bit
+        toggle(self.groups, self._order.relative(node.score), node.bit)
+
+    def _block_of(self, node: RankedNode) -> int:
+        return bisect_left(self._blocks, node, hi=len(self._blocks) - 1, key=lambda block: block[-1])
+
+    def _insert(self, node: RankedNode) -> None:
+        if not self._blocks:
+            self._blocks, self._masks = [[]], [0]
+        number = self._block_of(node)
+        block = self._blocks[number]
+        insort(block, node)
+        self._masks[number] ^= node.bit
+        if len(block) >= 2 * BLOCK:
+            halves = block[:BLOCK], block[BLOCK:]
+            self._blocks[number : number + 1] = halves
+            self._masks[number : number + 1] = map(_mask_of, halves)
+
+    def _remove(self, node: RankedNode) -> None:
+        self._toggle(node)
+        number = self._block_of(node)
+        block = self._blocks[number]
+        del block[bisect_left(block, node)]
+        self._masks[number] ^= node.bit
+        if number and len(block) + len(self._blocks[number - 1]) <= BLOCK:
+            self._blocks[number - 1] += self._blocks.pop(number)
+            self._masks[number - 1] |= self._masks.pop(number)
+        elif not block:
+            del self._blocks[number], self._masks[number]
+
+
+def _mask_of(block: list[RankedNode]) -> NodeMask:
+    return sum(node.bit for node in block)
+
 
 class DomainRanking:
-    """Has the methods of `Ranking`, and no state of its own."""
+    """A view of a `Ranking` under rules across nodes. It has the same methods, and no state of its own."""
 
     __slots__ = ("_domains", "_local", "_nodes", "_ordered", "_profile", "_scores", "_within")
 

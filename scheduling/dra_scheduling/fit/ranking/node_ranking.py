@@ -99,7 +99,7 @@ class _RefusalTally:
 
 
 class Ranking:
-    """Summary of all nodes on one pod class, with a heap of those that fit."""
+    """The verdicts of all nodes on one pod class, with a heap of those that fit."""
 
     __slots__ = (
         "_changed",
@@ -154,7 +154,7 @@ class Ranking:
         return (node for node, verdict in self._refusals.items() if type(verdict) is Unknown)
 
     def refresh(self, nodes: Collection[str], changes: ChangeLog, evaluate: Evaluate) -> None:
-        """Look again at nodes that changed since the last refresh or were put off then; `nodes` are all there are."""
+        """Look again at nodes that changed since the last refresh or were deferred then; `nodes` are all there are."""
         if earlier := changes.before_trial(self._cursor):
             self._postponed.update(earlier)
             self._cursor += len(earlier)
@@ -244,7 +244,7 @@ class Ranking:
         self._changed = None
         if start is not None and self._journal.is_kept:
             tried = self._tried
-            # What was not tried answers alike afterwards, so that a first look in a trial is not in vain.
+            # What was not tried answers alike afterwards, so that a first look in a trial is not wasted.
             self._journal.note(
                 former if tried is Everything.EVERYTHING else lambda: self._defer(tried, start),
             )

@@ -1,7 +1,7 @@
-"""The nodes of a cluster sorted into kinds: those of one kind give any pod the same verdict, so one is asked for all.
+"""Groups the nodes by signature. Nodes of one group give any pod the same verdict, so one is asked for all.
 
-A kind is what a node offers and has left, the state of its devices, its taints, and the labels that rules have read so
-far. Each kind has a slot, and sets of kinds are masks. One index serves all classes of pods (`signature_ranking`).
+The signature is what a node offers and has left, the state of its devices, its taints, and the labels that rules have
+read so far. Each group has a slot, and sets of groups are masks. One index serves all classes of pods.
 """
 
 from bisect import bisect_left, insort
@@ -22,11 +22,11 @@ from dra_scheduling.state.node_state import NodeState
 from kube_cel.reads import Read
 
 MOST_READ = 16
-"""Labels and attributes that may tell kinds apart. Each new one sorts all nodes anew, and users choose them."""
+"""Labels and attributes that may tell groups apart. Each new one sorts all nodes anew, and users choose them."""
 
 
 class SignatureGroup:
-    """Nodes in one state, by name. `stamp` is new whenever the kind has to be ranked anew, and 0 once it is gone."""
+    """The nodes with one signature. `stamp` is new whenever they have to be ranked anew, and 0 once they are gone."""
 
     __slots__ = ("devices", "key", "names", "offered", "slot", "stamp", "supply")
 
@@ -42,12 +42,12 @@ class SignatureGroup:
         return nodes[self.names[0]]
 
     def seen_by(self, query: ClaimQuery) -> Hashable:
-        """Return a value that is equal for kinds whose devices answer these claims alike."""
+        """Return a value that is equal for groups whose devices answer these claims alike."""
         return self.devices if query.lone is None or self.devices is None else self.devices.seen_by(query.lone)
 
 
 class SignatureIndex:
-    """Follows the change log, outside of statements. It costs nothing before the first `update`."""
+    """The groups of all nodes. It follows the change log outside of statements, from the first `update` on."""
 
     def __init__(
         self,
@@ -68,7 +68,7 @@ class SignatureIndex:
         self.guarded: GroupMask = 0
         self.by_offered: dict[frozenset[str], GroupMask] = {}
         self.sizes = BitPlanes()
-        """The number of nodes of each kind."""
+        """The number of nodes of each group."""
         self._stamp = 0
         self._answers = WeakKeyDictionary[ClaimQuery, GroupAnswers]()
         self._states = DeviceStates(devices.pools, devices.ledger)
@@ -82,13 +82,13 @@ class SignatureIndex:
 
     @cached_property
     def apart(self) -> "SignatureIndex":
-        """Another index, in which each node is a kind of its own. Room and devices are still judged by masks."""
+        """Another index, in which each node is a group of its own. Room and devices are still judged by masks."""
         found = SignatureIndex(self.nodes, self.devices, self.changes, self._holds, self.waste)
         found._is_by_node = True
         return found
 
     def get_ready(self) -> bool:
-        """Follow what scores read of devices; return False if kinds cannot be relied on now.
+        """Follow what scores read of devices; return False if groups cannot be relied on now.
 
         The log must name every change for good, which it does not in a trial or once a device of many nodes is taken.
         """
@@ -109,7 +109,7 @@ class SignatureIndex:
         return self._cursor != self.changes.end
 
     def tell_apart(self, labels: Iterable[str], wishes: Iterable[DeviceCriteria]) -> bool:
-        """Let kinds differ in these labels and in what these selectors read; return False if that is too much."""
+        """Let groups differ in these labels and in what these selectors read; return False if that is too much."""
         reads: set[Read] = set(self._states.reads)
         for program in (program for criteria in wishes for program in criteria.selection.programs):
             if program.reads is None:
@@ -136,29 +136,29 @@ class SignatureIndex:
         for name in sorted({*self._of_node, *self.nodes}):
             self._sort(name)
         # Scores may be other ones, although no node looks different.
-        for kind in self._by_key.values():
-            self._restamp(kind)
+        for group in self._by_key.values():
+            self._restamp(group)
 
     def free(self, resource: str) -> BitPlanes:
-        """Return what each kind has left of a resource."""
+        """Return what each group has left of a resource."""
         planes = self._free.get(resource)
         if planes is None:
             if len(self._free) >= MOST_READ:
                 self._free.clear()
             planes = self._free[resource] = BitPlanes()
-            for kind in self._by_key.values():
-                planes.put(kind.slot, max(kind.first(self.nodes).free.get(resource, 0), 0))
+            for group in self._by_key.values():
+                planes.put(group.slot, max(group.first(self.nodes).free.get(resource, 0), 0))
         return planes
 
     def refresh(self, findings: GroupVerdicts) -> None:
-        """Drop the findings about kinds that are gone or have a new stamp."""
+        """Drop the verdicts about groups that are gone or have a new stamp."""
         valid = findings.asked & self.present
         if findings.stamp != self._stamp:
             valid ^= self._stamps.at_least(findings.stamp + 1, valid)
         findings.keep_only(valid, self._stamp)
 
     def answers_to(self, query: ClaimQuery) -> GroupAnswers:
-        """Return what kinds are known to answer to claims. Classes that differ in anything else share it."""
+        """Return what groups are known to answer to claims. Classes that differ in anything else share it."""
         found = self._answers.get(query)
         if found is None:
             found = self._answers[query] = GroupAnswers()
@@ -178,22 +178,22 @@ class SignatureIndex:
             if before.key == key:
                 return
             self._leave(before, name)
-        kind = self._of_node[name] = self._by_key.get(key) or self._new_kind(key, state, devices)
-        insort(kind.names, name)
-        self.sizes.put(kind.slot, len(kind.names))
-        # Among equal scores the first name wins, so a kind moves up with it.
-        if kind.names[0] == name:
-            self._restamp(kind)
+        group = self._of_node[name] = self._by_key.get(key) or self._new_group(key, state, devices)
+        insort(group.names, name)
+        self.sizes.put(group.slot, len(group.names))
+        # Among equal scores the first name wins, so a group moves up with it.
+        if group.names[0] == name:
+            self._restamp(group)
 
     def _key_of(self, state: NodeState, devices: DeviceState) -> Hashable:
         node = state.node
         guards = state.is_guarded and (node.spec.taints, node.spec.unschedulable, node.is_being_set_up)
         return state.signature, devices, guards, *map(node.metadata.labels.get, self._labels)
 
-    def _new_kind(self, key: Hashable, state: NodeState, devices: DeviceState | None) -> SignatureGroup:
+    def _new_group(self, key: Hashable, state: NodeState, devices: DeviceState | None) -> SignatureGroup:
         slot = self._vacant.pop() if self._vacant else len(self.by_slot)
-        kind = self._by_key[key] = SignatureGroup(key, slot, state.offered, devices)
-        self.by_slot[slot : slot + 1] = (kind,)
+        group = self._by_key[key] = SignatureGroup(key, slot, state.offered, devices)
+        self.by_slot[slot : slot + 1] = (group,)
         bit = 1 << slot
         self.present |= bit
         self.by_offered[state.offered] = self.by_offered.get(state.offered, 0) | bit
@@ -203,25 +203,25 @@ class SignatureIndex:
             self.guarded |= bit
         for resource, planes in self._free.items():
             planes.put(slot, max(state.free.get(resource, 0), 0))
-        return kind
+        return group
 
-    def _leave(self, kind: SignatureGroup, name: str) -> None:
-        del kind.names[bisect_left(kind.names, name)]
-        if kind.names:
-            self.sizes.put(kind.slot, len(kind.names))
+    def _leave(self, group: SignatureGroup, name: str) -> None:
+        del group.names[bisect_left(group.names, name)]
+        if group.names:
+            self.sizes.put(group.slot, len(group.names))
             return
-        others = ~(1 << kind.slot)
+        others = ~(1 << group.slot)
         self.present &= others
         self.special &= others
         self.guarded &= others
-        self.by_offered[kind.offered] &= others
-        if not self.by_offered[kind.offered]:
-            del self.by_offered[kind.offered]
-        del self._by_key[kind.key]
-        self._vacant.append(kind.slot)
-        kind.stamp = 0
+        self.by_offered[group.offered] &= others
+        if not self.by_offered[group.offered]:
+            del self.by_offered[group.offered]
+        del self._by_key[group.key]
+        self._vacant.append(group.slot)
+        group.stamp = 0
 
-    def _restamp(self, kind: SignatureGroup) -> None:
-        kind.stamp = self._stamp = self._stamp + 1
-        self._stamps.put(kind.slot, kind.stamp)
-        kind.supply = ()
+    def _restamp(self, group: SignatureGroup) -> None:
+        group.stamp = self._stamp = self._stamp + 1
+        self._stamps.put(group.slot, group.stamp)
+        group.supply = ()

@@ -1,8 +1,8 @@
 """The best node for a pod among many classes of pods, or why there is none, without a look at most nodes.
 
-A `Ranking` asks every changed node again for every class. Here the kinds of nodes (`node_signatures`) that lack room or
-devices are set aside as masks, and only the others are scored, once each. The answers are those of the `Ranking`,
-which takes over wherever kinds cannot tell.
+A `Ranking` asks every changed node again for every class. Here the groups of nodes (`node_signatures`) that lack room
+or devices are set aside as masks, and only the others are scored, once each. The answers are those of the `Ranking`,
+which takes over wherever groups cannot tell.
 """
 
 import heapq
@@ -30,7 +30,7 @@ EASY_STEPS = 2_000
 
 
 class _UndecidedError(Exception):
-    """Kinds cannot tell for this class."""
+    """Groups cannot tell for this class."""
 
 
 def judge_by_signature(
@@ -53,12 +53,12 @@ def judge_by_signature(
 
 
 class SignatureRanking:
-    """Judges the kinds for one pod. The rules word every refusal and give every score."""
+    """The ranking of the groups for one pod. The rules word every refusal and give every score."""
 
-    __slots__ = ("_budget", "_class", "_evaluator", "_kinds", "_needs", "_scores", "_special", "_steps")
+    __slots__ = ("_budget", "_class", "_evaluator", "_index", "_needs", "_scores", "_special", "_steps")
 
     def __init__(self, kinds: SignatureIndex, pod_class: PodClass, scores: GroupScores, budget: SearchBudget) -> None:
-        self._kinds, self._class, self._scores, self._steps = kinds, pod_class, scores, 0
+        self._index, self._class, self._scores, self._steps = kinds, pod_class, scores, 0
         self._budget = SearchBudget(steps=budget.steps, each=min(budget.each, EASY_STEPS), is_late=budget.is_late)
         self._evaluator = Evaluator(pod_class, kinds.nodes, kinds.devices, self._budget)
         scores.is_ahead = True
@@ -82,28 +82,28 @@ class SignatureRanking:
 
     def best(self) -> str | None:
         """Return the best node that takes the pod."""
-        kinds, scored = self._kinds, self._scores.scored
-        kinds.refresh(scored)
+        index, scored = self._index, self._scores.scored
+        index.refresh(scored)
         if self._special & ~scored.asked:
             self._evaluate(self._special & ~scored.asked)
         for need, among in self._needs:
             left = among & ~scored.asked
             scored.asked |= left
             for name, wanted in need.node.items():
-                left = left and kinds.free(name).at_least(wanted, left)
+                left = left and index.free(name).at_least(wanted, left)
             if left := left and self._passing(left):
                 self._score(need, left)
         return self._top()
 
     def summary(self) -> Summary:
-        """Return why no node takes the pod, after `best` has found none. Each kind gives its first refusal."""
-        kinds, scores = self._kinds, self._scores
+        """Return why no node takes the pod, after `best` has found none. Each group gives its first refusal."""
+        index, scores = self._index, self._scores
         said = [*scores.scored.refusals.items()]
         for need, among in self._needs:
             left = self._passing(among)
             said += [(refusal, mask & among) for refusal, mask in scores.filtered.refusals.items() if mask & among]
             for name, wanted in need.node.items():
-                if short := left ^ kinds.free(name).at_least(wanted, left):
+                if short := left ^ index.free(name).at_least(wanted, left):
                     said += self._shortages(name, wanted, short)
                     left ^= short
             if left and need.query is not None:
@@ -112,27 +112,27 @@ class SignatureRanking:
         wake = ClusterEvent.NODE
         for each in {refusal.wake for refusal, _ in said}:
             wake |= each
-        counted = [(refusal, kinds.sizes.total(mask)) for refusal, mask in said]
-        return Summary(fold((), counted), len(kinds.nodes), wake, is_unknown=False)
+        counted = [(refusal, index.sizes.total(mask)) for refusal, mask in said]
+        return Summary(fold((), counted), len(index.nodes), wake, is_unknown=False)
 
     def _needs_by_offer(self) -> list[tuple[ExtendedNeed | Refusal, GroupMask]]:
-        """Return what the pod needs of which kinds: some may serve its extended resources themselves."""
-        kinds, needs = self._kinds, self._class.needs
-        kinds.update()
+        """Return what the pod needs of which groups: some may serve its extended resources themselves."""
+        index, needs = self._index, self._class.needs
+        index.update()
         if not needs.extended:
-            return [(needs.requested, kinds.present)]
-        return [(needs.on(offered, kinds.devices.classes), among) for offered, among in kinds.by_offered.items()]
+            return [(needs.requested, index.present)]
+        return [(needs.on(offered, index.devices.classes), among) for offered, among in index.by_offered.items()]
 
     def _evaluate(self, among: GroupMask) -> None:
-        """Put all rules to these kinds."""
+        """Put all rules to these groups."""
         scored = self._scores.scored
         scored.asked |= among
         ranked = []
         for slot in members(among):
-            kind = self._kinds.by_slot[slot]
-            verdict = self._evaluator.evaluate(kind.names[0])
+            group = self._index.by_slot[slot]
+            verdict = self._evaluator.evaluate(group.names[0])
             if type(verdict) is Fit:
-                ranked.append((kind, verdict.score))
+                ranked.append((group, verdict.score))
             elif type(verdict) is Refused:
                 scored.refuse(verdict.refusal, 1 << slot)
             else:
@@ -140,28 +140,28 @@ class SignatureRanking:
         self._push(ranked)
 
     def _passing(self, among: GroupMask) -> GroupMask:
-        """Return the kinds that no filter refuses."""
-        kinds, pod_class, filtered = self._kinds, self._class, self._scores.filtered
-        doubtful = among if pod_class.plain_checks else among & kinds.guarded
-        if not doubtful and not filtered.refused:
+        """Return the groups that no filter refuses."""
+        index, pod_class, filtered = self._index, self._class, self._scores.filtered
+        checked = among if pod_class.plain_checks else among & index.guarded
+        if not checked and not filtered.refused:
             return among
-        kinds.refresh(filtered)
-        for slot in members(doubtful & ~filtered.asked):
-            state = kinds.by_slot[slot].first(kinds.nodes)
+        index.refresh(filtered)
+        for slot in members(checked & ~filtered.asked):
+            state = index.by_slot[slot].first(index.nodes)
             refusal = first_refusal(pod_class.checks if state.is_guarded else pod_class.plain_checks, state)
             if refusal is not None:
                 filtered.refuse(refusal, 1 << slot)
-        filtered.asked |= doubtful
+        filtered.asked |= checked
         return among & ~filtered.refused
 
     def _answers(self, query: ClaimQuery, among: GroupMask) -> GroupAnswers:
-        """Return what kinds say to the claims, these included."""
-        kinds = self._kinds
-        answers = kinds.answers_to(query)
+        """Return what groups say to the claims, these included."""
+        index = self._index
+        answers = index.answers_to(query)
         refusing: dict[int, tuple[Refusal, GroupMask]] = {}
         for slot in members(among & ~answers.asked):
-            kind = kinds.by_slot[slot]
-            answer = answers.by_sight.get(kind.seen_by(query)) or self._search(query, answers, kind)
+            group = index.by_slot[slot]
+            answer = answers.by_sight.get(group.seen_by(query)) or self._search(query, answers, group)
             if type(answer) is Impossible:
                 # By identity first, since hashing a refusal takes longer than all the rest.
                 refusing[id(answer)] = answer.refusal, refusing.get(id(answer), (None, 0))[1] | 1 << slot
@@ -170,10 +170,10 @@ class SignatureRanking:
         answers.asked |= among
         return answers
 
-    def _search(self, query: ClaimQuery, answers: GroupAnswers, kind: SignatureGroup) -> Chosen | Impossible:
+    def _search(self, query: ClaimQuery, answers: GroupAnswers, group: SignatureGroup) -> Chosen | Impossible:
         place, devices, budget = (
-            kind.first(self._kinds.nodes).place,
-            self._kinds.devices,
+            group.first(self._index.nodes).place,
+            self._index.devices,
             self._budget.after(self.steps),
         )
         found = survey(query, place, devices.pools, devices.ledger, budget.share, budget.is_late)
@@ -182,42 +182,45 @@ class SignatureRanking:
             raise _UndecidedError
         if len(answers.by_sight) >= MAX_KEPT_ANSWERS:
             answers.by_sight, answers.takings = {}, {}
-        answers.by_sight[kind.seen_by(query)] = found
+        answers.by_sight[group.seen_by(query)] = found
         return found
 
     def _score(self, need: ExtendedNeed, among: GroupMask) -> None:
-        """Score those of the kinds that have the devices; all of them have room and pass the filters."""
-        kinds, waste, query, ranked = self._kinds, self._kinds.waste, need.query, []
+        """Score those of the groups that have the devices; all of them have room and pass the filters."""
+        index, waste, query, ranked = self._index, self._index.waste, need.query, []
         answers = None if query is None else self._answers(query, among)
         for slot in members(among if answers is None else among & ~answers.refused):
-            kind = kinds.by_slot[slot]
-            state = kind.first(kinds.nodes)
+            group = index.by_slot[slot]
+            state = group.first(index.nodes)
             if query is None or answers is None:
                 chosen, takings = None, waste.takings(state, None, None)
             else:
-                chosen, takings = answers.takings.get(kind.seen_by(query)) or self._takings(query, answers, kind)
-            kind.supply = kind.supply or waste.supply(state)
-            wasted = waste.given(state, need.node, kind.supply, takings)
+                chosen, takings = answers.takings.get(group.seen_by(query)) or self._takings(query, answers, group)
+            group.supply = group.supply or waste.supply(state)
+            wasted = waste.given(state, need.node, group.supply, takings)
             joined = self._evaluator.joined(state, query, chosen)
-            ranked.append((kind, self._evaluator.score(state, need.node, chosen, wasted, joined)))
+            ranked.append((group, self._evaluator.score(state, need.node, chosen, wasted, joined)))
         self._push(ranked)
 
-    def _takings(self, query: ClaimQuery, answers: GroupAnswers, kind: SignatureGroup) -> tuple[Chosen, BySource]:
-        sight = kind.seen_by(query)
-        chosen = cast("Chosen", answers.by_sight.get(sight) or self._search(query, answers, kind))
-        found = answers.takings[sight] = chosen, self._kinds.waste.takings(kind.first(self._kinds.nodes), query, chosen)
+    def _takings(self, query: ClaimQuery, answers: GroupAnswers, group: SignatureGroup) -> tuple[Chosen, BySource]:
+        sight = group.seen_by(query)
+        chosen = cast("Chosen", answers.by_sight.get(sight) or self._search(query, answers, group))
+        found = answers.takings[sight] = (
+            chosen,
+            self._index.waste.takings(group.first(self._index.nodes), query, chosen),
+        )
         return found
 
     def _push(self, ranked: list[tuple[SignatureGroup, Score]]) -> None:
         if not ranked:
             return
         order, heaps = self._class.profile.order(), self._scores.heaps
-        for kind, score in ranked:
-            entry = order.key(score), kind.names[0], kind.slot, kind.stamp, score
+        for group, score in ranked:
+            entry = order.key(score), group.names[0], group.slot, group.stamp, score
             heapq.heappush(heaps.setdefault(order.relative(score), []), entry)
-        if len(self._scores) > self._kinds.present.bit_count() + SPARE_ENTRIES + self._scores.kept:
+        if len(self._scores) > self._index.present.bit_count() + SPARE_ENTRIES + self._scores.kept:
             for heap in heaps.values():
-                heap[:] = [entry for entry in heap if self._kinds.by_slot[entry[2]].stamp == entry[3]]
+                heap[:] = [entry for entry in heap if self._index.by_slot[entry[2]].stamp == entry[3]]
                 heapq.heapify(heap)
             self._scores.kept = len(self._scores)
 
@@ -233,22 +236,22 @@ class SignatureRanking:
     def _valid_top(self, heap: list[RankedGroup]) -> RankedGroup | None:
         while heap:
             key, name, slot, stamp, score = heap[0]
-            kind = self._kinds.by_slot[slot]
-            if kind.stamp != stamp:
+            group = self._index.by_slot[slot]
+            if group.stamp != stamp:
                 heapq.heappop(heap)
-            elif kind.names[0] != name:
-                heapq.heapreplace(heap, (key, kind.names[0], slot, stamp, score))
+            elif group.names[0] != name:
+                heapq.heapreplace(heap, (key, group.names[0], slot, stamp, score))
             else:
                 return heap[0]
         return None
 
     def _shortages(self, name: str, wanted: int, short: GroupMask) -> Iterator[tuple[Refusal, GroupMask]]:
-        """Yield the refusal of the nearest miss for all these kinds, and of one that would be large enough if empty."""
-        kinds = self._kinds
-        nearest = kinds.by_slot[kinds.free(name).largest(short)].first(kinds.nodes)
+        """Yield the refusal of the nearest miss for all these groups, and of one that is large enough if empty."""
+        index = self._index
+        nearest = index.by_slot[index.free(name).largest(short)].first(index.nodes)
         yield self._refusal_of(nearest.place.name), short
         if nearest.allocatable.get(name, 0) < wanted:
-            states = (kinds.by_slot[slot].first(kinds.nodes) for slot in members(short))
+            states = (index.by_slot[slot].first(index.nodes) for slot in members(short))
             large = next((state for state in states if state.allocatable.get(name, 0) >= wanted), None)
             if large is not None:
                 yield self._refusal_of(large.place.name), 0

@@ -1,4 +1,4 @@
-"""The rules that give the same verdict on all nodes of one kind (`node_signatures`). A new rule is not among them."""
+"""The rules that give the same verdict on all nodes of one group (`node_signatures`). A new rule is not among them."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -30,7 +30,7 @@ BY_SIGNATURE = frozenset(
         ExtendedResources,
         NodeResourcesFit,
         DynamicResources,
-        # These refuse only nodes that are a kind of their own.
+        # These refuse only nodes that are a group of their own.
         HeldForGang,
         Reservation,
         DevicePluginMigration,
@@ -42,7 +42,7 @@ BY_SIGNATURE = frozenset(
 
 
 def group_scores(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> GroupScores | None:
-    """Return empty findings for a class to which these rules apply; None if kinds cannot judge it."""
+    """Return empty verdicts for a class to which these rules apply; None if groups cannot judge it."""
     rules = set(map(type, applying))
     if rulebook.rules != RULES or not rules <= BY_SIGNATURE:
         return None

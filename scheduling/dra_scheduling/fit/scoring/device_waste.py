@@ -71,7 +71,7 @@ def criteria_of(expressions: Sequence[str]) -> DeviceCriteria:
 
 
 class DeviceWaste:
-    """Judges nodes by one mix. Whoever sets another must note in the change log that every node has changed."""
+    """The waste on nodes under one mix. After `set_mix`, the change log must say that every node has changed."""
 
     __slots__ = ("_ledger", "_pools", "_pressures", "_shares", "mix", "sought")
 

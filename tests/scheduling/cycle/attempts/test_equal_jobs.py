@@ -47,7 +47,7 @@ def jobs(pods: list[str]) -> list[str]:
 
 
 @each_kind
-def test_a_release_gives_a_turn_only_to_the_job_that_starts(cluster: Json, job: Json) -> None:
+def test_a_release_gives_an_attempt_only_to_the_job_that_starts(cluster: Json, job: Json) -> None:
     world = full(cluster, job)
     waiting(world, *[4, 2, 1] * 10, **job)
 
@@ -69,7 +69,7 @@ def test_jobs_of_several_sizes_start_in_the_order_of_the_line(cluster: Json, job
     assert jobs(world.turns) == jobs(world.started) == ["w0", "w1", "w2", "w3", "w5", "w6"]
 
 
-def test_the_next_job_starts_if_the_first_is_deleted_before_its_turn() -> None:
+def test_the_next_job_starts_if_the_first_is_deleted_before_its_attempt() -> None:
     world = full({}, {})
     waiting(world, 1, 1, 1, 1)
 
@@ -80,7 +80,7 @@ def test_the_next_job_starts_if_the_first_is_deleted_before_its_turn() -> None:
     assert world.started == ["w1"]
 
 
-def test_gangs_have_no_turn_until_all_their_pods_have_room() -> None:
+def test_gangs_have_no_attempt_until_all_their_pods_have_room() -> None:
     world = full({}, {})
     waiting(world, 1, 1, 1, 1, size=3)
 
@@ -133,7 +133,7 @@ def test_only_the_first_job_of_a_queue_that_gets_a_quota_searches_in_vain() -> N
     assert set(world.turns) == {"w0", "w1", "w2"}
 
 
-def test_the_safety_net_gives_one_turn_to_all_equal_jobs() -> None:
+def test_the_safety_net_gives_one_attempt_to_all_equal_jobs() -> None:
     world = full({}, {})
     waiting(world, *[1] * 20)
 
@@ -256,5 +256,5 @@ def live(seed: int, steps: int) -> None:
 
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(4))
-def test_a_turn_for_every_job_would_start_and_evict_no_more(seed: int) -> None:
+def test_an_attempt_for_every_job_would_start_and_evict_no_more(seed: int) -> None:
     live(seed, steps=15)

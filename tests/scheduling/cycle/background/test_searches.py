@@ -121,7 +121,7 @@ def test_a_device_that_was_taken_meanwhile_is_not_given_twice() -> None:
     assert "does not fit" in world.says["a-00"]
 
 
-def test_a_gang_whose_finding_was_spoiled_is_not_passed_again() -> None:
+def test_a_gang_whose_result_was_spoiled_is_not_passed_again() -> None:
     world = searching(tight_gang(fleet="8:r0 8:r0 8:r0 8:r0 8:r1 8:r1 8:r1 8:r1"))
     (rack,) = {int(one.node[1:]) // 4 for one in world.searches.started[0][1].places}
     world.add(first={"gpus": 1, "selector": {"t/rack": f"r{rack}"}})
@@ -170,7 +170,7 @@ def test_a_node_that_has_left_the_rack_is_not_used() -> None:
     assert not world.placed
 
 
-def test_room_that_was_freed_during_a_search_in_vain_is_used() -> None:
+def test_room_that_was_freed_during_a_wasted_search_is_used() -> None:
     said = tight_gang()
     said["pods"]["old"] = {"gpus": 1, "runs": "n0", "by": "plugin"}
     said["nodes"] |= racks("8:r0", served_by="plugin")["nodes"]
@@ -204,7 +204,7 @@ def test_a_gang_that_falls_apart_during_its_search_leaves_no_search_behind() -> 
     assert (list(world.placed), world.scheduler.state.background.searches) == (["low"], ())
 
 
-def test_a_finding_of_an_earlier_term_is_ignored() -> None:
+def test_a_result_of_an_earlier_term_is_ignored() -> None:
     world = searching(tight_gang())
     earlier = world.searches.started.pop()
     for is_leading in (False, True):
@@ -218,7 +218,7 @@ def test_a_finding_of_an_earlier_term_is_ignored() -> None:
     assert len(world.gang()) == 8
 
 
-def test_a_loop_that_goes_on_from_a_snapshot_takes_the_finding() -> None:
+def test_a_loop_that_goes_on_from_a_snapshot_takes_the_result() -> None:
     world = searching(tight_gang())
     world.resume()
 
@@ -307,7 +307,7 @@ def finish_all(world: BackgroundWorld) -> None:
         world.finish() if world.searches.started else world.run(2)
 
 
-def test_a_protection_that_ends_during_a_search_in_vain_is_noticed() -> None:
+def test_a_protection_that_ends_during_a_wasted_search_is_noticed() -> None:
     old = {"runs": "n", "gpus": 1, "queue": "other"}
     pods = {"old": old | {"is": "non-preemptible"}, "new": {"gpus": 1, "queue": "own"}}
     world = searching({"nodes": {"n": {"gpus": 1}}, "quotas": {"own": 1, "other": 0}, "pods": pods}, readings=0)
@@ -434,7 +434,7 @@ def test_a_nominee_that_has_found_another_node_is_no_victim() -> None:
 
 
 @pytest.mark.parametrize("crowd", [0, SMALL_CROWD])
-def test_searches_that_are_in_vain_again_and_again_starve_no_other(crowd: int) -> None:
+def test_searches_that_are_wasted_again_and_again_starve_no_other(crowd: int) -> None:
     hopeless = {f"h{size}": {"gpus": size, "by": "name", "priority": 10, "namespace": "b"} for size in (9, 10)}
     said = tight_gang()
     world = searching(said | {"pods": hopeless | {"low": {"runs": "n0"}}}, readings=0)

@@ -60,7 +60,7 @@ def test_a_department_gains_nothing_by_having_more_queues() -> None:
     assert Counter(name[0] for name in loop.placed()) == {"a": 2, "b": 2, "c": 4}
 
 
-def test_a_pod_that_was_refused_often_does_not_lose_its_turn_to_new_pods() -> None:
+def test_a_pod_that_was_refused_often_does_not_lose_its_attempt_to_new_pods() -> None:
     loop = OneNode(2)
     running = {name: pod("a", runs="n") for name in ("a1", "a2")}
     patient = pod("b", spec={"preemptionPolicy": "Never"})

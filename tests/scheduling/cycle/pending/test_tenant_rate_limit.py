@@ -41,7 +41,7 @@ class FloodedWorld(VictimWorld):
 
 
 @pytest.mark.parametrize(("flood", "tenants"), [*((one, "namespaces") for one in FLOODS), ("too large", "queues")])
-def test_another_tenant_waits_for_few_turns_on_arrival_and_after_freed_room(flood: str, tenants: str) -> None:
+def test_another_tenant_waits_for_few_attempts_on_arrival_and_after_freed_room(flood: str, tenants: str) -> None:
     world = FloodedWorld(FLOODS[flood], tenants)
 
     # Without queues, a call finishes the pods that it has taken.
@@ -70,7 +70,7 @@ def test_a_flood_of_higher_priority_gets_the_room_first() -> None:
     assert "low" in world.says
 
 
-def test_the_last_pod_of_a_flood_has_its_turn_though_the_first_are_woken_all_the_time() -> None:
+def test_the_last_pod_of_a_flood_has_its_attempt_though_the_first_are_woken_all_the_time() -> None:
     world = FloodedWorld(lambda number: FLOODS["too large"](number) if number < PODS - 1 else {"cpu": 1})
     node = objects({"nodes": {"m": {"cpu": "1m"}}})[0]
 

@@ -181,7 +181,7 @@ class History:
 
 @pytest.mark.parametrize("profile", ["pack", "kube"])
 @pytest.mark.parametrize("seed", range(sample_size(8)))
-def test_kinds_give_the_node_or_the_reasons_that_a_look_at_every_node_gives(seed, profile):
+def test_groups_give_the_node_or_the_reasons_that_a_look_at_every_node_gives(seed, profile):
     history = History(seed, profile)
     cluster = history.cluster
     for number in range(100):
@@ -220,7 +220,7 @@ def test_mixed_pods_cost_a_few_scores_each_however_many_nodes_and_classes_there_
     assert not any(len(present_class(cluster, one.pod).ranking) for one in outcomes if not isinstance(one, Assignment))
 
 
-def test_a_class_that_kinds_refused_still_knows_which_nodes_could_help():
+def test_a_class_that_groups_refused_still_knows_which_nodes_could_help():
     cluster = fleet(FEW_NODES + 1)
     cluster.apply(read(manifests.node("large", resources={"cpu": "64"})))
     place(cluster, add_pod(cluster, "first", 40))
@@ -252,7 +252,7 @@ def test_pods_that_can_tell_nodes_of_a_kind_apart_are_left_to_the_ranking(reques
     assert place(cluster, pod).node == best
 
 
-def test_a_trial_leaves_no_trace_in_the_kinds():
+def test_a_trial_leaves_no_trace_in_the_groups():
     cluster = fleet(FEW_NODES + 1)
     pods = [add_pod(cluster, f"p{number}", 20, share(1000)) for number in range(4)]
     assert place(cluster, pods[0]).node == "n000"
@@ -282,7 +282,7 @@ def test_a_lone_request_searches_once_for_all_nodes_on_which_as_many_devices_hav
     assert decide_pod(cluster, add_pod(cluster, "one", 1, share(100)), BUDGET, NodeHints(nominated=("n000",)))[1] == 1
 
 
-def test_of_two_kinds_with_one_score_the_first_name_wins_also_after_a_node_has_changed_kinds():
+def test_of_two_groups_with_one_score_the_first_name_wins_also_after_a_node_has_changed_groups():
     cluster = fleet(FEW_NODES + 1)
     cluster.apply(read(manifests.node("n000", resources={"cpu": "32", "pods": "7"})))
     pod = add_pod(cluster, "a", 1)

@@ -1,6 +1,10 @@
-"""Notices changes that free nothing, but may let a waiting job evict pods that it could not evict before."""
+"""Notices changes that free nothing, but may let a waiting job evict pods that it could not evict before.
 
-from collections.abc import Mapping, Sequence
+These are changes of the possible victims, and of the fair shares. No single event shows the latter: a pod that gives up
+raises the shares of other queues.
+"""
+
+from collections.abc import Mapping, Sequence, Sized
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
@@ -18,6 +22,36 @@ from dra_scheduling.wire import KubernetesObject
 
 NEW_RANK = ClusterEvent.VICTIMS | RELEASED | ClusterEvent.DOMAINS
 """A job that outranked nobody has not searched, so it waits for what an eviction frees rather than for `VICTIMS`."""
+Shares = Mapping[str, Mapping[str, int]]
+
+
+class ShareChanges(LoopPart):
+    """The changes of the fair shares since the previous decision, whose shares are its `state`."""
+
+    def __init__(self, cluster: Cluster, state: Shares, pending: Sized | None = None) -> None:
+        """While no pod is `pending`, shares wake nobody and are not computed."""
+        self._pending = pending
+        self._cluster = cluster
+        self.state = state
+        self._revisions: object = None
+
+    def next_time(self) -> float | None:
+        """Return 0 if the shares may have changed since the last look, otherwise None."""
+        if self._pending is not None and not self._pending:
+            return None
+        return 0.0 if self._cluster.queues and self._revisions != self._cluster.shares.revisions else None
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the shares of the last look."""
+        return {"shares": self.state}
+
+    def look(self) -> ClusterEvent:
+        """Return `SHARES` if they have changed since the last look."""
+        if self.next_time() is None:
+            return ClusterEvent.NOTHING
+        before, self.state = self.state, self._cluster.shares.current().shares
+        self._revisions = self._cluster.shares.revisions
+        return ClusterEvent.NOTHING if before == self.state else ClusterEvent.SHARES
 
 
 class VictimChangeState(Value, frozen=True):
@@ -28,7 +62,7 @@ class VictimChangeState(Value, frozen=True):
 
 
 class VictimChanges(LoopPart):
-    """Gathers such changes, since they come by the thousand and each wake-up visits all waiting preemptors."""
+    """The changes of victims, in batches: they come by the thousand, and each wake-up visits all preemptors."""
 
     def __init__(self, cluster: Cluster, queue: SchedulingQueue, state: VictimChangeState) -> None:
         self._cluster, self._queue, self.state = cluster, queue, state
