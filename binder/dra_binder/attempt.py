@@ -29,7 +29,7 @@ from dra_scheduling.model.pods import Pod
 
 WAITING_FOR_GANG = "waiting for the other members of the gang"
 QUIET_SECONDS = 5.0
-"""A shorter wait at the barrier is not worth a write: the phase `Prepared` only tells people what a pod waits for."""
+"""A shorter wait at the barrier is not worth a write: the phase `Prepared` only shows people what a pod waits for."""
 
 
 class BindAttempt:
@@ -88,7 +88,7 @@ class BindAttempt:
         if not isinstance(verdict, NotReady):
             return verdict
         self.has_waited = True
-        await self._tell_waiting(verdict)
+        await self._report_waiting(verdict)
         return math.inf if verdict.seconds is None else verdict.seconds
 
     async def _until_gang_is_prepared(self, plan: Plan) -> Bound | Stop | None:
@@ -133,7 +133,7 @@ class BindAttempt:
         volumes = await volume_readiness(self.ports, plan, seconds_between(self.progress.since, now), timeout)
         return combine(check_readiness(claims, now, timeout), volumes)
 
-    async def _tell_waiting(self, wait: NotReady) -> None:
+    async def _report_waiting(self, wait: NotReady) -> None:
         """Say in the BindRequest what is waited for, once for each reason, and on the pod once for all."""
         reason = wait.reason
         if reason == self.progress.waits_for:

@@ -40,7 +40,7 @@ class Failed(msgspec.Struct, frozen=True):
 
 
 class Unfinished(msgspec.Struct, frozen=True):
-    """The API server could not be told; the same BindRequest is to be run again after so many seconds."""
+    """The API server could not be reached; the same BindRequest is to be run again after so many seconds."""
 
     reason: str
     after: float

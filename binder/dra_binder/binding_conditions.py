@@ -80,8 +80,8 @@ def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -
         if allocation.allocation_timestamp:
             left = timeout - seconds_between(allocation.allocation_timestamp, now)
             if left <= 0:
-                told = in_short(missing)
-                reason = f"device binding timeout: not ready {timeout:g} s after the allocation: {told}"
+                reported = in_short(missing)
+                reason = f"device binding timeout: not ready {timeout:g} s after the allocation: {reported}"
                 return GiveUp(reason, spoiled=(allocation,))
             seconds.append(max(left, SHORTEST_WAIT))
         waits += missing
@@ -101,8 +101,8 @@ def _failures(claim: ResourceClaim) -> Iterator[str]:
     for result in _conditional(claim):
         for condition in _conditions(claim, result).values():
             if condition.type in result.binding_failure_conditions and condition.status == TRUE:
-                told = ": ".join(filter(None, (condition.type, condition.reason, condition.message)))
-                yield f"device {result.device_id} of claim {claim.key} could not be made ready: {told}"
+                reported = ": ".join(filter(None, (condition.type, condition.reason, condition.message)))
+                yield f"device {result.device_id} of claim {claim.key} could not be made ready: {reported}"
 
 
 def _missing(claim: ResourceClaim) -> Iterator[str]:

@@ -14,7 +14,7 @@ from dra_scheduling.model.pods import Pod
 IN_VAIN = "nobody is evicted, since the pod could not be bound afterwards"
 
 
-async def rehearse(ports: Ports, request: BindRequest, pod: Pod) -> Stop | None:
+async def dry_run_bind(ports: Ports, request: BindRequest, pod: Pod) -> Stop | None:
     """Return why the pod's special claim, its status or its Binding would be refused."""
     dry_runs, plan = ports.dry_runs, make_plan(request, pod)
     if dry_runs is None:

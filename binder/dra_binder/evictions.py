@@ -6,7 +6,7 @@ from http import HTTPStatus
 import msgspec
 
 from dra_binder.binding_conditions import in_short, seconds_between
-from dra_binder.dry_run import quota_shortage, rehearse
+from dra_binder.dry_run import dry_run_bind, quota_shortage
 from dra_binder.gang_barrier import RECHECK_SECONDS
 from dra_binder.outcomes import TRANSIENT, GiveUp, Retry, Stop, stop_after
 from dra_binder.plan import Bound, binding_state
@@ -39,7 +39,7 @@ class EvictionAttempt:
             return Evicted()
         stop = (
             await self._revoked()
-            or await self._rehearse()
+            or await self._dry_run_bind()
             or await self._for_each_victim(self._dry_run)
             or await self._progress.wait_while(self._seconds_at_barrier)
             or await self._for_each_victim(self._evict)
@@ -56,12 +56,12 @@ class EvictionAttempt:
         request = self._progress.request
         return binding_state(request, await read_pod(self._ports.pods, request.pod_key))
 
-    async def _rehearse(self) -> Bound | Stop | None:
+    async def _dry_run_bind(self) -> Bound | Stop | None:
         progress = self._progress
         if progress.member is not None and progress.member.is_committed:
             return None
         pod = await progress.waiting_pod()
-        return await rehearse(self._ports, progress.request, pod) if isinstance(pod, Pod) else pod
+        return await dry_run_bind(self._ports, progress.request, pod) if isinstance(pod, Pod) else pod
 
     async def _seconds_at_barrier(self) -> float | Stop | None:
         member = self._progress.member

@@ -19,7 +19,7 @@ from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, SUCCEEDED, B
 from dra_scheduling.model.ids import ObjectKey
 
 RECHECK_SECONDS = 30.0
-"""How often a member looks at its gang if nothing wakes it."""
+"""How often a member checks its gang if nothing wakes it."""
 
 
 class Verdict(Enum):

@@ -325,7 +325,7 @@ class WaitCause(Enum):
 
 
 class Report(Protocol):
-    """What people are told. Best effort: an implementation returns at once and never raises."""
+    """What is reported to people. Best effort: an implementation returns at once and never raises."""
 
     def bound(self, request: BindRequest, pod: Pod) -> None:
         """The pod is bound to the node of the BindRequest (event `Scheduled` on the pod)."""

@@ -71,7 +71,7 @@ async def reserve_regular(
     """Return the claim, allocated and with the pod among its consumers; entries of others stay as they are."""
     try:
         if plan.group is not None and regular.key.name in plan.group.claims:
-            # Most members write nothing, so no conflict would tell them that another one has just released the claim.
+            # Most members write nothing, so no conflict would show them that another one has just released the claim.
             claim = await ports.claims.get(regular.key)
         return await _reserve(ports, claim, plan, regular.allocation, lambda current: unusable(regular, current, plan))
     except MissingError:
@@ -89,14 +89,14 @@ async def show_in_pod(ports: Ports, request: BindRequest, plan: Plan, claim: Res
     try:
         await ports.pods.patch_status(plan.pod, wanted)
     except (MissingError, ConflictError) as error:
-        return await _look(ports, request, Retry(str(error)))
+        return await _state_on_server(ports, request, Retry(str(error)))
     return None
 
 
 async def show_taken_of_node(
     ports: Ports, request: BindRequest, plan: Plan, special: ResourceClaim | None
 ) -> Bound | Stop | None:
-    """Tell in the pod's status what its devices take of the node, if that is not told there already.
+    """Report in the pod's status what its devices take of the node, if that is not reported there already.
 
     Like the name of the special claim this is for kubelet, and a former decision's word would mislead it.
     """
@@ -106,7 +106,7 @@ async def show_taken_of_node(
     try:
         await ports.pods.patch_taken_of_node(plan.pod, wanted)
     except (MissingError, ConflictError) as error:
-        return await _look(ports, request, Retry(str(error)))
+        return await _state_on_server(ports, request, Retry(str(error)))
     return None
 
 
@@ -145,7 +145,7 @@ class Unbound(msgspec.Struct, frozen=True):
 
 
 async def post_binding(pods: PodBinder, pod: Pod, node: str, version: str = "") -> Bound | Unbound:
-    """Write the Binding, and look at the pod after 404, 409 or no clear answer. Raises `ApiError` for a refusal."""
+    """Write the Binding, and read the pod after 404, 409 or no clear answer. Raises `ApiError` for a refusal."""
     try:
         await pods.bind(pod, node, version)
     except (MissingError, ConflictError, UnclearError) as error:
@@ -178,7 +178,7 @@ async def read_pod(pods: PodBinder, key: ObjectKey) -> Pod | None:
         return None
 
 
-async def _look(ports: Ports, request: BindRequest, otherwise: Retry) -> Bound | Stop:
+async def _state_on_server(ports: Ports, request: BindRequest, otherwise: Retry) -> Bound | Stop:
     """Return where the pod has got to according to the server, `otherwise` if it still waits."""
     pod = await read_pod(ports.pods, request.pod_key)
     return binding_state(request, pod) or otherwise
@@ -220,7 +220,7 @@ async def _reserve(
     allocation: AllocationResult | None,
     check: Callable[[ResourceClaim], Stop | None],
 ) -> ResourceClaim | Stop:
-    """Add finalizer, allocation and consumer as far as they are missing, in this order; look again after a conflict.
+    """Add finalizer, allocation and consumer as far as they are missing, in this order; read again after a conflict.
 
     Without its finalizer the claim controller would never take the allocation back.
     """

@@ -64,7 +64,7 @@ async def retry(
 ) -> T:
     """Return the result of the first attempt that succeeds. Raises the error of the last one otherwise.
 
-    `failed` is told of every error that is followed by another attempt, with the number of failures until then.
+    `failed` is called with every error that is followed by another attempt, with the number of failures until then.
     """
     failures = 0
     while True:

@@ -29,6 +29,6 @@ Shortcut = Callable[[Mapping[str, Any]], None]
 
 
 def launched_status(claim: NodeClaim, capacity: Mapping[str, Quantity], offered: Mapping[str, Quantity]) -> Json:
-    """Return the status of a NodeClaim that has a made-up machine."""
+    """Return the status of a NodeClaim that has a simulated machine."""
     machine = ProviderMachine(name=claim.name, claim_uid="", provider_id=provider_id(claim), image_id="kwok")
     return writer.launched_status(claim, capacity, offered, machine)

@@ -1,15 +1,16 @@
-"""How fast things are done that may be left out or put off."""
+"""Rate limits for work that may be dropped or deferred, the wait for watches to catch up, and timestamps."""
 
 import asyncio
 import datetime as dt
 from collections.abc import Callable
 
+from dra_deprecated.old_members import old_arguments
 from dra_operator.host import monotonic, wall_time
 
 Clock = Callable[[], float]
 
-LEVEL_SECONDS = 0.1
-LOOK_SECONDS = 0.002
+CATCH_UP_SECONDS = 0.1
+POLL_SECONDS = 0.002
 
 
 def timestamp() -> str:
@@ -22,35 +23,36 @@ def micro_timestamp() -> str:
     return dt.datetime.fromtimestamp(wall_time(), dt.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
-class LevelGate:
-    """Lets through whoever wants to act on news when the watches of all kinds have been read, or soon.
+class CaughtUpGate:
+    """A gate that opens when the watches of all kinds have caught up, or after a short time.
 
     What was written together comes by different watches; whoever acts on the first part of it acts too early.
     """
 
-    def __init__(self, is_level: Callable[[], bool]) -> None:
-        self._is_level = is_level
-        self._looking: asyncio.Task[None] | None = None
+    @old_arguments(is_level="is_caught_up")
+    def __init__(self, is_caught_up: Callable[[], bool]) -> None:
+        self._is_caught_up = is_caught_up
+        self._polling: asyncio.Task[None] | None = None
 
     async def wait(self) -> None:
         """Return when everything that has arrived by now has been read."""
         # In one turn of the loop everything is read that has arrived, in the next it is on its way to the handlers.
         await asyncio.sleep(0)
         await asyncio.sleep(0)
-        if self._is_level():
+        if self._is_caught_up():
             return
-        if self._looking is None or self._looking.done():
-            self._looking = asyncio.create_task(self._look())
-        await asyncio.shield(self._looking)
+        if self._polling is None or self._polling.done():
+            self._polling = asyncio.create_task(self._poll())
+        await asyncio.shield(self._polling)
 
-    async def _look(self) -> None:
-        end = monotonic() + LEVEL_SECONDS
-        while not self._is_level() and monotonic() < end:  # noqa: ASYNC110  one for all who wait
-            await asyncio.sleep(LOOK_SECONDS)
+    async def _poll(self) -> None:
+        end = monotonic() + CATCH_UP_SECONDS
+        while not self._is_caught_up() and monotonic() < end:  # noqa: ASYNC110  one for all who wait
+            await asyncio.sleep(POLL_SECONDS)
 
 
 class TokenBucket:
-    """Lets `burst` through at once and `rate` a second after that."""
+    """A rate limit: `burst` at once, and `rate` a second after that."""
 
     __slots__ = ("_burst", "_clock", "_filled", "_rate", "_tokens")
 

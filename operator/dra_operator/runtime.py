@@ -8,6 +8,7 @@ from http import HTTPStatus
 from typing import Any, Protocol
 
 from dra_access.connection import Connection
+from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
@@ -31,7 +32,7 @@ from dra_operator.metrics import DEVICES, PUBLISHED_DEVICES, WATCH_VERSION
 from dra_operator.probes import HttpServer
 from dra_operator.providers import MachineProvider
 from dra_operator.providers.launcher import Launcher
-from dra_operator.rate_limiting import Clock, LevelGate
+from dra_operator.rate_limiting import CaughtUpGate, Clock
 from dra_operator.roles.binder.role import BinderRole, EventReport
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.cluster_api.role import ClusterApiRole, management_connection
@@ -45,18 +46,18 @@ from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.device_problems import DeviceProblems
 from dra_operator.watch.intake import BadInput, CacheListener, Intake, PodRefused, UnusableListener
+from dra_operator.watch.kopf_settings import WATCH_SECONDS
 from dra_operator.watch.resync import Audit
+from dra_operator.watch.served_kinds import Upgrades
 from dra_operator.watch.session import open_session
 from dra_operator.watch.shard_intake import ShardIntake
-from dra_operator.watch.tuning import WATCH_SECONDS
-from dra_operator.watch.upgrades import Upgrades
 from dra_operator.watch.watches import Watches
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.wire import KubernetesObject
 
 FINISH_SECONDS = 4.0
-LOOK_SECONDS = 2.0
+POLL_SECONDS = 2.0
 RECHECK_SECONDS = 30.0
 # Kopf asks for each watch every few seconds even while the API server is away; when it does not, its task is gone.
 ABANDONED_FACTOR = 3.0
@@ -89,12 +90,14 @@ class RunningRole(Protocol):
 
 
 class Runtime:
-    """Everything of one process. `stop_process` is called when it cannot go on; `failure` then says why.
+    """All parts of one operator process. `stop_process` is called when it cannot go on; `failure` then says why.
 
     A process with a `provider` has no roles: it runs that provider's launcher. A `host` holds for the calling task and
     for those that it starts. With a `transport` the process opens no socket and reads no kubeconfig: every request goes
     there, and the caller feeds `watches` and `observe` in Kopf's place.
     """
+
+    look_at_watches = OldAttribute("check_watches")
 
     def __init__(
         self,
@@ -119,7 +122,7 @@ class Runtime:
         self._optional: tuple[Resource, ...] = ()
         self.cache = Cache()
         self.watches = Watches(self._clock, self._listed, self._kinds.required)
-        self._gate = LevelGate(self.watches.are_level)
+        self._gate = CaughtUpGate(self.watches.are_caught_up)
         self.view = ClusterView(
             self.cache,
             scheduler_names=settings.scheduler_name,
@@ -187,7 +190,7 @@ class Runtime:
         """Take in a watch event of Kopf's."""
         if self._intake is not None:
             self._intake.handle(kind, event)
-            self._look_if_synced()
+            self._check_synced()
 
     def problems(self) -> tuple[str, ...]:
         """Return why the process is not ready, one line each."""
@@ -316,7 +319,9 @@ class Runtime:
         if role is Role.NODECLAIMS:
             return NodeClaimsRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
         if role is Role.PODGROUPS:
-            return PodGroupsRole(self.settings, api=api, cache=self.cache, tell=recorder.tell, leadership=leadership)
+            return PodGroupsRole(
+                self.settings, api=api, cache=self.cache, report_event=recorder.report, leadership=leadership
+            )
         if role is Role.CLUSTER_API:
             return ClusterApiRole(
                 self.settings,
@@ -341,7 +346,7 @@ class Runtime:
 
     async def _until_served(self, api: HttpApi) -> tuple[str, ...]:
         """Wait for a cluster that has every kind, since Kopf looks only once; return a line if it is too old."""
-        told: tuple[str, ...] = ()
+        logged: tuple[str, ...] = ()
         outdated: tuple[str, ...] = ()
         while True:
             try:
@@ -352,7 +357,7 @@ class Runtime:
                 outdated = await too_old(api)
                 self.access.accepted()
             except ApiError as error:
-                await self._look_at_refusal(error)
+                await self._check_refusal(error)
                 lines = (f"the API server cannot be asked what it serves: {error}",)
             if not lines:
                 _log.info(
@@ -360,12 +365,12 @@ class Runtime:
                 )
                 return outdated
             self._unready = lines
-            if lines != told:
+            if lines != logged:
                 _log.warning("waiting", problems=lines)
-                told = lines
-            await asyncio.sleep(LOOK_SECONDS)
+                logged = lines
+            await asyncio.sleep(POLL_SECONDS)
 
-    async def _look_at_refusal(self, error: ApiError) -> None:
+    async def _check_refusal(self, error: ApiError) -> None:
         if error.code == HTTPStatus.UNAUTHORIZED and not await self.access.refused():
             raise NoAccessError(f"the API server refuses our credentials: {error}")
 
@@ -416,15 +421,15 @@ class Runtime:
     async def _watch_the_watches(self) -> None:
         while True:
             before = self._clock()
-            await asyncio.sleep(LOOK_SECONDS)
+            await asyncio.sleep(POLL_SECONDS)
             if self._clock() - before > WATCH_SECONDS:
                 # The whole process stood still, so no watch could be asked for.
                 for resource in self.watches.resources:
                     self.watches[resource.kind].attempted()
-            self.look_at_watches()
+            self.check_watches()
 
-    def look_at_watches(self) -> None:
-        """Say which watches are silent; end the process where nobody even asks any more."""
+    def check_watches(self) -> None:
+        """Log which watches are silent; end the process where nobody even asks any more."""
         limit = self.settings.watch_silence_seconds
         before, self._silent = self._silent, self.watches.silent(limit)
         if self._silent and self._silent != before:
@@ -436,14 +441,14 @@ class Runtime:
 
     def _take_page(self, take: Callable[[Sequence[Any]], None], entries: Sequence[Any]) -> None:
         take(entries)
-        self._look_if_synced()
+        self._check_synced()
 
     def _listed(self, resource: Resource, uids: frozenset[str]) -> None:
         if self._intake is not None:
             self._intake.listed(resource, uids)
-            self._look_if_synced()
+            self._check_synced()
 
-    def _look_if_synced(self) -> None:
+    def _check_synced(self) -> None:
         if not self._synced.is_set() and self.watches.are_synced:
             self._synced.set()
 

@@ -1,7 +1,7 @@
 import asyncio
 
 from dra_operating.clock import ManualClock
-from dra_operator.rate_limiting import LEVEL_SECONDS, LevelGate, TokenBucket
+from dra_operator.rate_limiting import CATCH_UP_SECONDS, CaughtUpGate, TokenBucket
 
 
 def test_a_burst_goes_at_once_and_the_rest_at_the_rate() -> None:
@@ -33,7 +33,7 @@ def test_the_wait_is_until_the_next_may_go() -> None:
 async def test_news_is_waited_for_until_it_is_read() -> None:
     answers = [False, False, True]
 
-    await LevelGate(lambda: answers.pop(0)).wait()
+    await CaughtUpGate(lambda: answers.pop(0)).wait()
 
     assert answers == []
 
@@ -41,17 +41,17 @@ async def test_news_is_waited_for_until_it_is_read() -> None:
 async def test_all_who_wait_look_together() -> None:
     looks = 0
 
-    def is_level() -> bool:
+    def is_caught_up() -> bool:
         nonlocal looks
         looks += 1
         return looks > 110
 
-    gate = LevelGate(is_level)
+    gate = CaughtUpGate(is_caught_up)
     await asyncio.gather(*(gate.wait() for _ in range(100)))
 
     assert looks < 120
 
 
 async def test_news_without_end_is_not_waited_for() -> None:
-    async with asyncio.timeout(600 * LEVEL_SECONDS):
-        await LevelGate(lambda: False).wait()
+    async with asyncio.timeout(600 * CATCH_UP_SECONDS):
+        await CaughtUpGate(lambda: False).wait()

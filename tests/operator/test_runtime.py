@@ -11,7 +11,7 @@ from dra_operator.api_resources import WATCHED
 from dra_operator.runtime import Runtime
 from dra_operator.settings import Settings
 from dra_operator.watch.handlers import stop
-from dra_operator.watch.tuning import SILENT_SECONDS, WATCH_SECONDS, Forever, NoDiff, NoProgress, tune
+from dra_operator.watch.kopf_settings import SILENT_SECONDS, WATCH_SECONDS, Forever, NoDiff, NoProgress, tune
 from dra_soak.virtual_loop import VirtualLoop
 
 
@@ -43,7 +43,7 @@ def test_silence_alone_does_not_end_the_process(process: Process) -> None:
     for resource in WATCHED:
         process.runtime.watches[resource.kind].attempted()
 
-    process.runtime.look_at_watches()
+    process.runtime.check_watches()
 
     assert process.stops == 0
 
@@ -52,7 +52,7 @@ def test_a_short_time_of_silence_ends_no_process_whose_watches_are_in_order() ->
     process = Process(DRA_WATCH_SILENCE_SECONDS="5")
     process.clock.advance(WATCH_SECONDS)
 
-    process.runtime.look_at_watches()
+    process.runtime.check_watches()
 
     assert process.stops == 0
 
@@ -62,8 +62,8 @@ def test_a_kind_that_nobody_watches_any_more_ends_the_process(process: Process) 
     for resource in WATCHED[1:]:
         process.runtime.watches[resource.kind].attempted()
 
-    process.runtime.look_at_watches()
-    process.runtime.look_at_watches()
+    process.runtime.check_watches()
+    process.runtime.check_watches()
 
     assert process.stops == 1
     assert process.runtime.failure == f"nobody watches {WATCHED[0].plural} any more"

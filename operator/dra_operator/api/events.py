@@ -3,12 +3,15 @@
 import asyncio
 import hashlib
 from collections import Counter, OrderedDict
+from collections.abc import Callable
 from enum import StrEnum
 from functools import partial
 from http import HTTPStatus
 
 import msgspec
+from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, Sleep, retry
@@ -72,7 +75,7 @@ class Regarding(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class EventMessage(msgspec.Struct, frozen=True, kw_only=True):
-    """One thing to tell about an object."""
+    """An Event that is to be written."""
 
     regarding: Regarding
     severity: EventType
@@ -92,10 +95,23 @@ class EventMessage(msgspec.Struct, frozen=True, kw_only=True):
         return f"/api/v1/namespaces/{self.regarding.namespace or DEFAULT_NAMESPACE}/events"
 
 
+ReportEvent = Callable[[EventMessage], None]
+
+
+def normal(about: KubernetesObject | Regarding, reason: str, message: str) -> EventMessage:
+    """Return an Event of the type Normal."""
+    regarding = about if isinstance(about, Regarding) else Regarding.of(about)
+    return EventMessage(regarding=regarding, severity=EventType.NORMAL, reason=reason, message=message)
+
+
+def warning(about: KubernetesObject | Regarding, reason: str, message: str) -> EventMessage:
+    """Return an Event of the type Warning."""
+    return replace(normal(about, reason, message), severity=EventType.WARNING)
+
+
 def scheduled(pod: Pod, node: str) -> EventMessage:
     """Return the Event of a bound pod, word for word kube-scheduler's: people and tools look for it."""
-    message = f"Successfully assigned {pod.key} to {node}"
-    return EventMessage(regarding=Regarding.of(pod), severity=EventType.NORMAL, reason=SCHEDULED, message=message)
+    return normal(pod, SCHEDULED, f"Successfully assigned {pod.key} to {node}")
 
 
 def evicted(victim: Pod, severity: EventType, reason: str, message: str) -> EventMessage:
@@ -106,15 +122,16 @@ def evicted(victim: Pod, severity: EventType, reason: str, message: str) -> Even
 
 def bind_failed(pod: Pod, node: str, reason: str) -> EventMessage:
     """Return the Event of a pod that could not be bound to its node."""
-    message = f"Could not bind to {node}: {reason}"
-    return EventMessage(regarding=Regarding.of(pod), severity=EventType.WARNING, reason=BIND_FAILED, message=message)
+    return warning(pod, BIND_FAILED, f"Could not bind to {node}: {reason}")
 
 
 class Recorder:
-    """Writes notices one after the other, in the order in which they were told.
+    """The writer of Events: one after the other, in the order in which they were reported.
 
     Every reason has limits of its own: many pods that are bound at once cost nobody the reason why another one waits.
     """
+
+    tell = OldAttribute("report")
 
     def __init__(self, api: Api, identity: str, clock: Clock, *, sleep: Sleep = asyncio.sleep) -> None:
         self._api = api
@@ -126,7 +143,7 @@ class Recorder:
         self._left: Counter[str] = Counter()
         self._buckets: dict[str, TokenBucket] = {}
 
-    def tell(self, notice: EventMessage) -> None:
+    def report(self, notice: EventMessage) -> None:
         """Write the notice soon, or never."""
         if self._left[notice.reason] >= MAX_WAITING or not self._bucket(notice.reason).take():
             EVENTS.labels(notice.reason, "dropped").inc()
@@ -135,7 +152,7 @@ class Recorder:
         self._waiting.put_nowait(notice)
 
     async def run(self) -> None:
-        """Write what is told, until cancelled."""
+        """Write what is reported, until cancelled."""
         while True:
             notice = await self._waiting.get()
             self._left[notice.reason] -= 1

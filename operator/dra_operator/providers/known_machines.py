@@ -96,7 +96,7 @@ class KnownMachines:
         return False
 
     async def sweep(self) -> None:
-        """List the machines, and have those looked at that are not as they were known, or still have to go."""
+        """List the machines, and enqueue those that are not as they were known, or still have to go."""
         touched: set[str] = set()
         self._touched = touched
         try:
@@ -124,7 +124,7 @@ class KnownMachines:
 
 
 def _is_news(listed: ProviderMachine | None, known: ProviderMachine | None, before: ProviderMachine | None) -> bool:
-    """Whether a list tells of a change. It may have other words for a machine than `get` has, time and again."""
+    """Whether a list reports a change. It may have other words for a machine than `get` has, time and again."""
     if listed is None or known is None or listed != before:
         return listed != known
     return replace(listed, reason=known.reason, message=known.message, image_id=known.image_id) != known

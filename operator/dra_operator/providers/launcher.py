@@ -80,7 +80,7 @@ class Launcher:
         self._is_listed = False
 
     def changed(self, value: KubernetesObject) -> None:
-        """Have everything looked at that the object concerns."""
+        """Enqueue everything that the object concerns."""
         self._limits.changed(value)
         match value:
             case NodeClaim():
@@ -95,7 +95,7 @@ class Launcher:
                 pass
 
     def removed(self, value: KubernetesObject) -> None:
-        """Have everything looked at that the object concerned."""
+        """Enqueue everything that the object concerned."""
         self._limits.removed(value)
         match value:
             case NodeClaim():
@@ -110,10 +110,10 @@ class Launcher:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        return (self._watch(), self._sweep(), *(self._queue.work(self._look) for _ in range(WORKERS)))
+        return (self._watch(), self._sweep(), *(self._queue.work(self._reconcile) for _ in range(WORKERS)))
 
     def leadership_changed(self) -> None:
-        """Look at everything, or let it go."""
+        """Enqueue everything as the new leader, or drop all that waits."""
         for part in (self._queue, self._machines, self._steps, self._suspects, self._failures):
             part.clear()
         self._is_listed = False
@@ -154,7 +154,7 @@ class Launcher:
                 ):
                     await self._has_begun.wait()
 
-    async def _look(self, name: str) -> None:
+    async def _reconcile(self, name: str) -> None:
         # The first list spares a question about each machine.
         if not self._leadership.is_leading or not self._is_listed:
             return
@@ -201,7 +201,7 @@ class Launcher:
         _log.warning("the provider failed", machine=name, reason=error.reason, error=error.message, seconds=pause)
         claim = self._cache.get(NodeClaim, ObjectKey("", name))
         if claim is not None:
-            self._writer.tell(claim, error.reason, error.message)
+            self._writer.report(claim, error.reason, error.message)
         return pause
 
     def _signalled(self, name: str) -> None:

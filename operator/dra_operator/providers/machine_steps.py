@@ -39,7 +39,7 @@ def may_be_removed(claim: NodeClaim) -> bool:
 class MachineSteps:
     """One step at a time, each from what server and provider show, so that any may be the last before a kill.
 
-    Steps return after how many seconds to look again, 0 if only news can change anything. They raise `ApiError` and
+    Steps return the seconds until the next reconcile, 0 if only news can change anything. They raise `ApiError` and
     `ProviderError`.
     """
 
@@ -174,7 +174,7 @@ class MachineSteps:
             return BEHIND_SECONDS
         if machine is None and any(map(_is_ready, self._nodes_of(claim.status.provider_id))):
             # A provider that looks in the wrong place must not drain the fleet.
-            self._writer.tell(claim, MACHINE_NOT_FOUND, "the provider knows no such machine, but its node is ready")
+            self._writer.report(claim, MACHINE_NOT_FOUND, "the provider knows no such machine, but its node is ready")
             return 0.0
         if machine is None or machine.is_deleting:
             await self._give_up(claim, machine)
@@ -234,7 +234,7 @@ class MachineSteps:
     async def _fail(self, claim: NodeClaim, reason: str, message: str) -> None:
         _log.warning("launch failed", nodeclaim=claim.name, reason=reason, error=message)
         await self._writer.say(claim, LAUNCHED, "False", reason, message)
-        self._writer.tell(claim, reason, message)
+        self._writer.report(claim, reason, message)
 
     async def _give_up(self, claim: NodeClaim, machine: ProviderMachine | None) -> None:
         """End the NodeClaim of a machine that somebody else deletes, so that its node is drained by our rules."""
@@ -243,7 +243,7 @@ class MachineSteps:
         message = f"{said}: {why}" if why else said
         if claim.status.node_name or self._nodes_of(claim.status.provider_id):
             await self._writer.delete_claim(claim)
-            self._writer.tell(claim, MACHINE_DELETED, message)
+            self._writer.report(claim, MACHINE_DELETED, message)
         else:
             # A cloud may end each machine as it boots: without a back-off the next would follow at once.
             await self._fail(claim, MACHINE_DELETED, message)

@@ -35,7 +35,7 @@ _log = log("launcher")
 
 
 class PoolLimitCheck:
-    """Counts as plans do. Without `progress`, the cache has to be filled in the order of the server's changes."""
+    """The check of limits, counted as in plans. Without `progress`, the cache must fill in the server's order."""
 
     __slots__ = ("_cache", "_cluster", "_freshness", "_progress", "_within", "_writer")
 
@@ -68,7 +68,7 @@ class PoolLimitCheck:
             self._within.clear()
 
     async def hold_back(self, claim: NodeClaim) -> float | None:
-        """Return None if it may be launched, else after how many seconds to look again. Raises `ApiError`."""
+        """Return None if it may be launched, else the seconds until the next reconcile. Raises `ApiError`."""
         pool = claim.metadata.labels.get(NODE_POOL_LABEL, "")
         template = self._cluster.inventory.template(pool)
         if template is None or not template.limits or version(claim) <= self._within.get(pool, -1):
@@ -85,7 +85,7 @@ class PoolLimitCheck:
         message = f"with it, NodePool {pool} would exceed its limit of {', '.join(exceeded)}"
         _log.warning("not launched", nodeclaim=claim.name, reason=message)
         await self._writer.say(claim, LAUNCHED, "False", OVER_POOL_LIMIT, message)
-        self._writer.tell(claim, OVER_POOL_LIMIT, message)
+        self._writer.report(claim, OVER_POOL_LIMIT, message)
         return 0.0
 
     def _exceeded(self, pool: str) -> list[str]:

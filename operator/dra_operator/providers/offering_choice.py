@@ -25,7 +25,7 @@ _log = log("launcher")
 
 
 class OfferingChoice:
-    """Every launcher chooses among the offerings of all providers, so they agree without knowing of each other.
+    """The choice of an offering. Every launcher chooses among those of all providers, so they agree without talking.
 
     Should they disagree, the first write wins: it names the version of the NodeClaim.
     """
@@ -44,7 +44,7 @@ class OfferingChoice:
         self._yielded: dict[str, float] = {}
 
     async def take(self, claim: NodeClaim) -> float:
-        """Write the choice, or why there is none; return after how many seconds to look again. Raises `ApiError`."""
+        """Write the choice, or why there is none; return the seconds until the next reconcile. Raises `ApiError`."""
         pause = await self._choose(claim)
         if pause is None:
             if not await self._freshness.has_all(INSTANCE_TYPES):
@@ -53,7 +53,7 @@ class OfferingChoice:
         if pause is None:
             message = "no instance type that it allows has room for it and an offering that is available"
             await self._writer.say(claim, LAUNCHED, "False", NO_CAPACITY, message)
-            self._writer.tell(claim, NO_CAPACITY, message)
+            self._writer.report(claim, NO_CAPACITY, message)
         return pause or 0.0
 
     def forget(self, claim: NodeClaim) -> None:

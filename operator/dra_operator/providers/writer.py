@@ -5,10 +5,11 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import MissingError
 from dra_kube.resources import Resource
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.events import Recorder, warning
 from dra_operator.api_resources import NODE_CLAIMS, NODES
 from dra_operator.providers.instances import FINALIZER, NODE_UIDS_KEY, PROVIDER_KEY
 from dra_operator.providers.machine_port import ProviderMachine
@@ -28,9 +29,10 @@ LONGEST_MESSAGE = 1024
 
 
 class LaunchWriter:
-    """Every request raises `ApiError`."""
+    """The launcher's writer of NodeClaims and nodes. Every request raises `ApiError`."""
 
     __slots__ = ("_api", "_recorder")
+    tell = OldAttribute("report")
 
     def __init__(self, api: Api, recorder: Recorder) -> None:
         self._api = api
@@ -64,11 +66,9 @@ class LaunchWriter:
         if claim.condition(kind) is not None:
             await self.show(claim, _conditions(without_condition(claim.status.conditions, kind)))
 
-    def tell(self, claim: NodeClaim, reason: str, message: str) -> None:
+    def report(self, claim: NodeClaim, reason: str, message: str) -> None:
         """Warn by an Event, best effort."""
-        reason, message = _acceptable(reason, message)
-        notice = EventMessage(regarding=Regarding.of(claim), severity=EventType.WARNING, reason=reason, message=message)
-        self._recorder.tell(notice)
+        self._recorder.report(warning(claim, *_acceptable(reason, message)))
 
     async def delete_claim(self, claim: NodeClaim) -> None:
         """Delete the NodeClaim, and no other of its name."""

@@ -19,7 +19,7 @@ T = TypeVar("T", bound=Value)
 
 
 class Novelty(Enum):
-    """What an object tells that the cache did not know."""
+    """What is new to the cache about an object."""
 
     NEWS = auto()
     """Something a decision could depend on."""

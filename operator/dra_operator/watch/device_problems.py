@@ -6,7 +6,7 @@ Nobody who publishes slices or classes looks at the pods that fail because of th
 from collections import OrderedDict
 from collections.abc import Callable, Iterator
 
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.events import Recorder, warning
 from dra_scheduling.devices import INVALID, PoolProblem
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
@@ -18,7 +18,7 @@ MAX_REMEMBERED = 10_000
 
 
 class DeviceProblems:
-    """Says each problem once, as an Event of the object.
+    """The reporter of broken pools and classes. Each problem is reported once, as an Event of the object.
 
     `problem_of` returns why a pool hands out nothing. An incomplete one is left alone: its driver is at work on it.
     """
@@ -26,37 +26,35 @@ class DeviceProblems:
     def __init__(self, recorder: Recorder, problem_of: Callable[[PoolKey], PoolProblem | None]) -> None:
         self._recorder = recorder
         self._problem_of = problem_of
-        self._told: OrderedDict[str, str] = OrderedDict()
+        self._reported: OrderedDict[str, str] = OrderedDict()
 
     def changed(self, value: KubernetesObject) -> None:
-        """Look at an object that is new or different."""
+        """Check an object that is new or different."""
         match value:
             case ResourceSlice():
                 key = PoolKey(value.spec.driver, value.spec.pool.name)
                 problem = self._problem_of(key)
                 if problem is not None and problem.reason == INVALID:
-                    self._tell(value, INVALID, f"pool {key} hands out no devices: {problem.text}")
+                    self._report(value, INVALID, f"pool {key} hands out no devices: {problem.text}")
             case DeviceClass():
                 problems = tuple(_selector_problems(value))
                 if problems:
-                    self._tell(value, INVALID_SELECTOR, "; ".join(problems))
+                    self._report(value, INVALID_SELECTOR, "; ".join(problems))
             case _:
                 pass
 
     def removed(self, value: KubernetesObject) -> None:
         """Forget an object that is gone."""
-        self._told.pop(value.metadata.uid, None)
+        self._reported.pop(value.metadata.uid, None)
 
-    def _tell(self, value: KubernetesObject, reason: str, message: str) -> None:
+    def _report(self, value: KubernetesObject, reason: str, message: str) -> None:
         uid = value.metadata.uid
-        if self._told.get(uid) == message:
+        if self._reported.get(uid) == message:
             return
-        self._told[uid] = message
-        if len(self._told) > MAX_REMEMBERED:
-            self._told.popitem(last=False)
-        self._recorder.tell(
-            EventMessage(regarding=Regarding.of(value), severity=EventType.WARNING, reason=reason, message=message)
-        )
+        self._reported[uid] = message
+        if len(self._reported) > MAX_REMEMBERED:
+            self._reported.popitem(last=False)
+        self._recorder.report(warning(value, reason, message))
 
 
 def _selector_problems(value: DeviceClass) -> Iterator[str]:

@@ -8,8 +8,9 @@ from collections import Counter, OrderedDict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Protocol
 
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.resources import Kind, Resource
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.events import Recorder, Regarding, warning
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS, counted
@@ -47,7 +48,7 @@ _log = log("intake")
 
 
 class CacheListener(Protocol):
-    """Who is told about objects that changed."""
+    """A listener for objects that have changed."""
 
     def changed(self, value: KubernetesObject) -> None:
         """The object is new, or differs from before in something a decision could depend on."""
@@ -59,7 +60,7 @@ class CacheListener(Protocol):
 
 
 class UnusableListener(Protocol):
-    """Who is told about objects that cannot be used, and about what becomes of them."""
+    """A listener for objects that cannot be used, and for what becomes of them."""
 
     def refused(self, kind: Kind, raw: Raw, problem: str) -> None:
         """The object cannot be used."""
@@ -75,11 +76,13 @@ class UnusableListener(Protocol):
 
 
 class BadInput:
-    """Says on an unusable object what is wrong with it, once for each problem.
+    """The reporter of unusable objects: one Event for each problem.
 
-    `pod_refused` is told of pods besides, and `supply` of every object, since people look for the reason in
+    `pod_refused` also gets the pods, and `supply` every object, since people look for the reason in
     conditions.
     """
+
+    tell, has_told = OldAttribute("report"), OldAttribute("has_reported")
 
     def __init__(
         self,
@@ -90,11 +93,11 @@ class BadInput:
         self._recorder = recorder
         self._pod_refused = pod_refused
         self._supply = supply
-        self._told: OrderedDict[str, str] = OrderedDict()
+        self._reported: OrderedDict[str, str] = OrderedDict()
 
-    def has_told(self, uid: str) -> bool:
+    def has_reported(self, uid: str) -> bool:
         """Whether there was a problem with this object."""
-        return uid in self._told
+        return uid in self._reported
 
     def deleted(self, kind: Kind, uid: str) -> None:
         """Pass on that an object has gone: of one that could not be used, nobody else knows."""
@@ -106,18 +109,18 @@ class BadInput:
         if self._supply is not None:
             self._supply.listed(kind, uids)
 
-    def tell(self, kind: Kind, raw: Raw, error: InvalidObjectError) -> None:
+    def report(self, kind: Kind, raw: Raw, error: InvalidObjectError) -> None:
         """Log the problem and write it as an Event of the object."""
         resource, metadata = BY_KIND[kind], raw["metadata"]
         INVALID_OBJECTS.labels(resource.name).inc()
         uid, problem = str(metadata.get("uid")), f"{error.path}: {error.problem}"
         if self._supply is not None:
             self._supply.refused(kind, raw, problem.removeprefix("$."))
-        if self._told.get(uid) == problem:
+        if self._reported.get(uid) == problem:
             return
-        self._told[uid] = problem
-        if len(self._told) > MAX_REMEMBERED:
-            self._told.popitem(last=False)
+        self._reported[uid] = problem
+        if len(self._reported) > MAX_REMEMBERED:
+            self._reported.popitem(last=False)
         _log.warning(
             "ignored an object that cannot be used", object=error.subject, path=error.path, problem=error.problem
         )
@@ -128,9 +131,7 @@ class BadInput:
             name=str(metadata.get("name")),
             uid=uid,
         )
-        self._recorder.tell(
-            EventMessage(regarding=regarding, severity=EventType.WARNING, reason=INVALID_REASON, message=problem)
-        )
+        self._recorder.report(warning(regarding, INVALID_REASON, problem))
         spec = raw.get("spec") or {}
         if kind is Pod and self._pod_refused is not None and not spec.get("nodeName"):
             # Nothing else of it can be relied on.
@@ -140,7 +141,7 @@ class BadInput:
 
 
 class Intake:
-    """Where every watch event arrives."""
+    """The entry of all watch events into the cache."""
 
     def __init__(self, cache: Cache, watches: Watches, bad_input: BadInput, listeners: Sequence[CacheListener]) -> None:
         self._cache = cache
@@ -196,21 +197,21 @@ class Intake:
             self._take(kind, "MODIFIED", answer)
 
     def listed(self, resource: Resource, uids: frozenset[str]) -> None:
-        """Let go of what is not in a whole list any more: a watch that had to start anew tells no deletions."""
+        """Let go of what is not in a whole list any more: a watch that had to start anew reports no deletions."""
         for value in self._cache.outdated(resource.kind, uids):
             self._drop(resource.kind, key_of(value), value.metadata.uid)
         self._bad_input.listed(resource.kind, uids)
 
     def is_unusable(self, uid: str) -> bool:
         """Whether the object was seen and could not be used."""
-        return self._bad_input.has_told(uid)
+        return self._bad_input.has_reported(uid)
 
     def is_left_out(self, kind: Kind, key: ObjectKey, uid: str) -> bool:  # noqa: ARG002  for a shard's intake
         """Whether the object was seen, and is rightly not in the cache."""
         return False
 
     def correct(self, kind: Kind, key: ObjectKey, raw: Raw | None) -> None:
-        """Take over what the server says about an object, None if there is none, whatever watches have told."""
+        """Take over what the server says about an object, None if there is none, whatever watches have reported."""
         if raw is not None:
             self._take(kind, None, raw)
         elif (known := self._cache.get(kind, key)) is not None:
@@ -220,7 +221,7 @@ class Intake:
         try:
             value = read_as(kind, raw)
         except InvalidObjectError as error:
-            self._bad_input.tell(kind, raw, error)
+            self._bad_input.report(kind, raw, error)
             rest = decode_part(kind, raw)
             if rest is None:
                 self._remove(kind, raw)
@@ -242,7 +243,7 @@ class Intake:
                     problem=problem,
                 )
             for listener in self._listeners:
-                self._tell(listener.changed, value)
+                self._notify(listener.changed, value)
         return novelty
 
     def _remove(self, kind: Kind, raw: Raw) -> None:
@@ -253,9 +254,9 @@ class Intake:
         gone = self._cache.drop(kind, key, uid)
         if gone is not None:
             for listener in self._listeners:
-                self._tell(listener.removed, gone)
+                self._notify(listener.removed, gone)
 
-    def _tell(self, listener: Callable[[KubernetesObject], None], value: KubernetesObject) -> None:
+    def _notify(self, listener: Callable[[KubernetesObject], None], value: KubernetesObject) -> None:
         try:
             listener(value)
         except Exception:  # noqa: BLE001  whatever it is, it concerns this object and this listener alone

@@ -2,8 +2,8 @@
 
 Watches are not expected to lose anything. What is found here is put right, counted and said in the log, and the kind
 is listed anew. It is the only way to tell a mute watch from a quiet one: a server sends no bookmark of a kind that
-does not change. So a watch without news is looked at sooner, and later each time that it turns out to be quiet.
-In between, a list of one object shows that it could be looked at. While lists fail, the process is not ready.
+does not change. So a watch without news is compared sooner, and later each time that it turns out to be quiet.
+In between, a list of one object shows that it could be compared. While lists fail, the process is not ready.
 """
 
 import asyncio
@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import AsyncIterator, Awaitable
 from typing import NamedTuple
 
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.resources import Kind, Resource
@@ -46,7 +47,9 @@ class Identity(NamedTuple):
 
 
 class Audit:
-    """Compares and repairs, one kind after the other."""
+    """The resync of the cache: it compares and repairs one kind after the other."""
+
+    look_at = OldAttribute("reconcile")
 
     def __init__(
         self,
@@ -62,14 +65,14 @@ class Audit:
         self._clock = clock
         self._quiet_seconds = quiet_seconds
         self._pace = min(PACE_SECONDS, quiet_seconds / 2)
-        self._looked: dict[Kind, float] = {}
-        self._quiet_looks: Counter[Kind] = Counter()
+        self._compared: dict[Kind, float] = {}
+        self._quiet_rounds: Counter[Kind] = Counter()
         self._cache = cache
         self._watches = watches
         self._intake = intake
 
     async def run(self) -> None:
-        """Look at every kind once a period, and at quiet ones sooner, until cancelled."""
+        """Compare every kind once a period, and at quiet ones sooner, until cancelled."""
         while True:
             await asyncio.sleep(self._pace)
             for resource in self._watches.behind_own_writes(self._quiet_seconds):
@@ -86,7 +89,7 @@ class Audit:
         probed = (one for one in self._watches.resources if one not in due and self._is_unchecked(one))
         # Together: each waits for what is only on its way, and one mute watch seldom comes alone.
         await asyncio.gather(
-            *(self._check(one, self.look_at(one)) for one in due),
+            *(self._check(one, self.reconcile(one)) for one in due),
             *(self._check(one, self._api.request("GET", f"{one.path}?limit=1", accept=NAMES_ONLY)) for one in probed),
         )
 
@@ -107,26 +110,26 @@ class Audit:
             watch.checked()
 
     def due(self) -> tuple[Resource, ...]:
-        """Return the kinds to look at now, and count on that being done."""
+        """Return the kinds to compare now, and count on that being done."""
         now, found = self._clock(), []
         for resource in self._watches.resources:
             watch = self._watches[resource.kind]
             kind, news = resource.kind, watch.last_news
-            last = self._looked.setdefault(kind, news)
+            last = self._compared.setdefault(kind, news)
             if news > last:
-                self._quiet_looks[kind] = 0
-            pause = min(self._quiet_seconds * 2.0 ** min(self._quiet_looks[kind], 16), PERIOD_SECONDS)
+                self._quiet_rounds[kind] = 0
+            pause = min(self._quiet_seconds * 2.0 ** min(self._quiet_rounds[kind], 16), PERIOD_SECONDS)
             is_quiet = now - news >= self._quiet_seconds * (2 if self._cache.count(kind) > MANY_OBJECTS else 1)
             if watch.failed_checks:
                 if now - watch.last_check >= doubling_pause(watch.failed_checks, self._pace, self._quiet_seconds):
                     found.append(resource)
             elif now - last >= (pause if is_quiet else PERIOD_SECONDS):
-                self._looked[kind] = now
-                self._quiet_looks[kind] += is_quiet
+                self._compared[kind] = now
+                self._quiet_rounds[kind] += is_quiet
                 found.append(resource)
         return tuple(found)
 
-    async def look_at(self, resource: Resource, patience: float = PATIENCE_SECONDS) -> int:
+    async def reconcile(self, resource: Resource, patience: float = PATIENCE_SECONDS) -> int:
         """Put right what differs now and still differs a while later; return how much that was. Raises `ApiError`."""
         before = await self._differences(resource) if self._watches[resource.kind].is_synced else {}
         if not before:

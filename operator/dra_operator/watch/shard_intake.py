@@ -52,7 +52,7 @@ _log = log("shard")
 
 
 class ShardIntake(Intake):
-    """Its `jobs` have to run."""
+    """The intake of one shard. Its `jobs` have to run."""
 
     def __init__(
         self,
@@ -267,7 +267,7 @@ class ShardIntake(Intake):
             except MissingError:
                 self._left_out.forget(kind, key, asked.uid)
                 return
-            # Otherwise the watch has told something that may be newer than the answer.
+            # Otherwise the watch has reported something that may be newer than the answer.
             if self._left_out.get(kind, key) == asked:
                 self._left_out.forget(kind, key)
                 self._take(kind, "MODIFIED", raw)

@@ -1,4 +1,4 @@
-"""Which objects a shard needs, told from a few fields of their JSON before anything is decoded."""
+"""Which objects a shard needs, judged from a few fields of their JSON before anything is decoded."""
 
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -50,7 +50,7 @@ class ShardNeeds:
         self._scope, self._cache, self._has_place = scope, cache, has_place
         self._shard = scope.shard
         self.led_shards: frozenset[str] | None = None
-        """The shards that have a leader, for the process that tells the pods of all others why they wait."""
+        """The shards that have a leader, for the process that reports to the pods of all others why they wait."""
         self.rules: Mapping[Kind, Callable[[Raw, Raw], Places | None]] = {
             Pod: self._of_pod,
             ResourceClaim: self._of_claim,
@@ -72,7 +72,7 @@ class ShardNeeds:
         return None if places is None or any(map(self._has_place, places)) else places
 
     def is_leaderless(self, shard: str) -> bool:
-        """Whether the pending pods of another shard are needed, to tell them that."""
+        """Whether the pending pods of another shard are needed, to report that to them."""
         return self.led_shards is not None and shard not in self.led_shards
 
     def _of_pod(self, metadata: Raw, raw: Raw) -> Places | None:

@@ -1,6 +1,6 @@
 """The state of each watch: whether its kind was listed, its resource version, and its last sign of life.
 
-Kopf delivers events object by object, each object in a task of its own, and tells nobody about lists, bookmarks and
+Kopf delivers events object by object, each object in a task of its own, and does not report lists, bookmarks and
 silence. `dra_operator.watch.session` reads those off the wire and records them here. What per-object delivery brings
 out of order is put right: `in_order` restores the order of the wire, and `admit` refuses what a list has overtaken.
 """
@@ -9,6 +9,7 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.resources import Kind, Resource
 from dra_operator.api_resources import WATCHED
@@ -60,6 +61,7 @@ class Watch:
         "take_entries",
         "take_values",
     )
+    is_level = OldAttribute("is_caught_up")
 
     def __init__(self, resource: Resource, clock: Clock, on_listed: Listed) -> None:
         self.resource = resource
@@ -106,7 +108,7 @@ class Watch:
         return self.lists > 0 and not self._is_listing and not self._unseen
 
     @property
-    def is_level(self) -> bool:
+    def is_caught_up(self) -> bool:
         """Whether everything that was read of the watch has reached its handlers."""
         return not self._unhandled and not self._unseen
 
@@ -166,7 +168,7 @@ class Watch:
         self._on_listed(self.resource, uids)
 
     def changed(self, version: int) -> bool:
-        """Record an event on the wire, and return whether it has to go on to its handler, which `admit` is told of.
+        """Record an event on the wire, and return whether it has to go on to its handler, which calls `admit`.
 
         The echo of an own write need not.
         """
@@ -223,7 +225,7 @@ class Watch:
         return True
 
     def waits_for_echo(self, seconds: float) -> bool:
-        """Whether the server has answered to own writes and the watch has told of none of them for so long."""
+        """Whether the server has answered to own writes and the watch has reported none of them for so long."""
         return bool(self._known) and not self._is_listing and self._clock() - self._first_known >= seconds
 
     def bookmark(self, version: int) -> None:
@@ -251,6 +253,7 @@ class Watches:
     """The watches of the kinds that a process has to have, and of those that are added."""
 
     __slots__ = ("_clock", "_on_listed", "_watches")
+    are_level = OldAttribute("are_caught_up")
 
     def __init__(self, clock: Clock, on_listed: Listed, required: Iterable[Resource] = WATCHED) -> None:
         self._clock = clock
@@ -288,9 +291,9 @@ class Watches:
         """Whether the kinds are listed that this one waits for."""
         return all(self._watches[one].is_synced for one in self._watches[kind].listed_after)
 
-    def are_level(self) -> bool:
+    def are_caught_up(self) -> bool:
         """Whether everything that was read of any watch has reached its handlers."""
-        return all(watch.is_level for watch in self._watches.values())
+        return all(watch.is_caught_up for watch in self._watches.values())
 
     def unlisted(self) -> tuple[str, ...]:
         """The kinds whose list has not reached the handlers yet."""
@@ -302,7 +305,7 @@ class Watches:
         return tuple(watch.resource.name for watch in self._watches.values() if watch.last_word < since)
 
     def behind_own_writes(self, seconds: float) -> tuple[Resource, ...]:
-        """The kinds whose watch has not told of writes of this process for so long."""
+        """The kinds whose watch has not reported writes of this process for so long."""
         return tuple(watch.resource for watch in self._watches.values() if watch.waits_for_echo(seconds))
 
     def stalled(self, seconds: float) -> tuple[Resource, ...]:

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Hashable
 from typing import Generic, TypeVar
 
+from dra_deprecated.old_members import old_arguments
 from dra_kube.errors import ApiError, ConflictError
 from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.logs import log
@@ -15,9 +16,9 @@ FINISH_LOOK_SECONDS = 0.02
 
 
 class WorkQueue(Generic[K]):
-    """Keys that wait. One that is added while it is looked at is looked at once more after that.
+    """A queue of keys to reconcile. One that is added during its reconcile is reconciled once more after that.
 
-    Failures are logged under the name of the `role` that looks.
+    Failures are logged under the name of the `role`.
     """
 
     __slots__ = ("_again", "_busy", "_failures", "_is_closed", "_log", "_ready", "_timers", "_waiting")
@@ -34,11 +35,11 @@ class WorkQueue(Generic[K]):
         self._failures: dict[K, int] = {}
 
     def __len__(self) -> int:
-        """The number of keys that wait to be looked at now."""
+        """The number of keys that wait to be reconciled now."""
         return len(self._waiting)
 
     def add(self, key: K) -> None:
-        """Have the key looked at as soon as there is a worker."""
+        """Reconcile the key as soon as there is a worker."""
         if self._is_closed:
             return
         if key in self._busy:
@@ -48,7 +49,7 @@ class WorkQueue(Generic[K]):
             self._ready.put_nowait(key)
 
     def add_in(self, key: K, seconds: float) -> None:
-        """Have the key looked at after a pause, at the latest: an earlier time that is set already stays."""
+        """Reconcile the key after a pause, at the latest: an earlier time that is set already stays."""
         loop = asyncio.get_running_loop()
         when = loop.time() + max(0.0, seconds)
         if key in self._timers:
@@ -59,13 +60,13 @@ class WorkQueue(Generic[K]):
         self._timers[key] = (when, loop.call_at(when, self._due, key))
 
     def forget(self, key: K) -> None:
-        """Look at the key at no set time any more: its object is gone."""
+        """Cancel the key's timer and back-off: its object is gone."""
         self._failures.pop(key, None)
         if key in self._timers:
             self._timers.pop(key)[1].cancel()
 
     def clear(self) -> None:
-        """Let everything go that waits; what is being looked at is not interrupted."""
+        """Drop everything that waits; a running reconcile is not interrupted."""
         while not self._ready.empty():
             self._ready.get_nowait()
         for _, timer in self._timers.values():
@@ -74,21 +75,22 @@ class WorkQueue(Generic[K]):
             kept.clear()
 
     async def finish(self, seconds: float) -> None:
-        """Take up nothing more, and return when what is being looked at has been, or after so many seconds."""
+        """Take up nothing more, and return when the running reconciles have ended, or after so many seconds."""
         self._is_closed = True
         self.clear()
         end = asyncio.get_running_loop().time() + seconds
         while self._busy and asyncio.get_running_loop().time() < end:  # noqa: ASYNC110  once in a life
             await asyncio.sleep(FINISH_LOOK_SECONDS)
 
-    async def work(self, look: Callable[[K], Awaitable[None]]) -> None:
-        """Be one of the workers, until cancelled. What `look` raises concerns its key alone."""
+    @old_arguments(look="reconcile")
+    async def work(self, reconcile: Callable[[K], Awaitable[None]]) -> None:
+        """Be one of the workers, until cancelled. What `reconcile` raises concerns its key alone."""
         while True:
             key = await self._ready.get()
             self._waiting.discard(key)
             self._busy.add(key)
             try:
-                await look(key)
+                await reconcile(key)
                 self._failures.pop(key, None)
             except Exception as error:  # noqa: BLE001  one object that cannot be dealt with must not stop the others
                 self._failed(key, error)

@@ -86,7 +86,7 @@ async def test_the_fields_at_fault_are_named(api: HttpApi, server: Server) -> No
     assert met.value.causes == ("spec.a", "spec.b")
 
 
-async def test_the_pause_that_a_busy_server_asks_for_is_told(api: HttpApi, server: Server) -> None:
+async def test_the_pause_that_a_busy_server_asks_for_is_reported(api: HttpApi, server: Server) -> None:
     server.answers = [web.json_response({}, status=429, headers={"Retry-After": "7"})]
 
     with pytest.raises(ThrottledError) as met:

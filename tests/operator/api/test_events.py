@@ -33,7 +33,7 @@ class World:
 
     async def tell(self, *notices: EventMessage) -> None:
         for one in notices:
-            self.recorder.tell(one)
+            self.recorder.report(one)
         await run_briefly(self.recorder.run())
 
     def events(self) -> list[Json]:
@@ -125,14 +125,14 @@ async def test_a_reason_is_told_of_again_when_some_time_has_passed(world: World)
 async def test_of_each_reason_so_much_waits_for_a_slow_server_and_no_more(world: World) -> None:
     for number in range(1_000):
         world.clock.advance(1)
-        world.recorder.tell(notice(name=f"p-{number}"))
+        world.recorder.report(notice(name=f"p-{number}"))
     await world.tell(notice(name="other", reason="BindFailed"))
 
     assert world.count("FailedScheduling") == MAX_WAITING
     assert world.count("BindFailed") == 1
 
 
-async def test_events_are_written_in_the_order_in_which_they_were_told(world: World) -> None:
+async def test_events_are_written_in_the_order_in_which_they_were_reported(world: World) -> None:
     reasons = ["Scheduled", "BindFailed", "Scheduled", "FailedScheduling"]
     await world.tell(*(notice(name=f"p-{number}", reason=reason) for number, reason in enumerate(reasons)))
 

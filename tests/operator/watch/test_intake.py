@@ -298,11 +298,11 @@ def test_events_are_taken_in_as_sent_in_whichever_order_kopf_delivers(world: Wor
     events = read_off_the_wire(world)
 
     for index in order:
-        assert not world.watches[Pod].is_level
+        assert not world.watches[Pod].is_caught_up
         world.intake.handle(Pod, events[index])
 
     assert world.told == [("changed", "p"), ("removed", "p"), ("changed", "q"), ("changed", "p")]
-    assert (world.watches[Pod].is_level, world.watches[Pod].progress) == (True, 4)
+    assert (world.watches[Pod].is_caught_up, world.watches[Pod].progress) == (True, 4)
 
 
 def test_events_that_a_list_has_overtaken_are_dropped_whether_held_or_late(world: World) -> None:
@@ -336,7 +336,7 @@ def test_the_answer_to_an_own_write_does_not_wait_for_its_event_in_kopf(world: W
     assert world.told == [("changed", "p")]
 
     world.intake.handle(Pod, {"type": "ADDED", "object": raw(pod("p"), 7)})
-    assert (world.told, world.watches[Pod].is_level) == ([("changed", "p")], True)
+    assert (world.told, world.watches[Pod].is_caught_up) == ([("changed", "p")], True)
 
 
 def test_of_the_volumes_of_a_pod_only_those_are_kept_that_matter_for_scheduling(world: World) -> None:

@@ -48,7 +48,7 @@ class World:
         self.server[value.metadata.name] = raw(value, version)
 
     async def look(self, meanwhile: Callable[[], object] = lambda: None) -> int:
-        looking = asyncio.create_task(self.audit.look_at(PODS, patience=0.1))
+        looking = asyncio.create_task(self.audit.reconcile(PODS, patience=0.1))
         await self.listed.wait()
         meanwhile()
         return await looking

@@ -295,7 +295,7 @@ async def test_nothing_waits_for_an_event_of_a_type_that_kopf_ignores(world: Wor
 
     await world.watch()
 
-    assert world.watches[Pod].is_level
+    assert world.watches[Pod].is_caught_up
 
 
 async def test_fields_of_managers_are_cut_out_of_events(world: World) -> None:

@@ -6,7 +6,7 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator.api_resources import BIND_REQUESTS, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, TAINT_RULES, WATCHED
-from dra_operator.watch.upgrades import CONFIRMATIONS, Upgrades
+from dra_operator.watch.served_kinds import CONFIRMATIONS, Upgrades
 
 NODE_KINDS = (NODE_POOLS, INSTANCE_TYPES, NODE_CLAIMS)
 
@@ -22,7 +22,7 @@ class Place:
 
     async def look(self, times: int = CONFIRMATIONS) -> None:
         for _ in range(times):
-            await self.upgrades.look()
+            await self.upgrades.check()
 
 
 async def test_as_long_as_nothing_changes_the_process_goes_on() -> None:

@@ -236,18 +236,18 @@ def test_a_watch_that_is_asked_for_is_not_abandoned() -> None:
     assert watches.abandoned(60) == ()
 
 
-def test_watches_are_level_when_everything_that_was_read_was_handled() -> None:
+def test_watches_are_caught_up_when_everything_that_was_read_was_handled() -> None:
     watches = Watches(ManualClock(), Listener())
     listed(watches[ResourceClaim], 1, a=1)
-    assert not watches.are_level()
+    assert not watches.are_caught_up()
     watches[ResourceClaim].admit(None, "a", 1)
-    assert watches.are_level()
+    assert watches.are_caught_up()
     watches[ResourceClaim].changed(2)
-    assert not watches.are_level()
+    assert not watches.are_caught_up()
 
     watches[ResourceClaim].admit("MODIFIED", "a", 2)
 
-    assert watches.are_level()
+    assert watches.are_caught_up()
 
 
 def test_every_kind_has_to_be_listed() -> None:
@@ -292,7 +292,7 @@ def test_a_watch_is_stalled_while_its_next_event_does_not_reach_the_handler() ->
     value.expire()
     assert watches.stalled(60) == ()
     listed(value, 20)
-    assert value.is_level
+    assert value.is_caught_up
 
 
 def test_a_backlog_is_taken_in_in_batches_and_its_rest_at_once() -> None:

@@ -11,7 +11,7 @@ from dra_cluster.world import World
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_operating.processes import ALL_ROLES, hurried
-from dra_operator.watch.tuning import WATCH_SECONDS
+from dra_operator.watch.kopf_settings import WATCH_SECONDS
 
 LIST_OF_PODS = Match(method="GET", path=r"^/api/v1/pods\?limit=")
 WATCH_OF_PODS = Match(method="GET", path=r"^/api/v1/pods\?.*watch=true")

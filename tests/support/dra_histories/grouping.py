@@ -24,7 +24,7 @@ class SimulatedGrouping(PodGroupsRole):
 
     def __init__(self, store: SimulatedApi) -> None:
         leadership = SimpleNamespace(is_leading=True)
-        super().__init__(SETTINGS, api=self, cache=store, tell=_fail, leadership=leadership)
+        super().__init__(SETTINGS, api=self, cache=store, report_event=_fail, leadership=leadership)
         self._queue, self._store = self, store
         self._workloads: dict[str, dict] = {}
         self.due: dict = {}

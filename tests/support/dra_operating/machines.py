@@ -48,7 +48,7 @@ class Notices(Recorder):
     def __init__(self) -> None:
         self.told: list[EventMessage] = []
 
-    def tell(self, notice: EventMessage) -> None:
+    def report(self, notice: EventMessage) -> None:
         self.told.append(notice)
 
 

@@ -108,7 +108,7 @@ PLANTED = {
         "what was deleted while a watch was broken stays in the cache",
         {
             "dra_operator.watch.intake.Intake.listed": _nothing,
-            "dra_operator.watch.resync.Audit.look_at": _nothing_later,
+            "dra_operator.watch.resync.Audit.reconcile": _nothing_later,
         },
     ),
     "late-request": Plant(

@@ -1,4 +1,4 @@
-"""Lists and watches a kind in Kopf's place, with the settings of `dra_operator.watch.tuning`.
+"""Lists and watches a kind in Kopf's place, with the settings of `dra_operator.watch.kopf_settings`.
 
 What the operator's session does with pages and events is the product's own code.
 """
@@ -16,8 +16,8 @@ from dra_kube.api import JSON, Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator.runtime import Runtime
+from dra_operator.watch.kopf_settings import CHUNK, REQUEST_SECONDS, SILENT_SECONDS, WATCH_SECONDS, Forever
 from dra_operator.watch.session import ERROR_PAUSE, LIST_PAUSE, WatchStream, take_page
-from dra_operator.watch.tuning import CHUNK, REQUEST_SECONDS, SILENT_SECONDS, WATCH_SECONDS, Forever
 from dra_soak.network import Link, OpenWatch
 
 RECONNECT_SECONDS = 0.1

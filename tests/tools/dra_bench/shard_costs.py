@@ -24,9 +24,9 @@ from dra_loop.bare_loop import BareLoop
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.intake import BadInput, Intake
+from dra_operator.watch.kopf_settings import CHUNK
 from dra_operator.watch.session import take_page
 from dra_operator.watch.shard_intake import ShardIntake
-from dra_operator.watch.tuning import CHUNK
 from dra_operator.watch.watches import Watches
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim

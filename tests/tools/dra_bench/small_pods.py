@@ -118,7 +118,7 @@ def _start_forecast(turns: TimedTurns, pods: Sequence[Pod], *, in_background: bo
         return line.due
 
     turns.sample = sample
-    return line.due, lambda: any(line.told.values())
+    return line.due, lambda: any(line.reported.values())
 
 
 def table(results: Sequence[Waited]) -> Table:

@@ -22,7 +22,7 @@ from dra_loop.bare_loop import BareLoop
 from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
-from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread
+from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import BindRequestWrite, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
@@ -55,7 +55,7 @@ class TimedTurns(OperatorHost):
             background=self.background,
         ).scheduler
         calls = Calls(
-            ask_level=lambda: self.thread.inbox.put(Level()),
+            ask_caught_up=lambda: self.thread.inbox.put(CaughtUp()),
             deliver=self._written,
             failed=print,
             sample=lambda now: self.sample(now),  # noqa: PLW0108  it may be replaced

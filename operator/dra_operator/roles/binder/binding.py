@@ -10,6 +10,7 @@ from dra_binder.allocations import consumer_keys
 from dra_binder.binder import Ending, Unfinished
 from dra_binder.rollback import Leftover
 from dra_binder.startup_sweep import sweep
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.errors import ApiError
 from dra_operator.concurrency import Slot, Slots
 from dra_operator.logs import log
@@ -44,7 +45,9 @@ class Carrier(Protocol):
 
 
 class Binding:
-    """Runs binds on the event loop while this replica is the active one."""
+    """The runner of binds, on the event loop, while this replica is the active one."""
+
+    look = OldAttribute("reconcile")
 
     def __init__(
         self,
@@ -118,11 +121,11 @@ class Binding:
         while True:
             await self._has_suspects.wait()
             await asyncio.sleep(SUSPICION_SECONDS / 4)
-            self.look()
+            self.reconcile()
             if not self._suspects:
                 self._has_suspects.clear()
 
-    def look(self) -> None:
+    def reconcile(self) -> None:
         """Begin to undo what has looked left over for long enough."""
         now = self._clock()
         due = [uid for uid, when in self._suspects.items() if when <= now]

@@ -11,17 +11,18 @@ from dra_binder.gang_barrier import Barriers
 from dra_binder.ports import Ports, WaitCause
 from dra_binder.rollback import Leftover, release_as_asked
 from dra_binder.settings import BinderSettings
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Api, RetryingApi
 from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubeVolumes
 from dra_operator.api.dry_runs import KubeDryRuns
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding, bind_failed, evicted, scheduled
+from dra_operator.api.events import EventType, Recorder, bind_failed, evicted, normal, scheduled
 from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api.leader_election import Leadership
 from dra_operator.concurrency import Slot
 from dra_operator.host import monotonic
-from dra_operator.rate_limiting import LevelGate, timestamp
+from dra_operator.rate_limiting import CaughtUpGate, timestamp
 from dra_operator.roles.binder.binding import Binding
 from dra_operator.roles.binder.late_write_fences import FencedPods, LeadersApi, OpenBindings
 from dra_operator.roles.binder.success_writer import LateSuccesses, SuccessWriter
@@ -71,34 +72,30 @@ class EventReport:
 
     def bound(self, request: BindRequest, pod: Pod) -> None:
         """Report that the pod is bound to its node."""
-        self._recorder.tell(scheduled(pod, request.spec.selected_node))
+        self._recorder.report(scheduled(pod, request.spec.selected_node))
 
     def waiting(self, request: BindRequest, pod: Pod, reason: str, cause: WaitCause) -> None:
-        """Tell what has to be made ready first."""
+        """Report what has to be made ready first."""
         message = f"Binding to {request.spec.selected_node}: {reason}"
-        self._tell(pod, EventType.NORMAL, cause.value, message)
+        self._recorder.report(normal(pod, cause.value, message))
 
     def evicted(self, request: BindRequest, pod: Pod, victim: Pod, reason: str) -> None:
         """Record the eviction, and an Event on both pods."""
         why = f"on node {request.spec.selected_node} (reason: {reason})"
         message = preempted_by(pod, request.spec.selected_node, reason)
         record_eviction(victim, reason, message, pod.key)
-        self._recorder.tell(evicted(victim, EventType.NORMAL, PREEMPTED, message))
-        self._tell(pod, EventType.NORMAL, PREEMPTING, f"Evicted pod {victim.key} to run {why}")
+        self._recorder.report(evicted(victim, EventType.NORMAL, PREEMPTED, message))
+        self._recorder.report(normal(pod, PREEMPTING, f"Evicted pod {victim.key} to run {why}"))
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
-        """Tell why the pod is not on its node."""
-        self._recorder.tell(bind_failed(pod, request.spec.selected_node, reason))
-
-    def _tell(self, pod: Pod, severity: EventType, reason: str, message: str) -> None:
-        notice = EventMessage(regarding=Regarding.of(pod), severity=severity, reason=reason, message=message)
-        self._recorder.tell(notice)
+        """Report why the pod is not on its node."""
+        self._recorder.report(bind_failed(pod, request.spec.selected_node, reason))
 
 
-class LevelBinder:
-    """`Carrier`: binds that begin only when the watches of all kinds have been read."""
+class GatedBinder:
+    """`Carrier`: binds that begin only when the watches of all kinds have caught up."""
 
-    def __init__(self, ports: Callable[[Slot], Ports], rules: BinderSettings, gate: LevelGate) -> None:
+    def __init__(self, ports: Callable[[Slot], Ports], rules: BinderSettings, gate: CaughtUpGate) -> None:
         self._ports = ports
         self._rules = rules
         self._gate = gate
@@ -126,7 +123,7 @@ class LevelBinder:
 
 
 class BinderRole:
-    """Everything that the role is made of. Lives on the event loop."""
+    """The role `binder`, with all its parts. It lives on the event loop."""
 
     def __init__(
         self,
@@ -136,7 +133,7 @@ class BinderRole:
         view: ClusterView,
         report: EventReport,
         leadership: Leadership,
-        gate: LevelGate,
+        gate: CaughtUpGate,
     ) -> None:
         self._leadership = leadership
         changes, api = ChangeHub(), LeadersApi(api, leadership)
@@ -164,7 +161,7 @@ class BinderRole:
             settle_seconds=settings.settle_seconds,
             binding_timeout_seconds=settings.binding_timeout_seconds,
         )
-        self._view, self._binder = view, LevelBinder(ports, rules, gate)
+        self._view, self._binder = view, GatedBinder(ports, rules, gate)
         self._releases: WorkQueue[ObjectKey] = WorkQueue("binding")
         self._binding = Binding(
             self._binder,
@@ -220,3 +217,6 @@ class BinderRole:
             return
         if not await self._binder.release_for(pod):
             self._releases.add_in(key, RECHECK_SECONDS)
+
+
+keep_old_names(__name__)

@@ -40,7 +40,7 @@ class SlotChange:
 
 
 class ChangeHub:
-    """Wakes the binds that wait for a change of some objects; told of every object that changes."""
+    """Wakes the binds that wait for a change of some objects. It gets every object that changes."""
 
     def __init__(self) -> None:
         self._happened: dict[ObjectKey, dict[asyncio.Event, None]] = {}

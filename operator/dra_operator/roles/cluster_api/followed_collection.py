@@ -19,7 +19,7 @@ UNAVAILABLE = "ManagementClusterUnavailable"
 _log = log("cluster-api")
 
 Listener = Callable[[Json | None, Json | None], None]
-"""Is told of a change: the object before and after it, None where there is none."""
+"""Is called for a change: the object before and after it, None where there is none."""
 
 
 class FollowedCollection:
@@ -61,7 +61,7 @@ class FollowedCollection:
                 await asyncio.sleep(FAILURES.pause(failures))
 
     async def read(self, name: str) -> None:
-        """Bring one object up to date, whatever the watch has told."""
+        """Bring one object up to date, whatever the watch has reported."""
         if not self._path:
             return
         try:
@@ -90,7 +90,7 @@ class FollowedCollection:
             return
         with suppress(MissingError):
             await self._api.request("DELETE", self._path_of(raw), {"preconditions": {"uid": metadata["uid"]}})
-        # Spares the same request until the watch tells.
+        # Spares the same request until the watch reports it.
         known = self.objects.get(metadata["name"], raw)["metadata"]
         if known["uid"] == metadata["uid"]:
             known.setdefault("deletionTimestamp", "asked for")
@@ -132,7 +132,7 @@ class FollowedCollection:
         self.was_tried.set()
 
     def _learn(self, raw: Json) -> None:
-        # The watch may have been faster, and may even have told that the object has gone again.
+        # The watch may have been faster, and may even have reported that the object has gone again.
         if _version(raw) > self._version:
             self._take(raw)
             self._learned[raw["metadata"]["name"]] = raw

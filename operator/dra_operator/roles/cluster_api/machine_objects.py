@@ -8,7 +8,7 @@ import orjson
 from dra_kube.api import Json
 from dra_operator.api.cluster_api_kinds import CORE_VERSION, TEMPLATE
 from dra_operator.providers import MachineOrder
-from dra_operator.roles.cluster_api.patterns import KUBEADM, MachinePattern, PatternTemplate, Traits
+from dra_operator.roles.cluster_api.machine_deployments import KUBEADM, MachinePattern, PatternTemplate, Traits
 from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
 
 WORKLOAD_LABEL = "dra-scheduler.dev/workload-cluster"
@@ -138,9 +138,9 @@ def why_pending(machine: Json) -> tuple[str, str]:
         what = "has no providerID yet" if conditions else "has no status yet: does Cluster API run?"
         return "WaitingForMachine", f"Machine {name} {what}"
     # Of two, one that only says that it waits says less.
-    told = min(unready, key=lambda one: one.get("reason", "").startswith(("NotReady", "Waiting")))
-    detail = f": {told['message']}" if told.get("message") else ""
-    return told.get("reason") or "NotReady", f"Machine {name} is not {told['type']}{detail}"
+    shown = min(unready, key=lambda one: one.get("reason", "").startswith(("NotReady", "Waiting")))
+    detail = f": {shown['message']}" if shown.get("message") else ""
+    return shown.get("reason") or "NotReady", f"Machine {name} is not {shown['type']}{detail}"
 
 
 def _metadata(pattern: MachinePattern, order: MachineOrder, home: WorkloadCluster) -> Json:

@@ -20,7 +20,7 @@ from dra_operator.providers import (
 )
 from dra_operator.roles.cluster_api import machine_objects as objects
 from dra_operator.roles.cluster_api.followed_collection import FAILURES, UNAVAILABLE, FollowedCollection
-from dra_operator.roles.cluster_api.patterns import (
+from dra_operator.roles.cluster_api.machine_deployments import (
     MachinePattern,
     UnusablePatternError,
     changed_traits,
@@ -48,7 +48,7 @@ class ClusterApiProvider(MachineProvider):
         self._namespace = settings.cluster_api_namespace
         self._home = objects.WorkloadCluster(name=settings.cluster_api_cluster, uid="")
         self._homeless = "the Cluster was not read yet"
-        self._has_looked_for_home = asyncio.Event()
+        self._has_tried_home = asyncio.Event()
         self._machines, self._deployments = (
             FollowedCollection(management, plural, partial(self._locate, plural))
             for plural in ("machines", "machinedeployments")
@@ -255,7 +255,7 @@ class ClusterApiProvider(MachineProvider):
             await part.read(name)
 
     async def _until_known(self) -> None:
-        await self._has_looked_for_home.wait()
+        await self._has_tried_home.wait()
         if self._homeless:
             raise ProviderError(self._homeless, reason=UNAVAILABLE)
         for part in self._parts:
@@ -275,14 +275,14 @@ class ClusterApiProvider(MachineProvider):
                 if self._homeless != (problem := f"the Cluster {self._namespace}/{name} is not known: {error}"):
                     _log.warning("waiting", problems=(problem,))
                 self._homeless = problem
-                self._has_looked_for_home.set()
+                self._has_tried_home.set()
                 await asyncio.sleep(FAILURES.pause(failures))
                 continue
             self._home = objects.WorkloadCluster(
                 name=name, uid=system["metadata"]["uid"], hooks=objects.hooks_for(cluster)
             )
             self._homeless = ""
-        self._has_looked_for_home.set()
+        self._has_tried_home.set()
 
     async def _locate(self, plural: str, kind: ClonedKind | None = None) -> str:
         if kind is None:

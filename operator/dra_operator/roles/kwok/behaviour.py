@@ -1,4 +1,4 @@
-"""How a made-up node behaves: pauses and faults, from annotations over the settings of the process."""
+"""How a simulated node behaves: pauses and faults, from annotations over the settings of the process."""
 
 from collections.abc import Callable, Hashable, Mapping
 

@@ -2,19 +2,21 @@
 
 from collections.abc import Iterator
 
+from dra_deprecated.old_members import OldAttribute
 from dra_operator.api_resources import NODES
 from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses
 from dra_operator.roles.kwok.node_index import NodeIndex
-from dra_operator.roles.kwok.pools import Publish, Withdraw, next_change, wanted
+from dra_operator.roles.kwok.resource_slices import Publish, Withdraw, next_change, wanted
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 
 
 class Drivers:
-    """`look` returns after how many seconds to look again, 0 if only news can change anything."""
+    """The DRA drivers of all simulated nodes. `reconcile` returns the seconds until its next call, 0 for none."""
 
     __slots__ = ("_catalogue", "_freshness", "_index", "_pauses", "_writer")
+    look = OldAttribute("reconcile")
 
     def __init__(
         self, writer: KwokWriter, *, index: NodeIndex, catalogue: LaunchableTypes, pauses: Pauses, freshness: Freshness
@@ -32,7 +34,7 @@ class Drivers:
         published = (one.spec.driver for one in self._index.slices(name))
         yield from dict.fromkeys((*(() if expanded is None else expanded.drivers), *published))
 
-    async def look(self, name: str, driver: str, behaviour: Behaviour) -> float:
+    async def reconcile(self, name: str, driver: str, behaviour: Behaviour) -> float:
         """Make the next write of a pool. Raises `ApiError`."""
         is_left = not self._index.has_node(name) and self._index.slices(name, driver)
         if is_left and not await self._freshness.has(NODES, name):

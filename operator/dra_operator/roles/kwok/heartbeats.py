@@ -1,4 +1,4 @@
-"""Leases of made-up nodes, all renewed by one timer: a wheel of slots, of which one is due each second."""
+"""Leases of simulated nodes, all renewed by one timer: a wheel of slots, of which one is due each second."""
 
 import asyncio
 from collections.abc import Iterator

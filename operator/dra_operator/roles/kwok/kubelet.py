@@ -1,6 +1,7 @@
 """The kubelets of fake nodes: pods run, finish after their configured time, and terminate when deleted."""
 
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_deprecated.old_members import OldAttribute
+from dra_operator.api.events import Recorder, warning
 from dra_operator.roles.kwok.behaviour import RUNS_FOR, Behaviour, Pauses, seconds_in
 from dra_operator.roles.kwok.objects import running_status, stopped_status, succeeded_status
 from dra_operator.roles.kwok.writer import KwokWriter
@@ -10,12 +11,13 @@ BAD_ANNOTATION = "BadAnnotation"
 
 
 class Kubelet:
-    """`look` returns after how many seconds to look again, 0 if only news can change anything.
+    """The kubelets of all simulated nodes. `reconcile` returns the seconds until its next call, 0 for none.
 
     `usual_seconds` is how long pods run that do not say it; 0 is for ever.
     """
 
     __slots__ = ("_pauses", "_recorder", "_usual_seconds", "_writer")
+    look = OldAttribute("reconcile")
 
     def __init__(self, writer: KwokWriter, *, pauses: Pauses, recorder: Recorder, usual_seconds: float) -> None:
         self._writer = writer
@@ -23,7 +25,7 @@ class Kubelet:
         self._recorder = recorder
         self._usual_seconds = usual_seconds
 
-    async def look(self, pod: Pod, node: Node, behaviour: Behaviour) -> float:
+    async def reconcile(self, pod: Pod, node: Node, behaviour: Behaviour) -> float:
         """Take the next step for a pod on a node. Raises `ApiError`."""
         if "heartbeat" in behaviour.never:
             return 0.0
@@ -57,9 +59,5 @@ class Kubelet:
         try:
             return seconds_in(text)
         except ValueError as error:
-            message = f"{RUNS_FOR}={text}: {error}"
-            regarding = Regarding.of(pod)
-            self._recorder.tell(
-                EventMessage(regarding=regarding, severity=EventType.WARNING, reason=BAD_ANNOTATION, message=message)
-            )
+            self._recorder.report(warning(pod, BAD_ANNOTATION, f"{RUNS_FOR}={text}: {error}"))
             return None

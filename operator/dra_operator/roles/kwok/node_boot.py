@@ -1,6 +1,7 @@
 """What the kubelet of a fake machine does for its node: it registers it, and reports it ready."""
 
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_deprecated.old_members import OldAttribute
+from dra_operator.api.events import Recorder, warning
 from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses
 from dra_operator.roles.kwok.node_index import NodeIndex
@@ -15,9 +16,10 @@ PHASES = ("launch", "register", "ready")
 
 
 class NodeBoot:
-    """`look` returns after how many seconds to look again, 0 if only news can change anything."""
+    """The start of simulated nodes. `reconcile` returns the seconds until its next call, 0 for none."""
 
     __slots__ = ("_catalogue", "_index", "_pauses", "_recorder", "_writer")
+    look = OldAttribute("reconcile")
 
     def __init__(
         self, writer: KwokWriter, *, index: NodeIndex, catalogue: LaunchableTypes, pauses: Pauses, recorder: Recorder
@@ -28,7 +30,7 @@ class NodeBoot:
         self._pauses = pauses
         self._recorder = recorder
 
-    async def look(self, claim: NodeClaim, behaviour: Behaviour) -> float:
+    async def reconcile(self, claim: NodeClaim, behaviour: Behaviour) -> float:
         """Take the next step for the node of a NodeClaim. Raises `ApiError`."""
         launched = claim.condition(LAUNCHED)
         if claim.metadata.is_deleting or launched is None or not launched.is_true:
@@ -56,10 +58,7 @@ class NodeBoot:
         is_ready &= expanded is None or not expanded.volume_attach_limits
         if await self._writer.create_node(claim, declared, is_ready=is_ready):
             return 0.0
-        regarding, message = Regarding.of(claim), f"another node has the name {claim.name}"
-        self._recorder.tell(
-            EventMessage(regarding=regarding, severity=EventType.WARNING, reason=NAME_TAKEN, message=message)
-        )
+        self._recorder.report(warning(claim, NAME_TAKEN, f"another node has the name {claim.name}"))
         return NAME_TAKEN_SECONDS
 
     async def _show_ready(self, claim: NodeClaim, node: Node, behaviour: Behaviour) -> float:

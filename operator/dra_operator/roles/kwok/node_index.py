@@ -1,9 +1,9 @@
-"""What is where: the pods and the made-up slices of each node. Kept by events."""
+"""What is where: the pods and the simulated slices of each node. Kept by events."""
 
 from dra_operator.providers.instances import KWOK, provider_of_claim
-from dra_operator.roles.kwok.objects import is_made_up
+from dra_operator.roles.kwok.objects import is_simulated
 from dra_operator.roles.kwok.old_methods import OldNodeIndex
-from dra_operator.roles.kwok.pools import is_made_up as is_published_here
+from dra_operator.roles.kwok.resource_slices import is_published_here
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -13,7 +13,7 @@ from dra_scheduling.model.slices import ResourceSlice
 
 
 class NodeIndex(OldNodeIndex):
-    """Indexes over the cache."""
+    """An index of simulated nodes, their pods and their slices, over the cache."""
 
     __slots__ = ("_cache", "_pods", "_slices")
 
@@ -40,12 +40,12 @@ class NodeIndex(OldNodeIndex):
         return found if found is not None and provider_of_claim(found) in {KWOK, None} else None
 
     def node(self, name: str) -> Node | None:
-        """Return the node, if it is made up: its machine is that of a NodeClaim of its name."""
+        """Return the node, if it is simulated: its machine is that of a NodeClaim of its name."""
         found = self._cache.get(Node, ObjectKey("", name))
-        return found if found is not None and is_made_up(found) and self.claim(name) is not None else None
+        return found if found is not None and is_simulated(found) and self.claim(name) is not None else None
 
     def has_node(self, name: str) -> bool:
-        """Whether there is a node of that name, made up or not."""
+        """Whether there is a node of that name, simulated or not."""
         return self._cache.get(Node, ObjectKey("", name)) is not None
 
     def pod(self, key: ObjectKey) -> Pod | None:

@@ -1,4 +1,4 @@
-"""The objects of a made-up node as the API takes them: node, Lease, and the status of pods that run there."""
+"""The objects of a simulated node as the API takes them: node, Lease, and the status of pods that run there."""
 
 import hashlib
 from collections.abc import Mapping
@@ -18,7 +18,7 @@ from dra_scheduling.wire import write_value
 
 PROVIDER = "kwok://"
 CLAIM_UID = "kwok.dra-scheduler.dev/nodeclaim-uid"
-"""On the nodes that were made up here."""
+"""On the nodes that are simulated here."""
 LONGEST_LABEL = 63
 LEASE_NAMESPACE = "kube-node-lease"
 LEASE_SECONDS = 60
@@ -37,7 +37,7 @@ def provider_id(claim: NodeClaim) -> str:
     return f"{PROVIDER}{claim.name}"
 
 
-def is_made_up(node: Node) -> bool:
+def is_simulated(node: Node) -> bool:
     """Whether the node's machine is of this kind."""
     return node.spec.provider_id == f"{PROVIDER}{node.name}"
 

@@ -8,8 +8,8 @@ from dra_operator.api_resources import PODS
 from dra_operator.providers import MachineOrder, MachineProvider, ProviderMachine
 from dra_operator.providers.instances import KWOK
 from dra_operator.roles.kwok.node_index import NodeIndex
-from dra_operator.roles.kwok.objects import CLAIM_UID, PROVIDER, is_made_up, provider_id
-from dra_operator.roles.kwok.pools import Withdraw
+from dra_operator.roles.kwok.objects import CLAIM_UID, PROVIDER, is_simulated, provider_id
+from dra_operator.roles.kwok.resource_slices import Withdraw
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness, on_node
@@ -91,7 +91,7 @@ class FakeProvider(MachineProvider):
         """Return for which NodeClaim the machine of that name was made, empty where there is none."""
         node = self._cache.get(Node, ObjectKey("", name))
         # Only with our mark: Karpenter's provider of the same name gives its nodes the same ids.
-        if node is not None and is_made_up(node) and CLAIM_UID in node.metadata.annotations:
+        if node is not None and is_simulated(node) and CLAIM_UID in node.metadata.annotations:
             return node.metadata.annotations[CLAIM_UID]
         claim = self._index.claim(name)
         if claim is not None and claim.status.provider_id == provider_id(claim):

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from dra_kube.api import Api
 from dra_kube.resources import Kind
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.events import Recorder, warning
 from dra_operator.api.leader_election import Leadership
 from dra_operator.host import monotonic
 from dra_operator.providers.instances import LaunchableTypes
@@ -39,7 +39,7 @@ WORKERS = 16
 
 
 class KwokSubject(Enum):
-    """What is looked at: a NodeClaim, the pool of a driver on a node, or a pod of a namespace."""
+    """What is reconciled: a NodeClaim, the pool of a driver on a node, or a pod of a namespace."""
 
     CLAIM = auto()
     POOL = auto()
@@ -47,7 +47,7 @@ class KwokSubject(Enum):
 
 
 class KwokTask(NamedTuple):
-    """One thing to look at. `part` is the driver or the namespace."""
+    """One thing to reconcile. `part` is the driver or the namespace."""
 
     subject: KwokSubject
     name: str
@@ -55,7 +55,7 @@ class KwokTask(NamedTuple):
 
 
 class KwokRole:
-    """Everything that the role is made of. Lives on the event loop."""
+    """The role `kwok`, with all its parts. It lives on the event loop."""
 
     def __init__(
         self,
@@ -95,7 +95,7 @@ class KwokRole:
         self._queue: WorkQueue[KwokTask] = WorkQueue("kwok")
 
     def changed(self, value: KubernetesObject) -> None:
-        """Have everything looked at that the object concerns."""
+        """Enqueue everything that the object concerns."""
         self._launcher.changed(value)
         match value:
             case NodeClaim():
@@ -116,7 +116,7 @@ class KwokRole:
                 pass
 
     def removed(self, value: KubernetesObject) -> None:
-        """Have everything looked at that the object concerned."""
+        """Enqueue everything that the object concerned."""
         self._launcher.removed(value)
         match value:
             case NodeClaim():
@@ -138,11 +138,11 @@ class KwokRole:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        workers = (self._queue.work(self._look) for _ in range(WORKERS))
+        workers = (self._queue.work(self._reconcile) for _ in range(WORKERS))
         return (*self._launcher.jobs(), self._heartbeats.run(), *workers)
 
     def leadership_changed(self) -> None:
-        """Look at everything, or let it go."""
+        """Enqueue everything as the new leader, or drop all that waits."""
         self._launcher.leadership_changed()
         self._queue.clear()
         self._pauses.clear()
@@ -165,7 +165,7 @@ class KwokRole:
             return math.inf
         return self._pauses.left((claim.metadata.uid, "launch"), behaviour.launch_delay)
 
-    async def _look(self, task: KwokTask) -> None:
+    async def _reconcile(self, task: KwokTask) -> None:
         if not self._leadership.is_leading:
             return
         pause = await self._step(task)
@@ -178,15 +178,15 @@ class KwokRole:
             node = None if pod is None else self._index.node(pod.spec.node_name)
             if pod is None or node is None:
                 return 0.0
-            return await self._kubelet.look(pod, node, self._behaviour(node.name))
+            return await self._kubelet.reconcile(pod, node, self._behaviour(node.name))
         if task.subject is KwokSubject.POOL:
-            return await self._drivers.look(task.name, task.part, self._behaviour(task.name))
+            return await self._drivers.reconcile(task.name, task.part, self._behaviour(task.name))
         claim = self._index.claim(task.name)
         if claim is None:
             return 0.0
         if may_be_removed(claim):
             self._heartbeats.drop(claim.name)
-        return await self._boot.look(claim, self._behaviour(task.name))
+        return await self._boot.reconcile(claim, self._behaviour(task.name))
 
     def _claim_changed(self, claim: NodeClaim) -> None:
         if self._index.claim(claim.name) is None:
@@ -198,14 +198,7 @@ class KwokRole:
         self._behaviours[claim.name] = behaviour
         self._node_changed(claim.name)
         if problems:
-            self._recorder.tell(
-                EventMessage(
-                    regarding=Regarding.of(claim),
-                    severity=EventType.WARNING,
-                    reason=BAD_ANNOTATION,
-                    message="; ".join(problems),
-                )
-            )
+            self._recorder.report(warning(claim, BAD_ANNOTATION, "; ".join(problems)))
 
     def _claim_gone(self, claim: NodeClaim) -> None:
         self._queue.forget(KwokTask(KwokSubject.CLAIM, claim.name))
@@ -215,7 +208,7 @@ class KwokRole:
         self._heartbeats.drop(claim.name)
 
     def _node_changed(self, name: str) -> None:
-        """Have everything looked at that is about a node, whether it has come, gone, or changed."""
+        """Enqueue everything that is about a node, whether it has come, gone, or changed."""
         self._queue.add(KwokTask(KwokSubject.CLAIM, name))
         claim, node = self._index.claim(name), self._index.node(name)
         is_dead = claim is None or may_be_removed(claim) or "heartbeat" in self._behaviour(name).never

@@ -6,7 +6,7 @@ from dra_operator.api_resources import CSI_NODES, NODES, PODS, SLICES
 from dra_operator.rate_limiting import micro_timestamp
 from dra_operator.roles.kwok.objects import LEASE_NAMESPACE, lease_of, node_of, node_status, provider_id
 from dra_operator.roles.kwok.old_methods import OldKwokWriter
-from dra_operator.roles.kwok.pools import Publish, Withdraw
+from dra_operator.roles.kwok.resource_slices import Publish, Withdraw
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -18,7 +18,7 @@ LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{LEASE_NAMESPACE}/leases"
 
 
 class KwokWriter(OldKwokWriter):
-    """Every method raises `ApiError`."""
+    """The writer of simulated nodes, their Leases, slices and pods. Every method raises `ApiError`."""
 
     __slots__ = ("_api", "_features")
 

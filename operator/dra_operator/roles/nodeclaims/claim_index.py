@@ -17,7 +17,7 @@ from dra_scheduling.wire import KubernetesObject
 
 
 class ClaimIndex:
-    """Indexes over the cache. What `changed` and `removed` return are the NodeClaims that the event concerns."""
+    """An index of NodeClaims over the cache. `changed` and `removed` return the NodeClaims that an event concerns."""
 
     __slots__ = ("_cache", "_claims_by_pool", "_claims_by_provider", "_claims_by_type", "_features", "_nodes",
                  "_pods", "_pools", "_types", "slices")  # fmt: skip

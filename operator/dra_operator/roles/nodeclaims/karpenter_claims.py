@@ -22,7 +22,7 @@ from dra_scheduling.wire import KubernetesObject, key_of
 
 
 class ForeignClaims:
-    """Indexes over the cache, kept by events. Nodes are protected only in the mode `karpenter`."""
+    """An index of Karpenter's NodeClaims, with their steps. Nodes are protected only in the mode `karpenter`."""
 
     def __init__(self, cache: Cache, index: ClaimIndex, mode: NodeClaimsMode) -> None:
         self._cache = cache

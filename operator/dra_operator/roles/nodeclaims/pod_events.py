@@ -48,7 +48,7 @@ class PodEvents:
         self._last.pop(node, None)
 
     def _note(self, time: float, *nodes: str) -> tuple[str, ...]:
-        # Pods are told of after their nodes are gone, too.
+        # Pods are reported after their nodes are gone, too.
         found = tuple(node for node in dict.fromkeys(nodes) if node in self._last)
         for node in found:
             self._last[node] = max(time, self._last[node])

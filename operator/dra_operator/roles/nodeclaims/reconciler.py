@@ -9,7 +9,7 @@ from http import HTTPStatus
 
 from dra_binder.claim_locks import Turns
 from dra_kube.errors import ApiError, UnclearError
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.events import Recorder, Regarding, normal, warning
 from dra_operator.api_resources import INSTANCE_TYPES, PODS, SLICES
 from dra_operator.host import wall_time
 from dra_operator.logs import log
@@ -24,8 +24,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, Delete, Evict, Protect, Release, Step, Wait
-from dra_scheduling.nodeclaims.conditions_and_steps import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED
-from dra_scheduling.nodeclaims.conditions_and_steps import Notice as Told
+from dra_scheduling.nodeclaims.conditions_and_steps import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED, Notice
 from dra_scheduling.wire import KubernetesObject
 
 RECHECK_SECONDS = 1.0
@@ -44,48 +43,48 @@ _log = log("nodeclaims")
 
 
 class Stepper:
-    """Steps as requests and Events."""
+    """The executor of steps, which turns them into requests and Events."""
 
     def __init__(self, writer: StepWriter, recorder: Recorder, clock: Clock) -> None:
         self._clock = clock
         self._writer = writer
         self._recorder = recorder
-        self._told: dict[tuple[str, str], None] = {}
+        self._reported: dict[tuple[str, str], None] = {}
         # A type has one Event for each reason. The message of a slow write must not replace that of the next.
         self._types = Turns()
 
     async def take(self, claim: NodeClaim, step: Step, instance_type: InstanceType | None) -> float | None:
-        """Take one step; return after how many seconds to look again, None for not before something changes.
+        """Take one step; return the seconds until the next reconcile, None for not before something changes.
 
         Raises `ApiError`.
         """
         if isinstance(step, Wait):
             for notice in step.notices:
-                self._tell_once(claim, claim.metadata.uid, notice)
+                self._report_once(claim, claim.metadata.uid, notice)
             return _pause_until(step.until)
         line = _log.bind(nodeclaim=claim.name, step=type(step).__name__)
         if isinstance(step, Evict):
             pause = await self._evict(claim, step)
         else:
             async with self._types.at(ObjectKey("", step.name)) if isinstance(step, ChangeType) else nullcontext():
-                await self._write_or_tell(claim, step, instance_type)
+                await self._write_and_report(claim, step, instance_type)
             pause = RECHECK_SECONDS
         NODECLAIM_STEPS.labels(type(step).__name__).inc()
         line.info("step", node=claim.status.node_name)
         return pause
 
-    async def _write_or_tell(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
+    async def _write_and_report(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
         try:
             await self._write(claim, step, instance_type)
         except UnclearError:
             # If the write has arrived, the step does not come again.
-            self._tell_step(claim, step, instance_type)
+            self._report_step(claim, step, instance_type)
             raise
         except ApiError as error:
             if error.code in REFUSED:
-                self._tell_once(claim, claim.metadata.uid, Told(reason=STEP_REFUSED, message=str(error)))
+                self._report_once(claim, claim.metadata.uid, Notice(reason=STEP_REFUSED, message=str(error)))
             raise
-        self._tell_step(claim, step, instance_type)
+        self._report_step(claim, step, instance_type)
 
     async def _write(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
         match step:
@@ -101,12 +100,12 @@ class Stepper:
             case Protect() | Release():
                 await self._writer.hold(claim, is_held=isinstance(step, Protect))
 
-    def _tell_step(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
+    def _report_step(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
         concerned = instance_type if isinstance(step, ChangeType) and instance_type is not None else claim
         for notice in () if isinstance(step, Protect | Release) else step.notices:
-            self._tell(concerned, notice)
+            self._report(concerned, notice)
             if notice.is_for_pods:
-                self._tell_pods(claim, notice)
+                self._report_pods(claim, notice)
 
     async def _evict(self, claim: NodeClaim, step: Evict) -> float:
         blocked = [found for pod in step.pods if (found := await self._evict_pod(claim, pod)) is not None]
@@ -114,7 +113,7 @@ class Stepper:
             await self._writer.end(pod)
         until = _pause_until(step.until)
         pauses = [one.until - self._clock() for one in blocked] + ([until] if until is not None else [])
-        # Where all that is left is blocked there is no need to look before the first pause is over.
+        # Where all that is left is blocked there is no need to reconcile before the first pause is over.
         is_under_way = len(blocked) < len(step.pods) or bool(step.forced)
         return max(0.0, min([*pauses, RECHECK_SECONDS] if is_under_way else pauses))
 
@@ -122,31 +121,26 @@ class Stepper:
         found = await self._writer.evict(pod)
         if found is not None:
             message = f"pod {pod.key} may not be evicted now: {found.why}"
-            self._tell_once(claim, pod.metadata.uid, Told(reason=EVICTION_BLOCKED, message=message))
+            self._report_once(claim, pod.metadata.uid, Notice(reason=EVICTION_BLOCKED, message=message))
         return found
 
-    def _tell_pods(self, claim: NodeClaim, notice: Told) -> None:
+    def _report_pods(self, claim: NodeClaim, notice: Notice) -> None:
         """Leave the reason with the pods: their condition soon names the next NodeClaim, and this one is deleted."""
         message = f"NodeClaim {claim.name}: {notice.message}"
         for one in nominees_of(claim):
             pod = Regarding(api_version="v1", kind="Pod", namespace=one.key.namespace, name=one.key.name, uid=one.uid)
-            self._recorder.tell(
-                EventMessage(regarding=pod, severity=EventType.WARNING, reason=notice.reason, message=message)
-            )
+            self._recorder.report(warning(pod, notice.reason, message))
 
-    def _tell_once(self, value: KubernetesObject, uid: str, notice: Told) -> None:
-        if (uid, notice.reason) in self._told:
+    def _report_once(self, value: KubernetesObject, uid: str, notice: Notice) -> None:
+        if (uid, notice.reason) in self._reported:
             return
-        if len(self._told) >= MOST_REMEMBERED:
-            self._told.clear()
-        self._told[uid, notice.reason] = None
-        self._tell(value, notice)
+        if len(self._reported) >= MOST_REMEMBERED:
+            self._reported.clear()
+        self._reported[uid, notice.reason] = None
+        self._report(value, notice)
 
-    def _tell(self, value: KubernetesObject, notice: Told) -> None:
-        severity = EventType.WARNING if notice.is_warning else EventType.NORMAL
-        self._recorder.tell(
-            EventMessage(regarding=Regarding.of(value), severity=severity, reason=notice.reason, message=notice.message)
-        )
+    def _report(self, value: KubernetesObject, notice: Notice) -> None:
+        self._recorder.report((warning if notice.is_warning else normal)(value, notice.reason, notice.message))
 
 
 def _pause_until(until: str) -> float | None:

@@ -52,7 +52,7 @@ TYPE_PAUSE = 0.05
 
 
 class Subject(Enum):
-    """What is looked at."""
+    """The kinds of things that are reconciled."""
 
     CLAIM = auto()
     POOL = auto()
@@ -62,7 +62,7 @@ class Subject(Enum):
 
 
 class Task(NamedTuple):
-    """One object to look at."""
+    """One object to reconcile."""
 
     subject: Subject
     name: str
@@ -76,7 +76,7 @@ SUBJECTS: dict[Kind, Subject] = {
 
 
 class NodeClaimsRole:
-    """Everything that the role is made of. Lives on the event loop."""
+    """The role `nodeclaims`, with all its parts. It lives on the event loop."""
 
     def __init__(
         self, settings: Settings, *, api: Api, cache: Cache, recorder: Recorder, leadership: Leadership
@@ -102,7 +102,7 @@ class NodeClaimsRole:
         self._unusable: dict[Task, Unusable] = {}
 
     def changed(self, value: KubernetesObject) -> None:
-        """Have everything looked at that the object concerns."""
+        """Enqueue everything that the object concerns."""
         if (subject := SUBJECTS.get(type(value))) is not None:
             self._unusable.pop(Task(subject, value.metadata.name), None)
         self._concern(value, (*self._index.changed(value), *self._foreign.concerned(value, is_gone=False)))
@@ -123,7 +123,7 @@ class NodeClaimsRole:
                 pass
 
     def removed(self, value: KubernetesObject) -> None:
-        """Have everything looked at that the object concerned."""
+        """Enqueue everything that the object concerned."""
         self._concern(value, (*self._index.removed(value), *self._foreign.concerned(value, is_gone=True)))
         match value:
             case NodeClaim():
@@ -144,7 +144,7 @@ class NodeClaimsRole:
                 pass
 
     def refused(self, kind: Kind, raw: Mapping[str, Any], problem: str) -> None:
-        """Have it said of an object of ours that it cannot be read."""
+        """Report in the status of an object of ours that it cannot be read."""
         subject = SUBJECTS.get(kind)
         value = Unusable(kind=kind, raw=raw, problem=problem)
         is_ours = value.group == OWN_GROUP and self._mode.creates
@@ -163,10 +163,10 @@ class NodeClaimsRole:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        return tuple(self._queue.work(self._look) for _ in range(WORKERS))
+        return tuple(self._queue.work(self._reconcile) for _ in range(WORKERS))
 
     def leadership_changed(self) -> None:
-        """Look at everything, or let it go."""
+        """Enqueue everything as the new leader, or drop all that waits."""
         self._queue.clear()
         self._gone.clear()
         if not self._leadership.is_leading:
@@ -185,7 +185,7 @@ class NodeClaimsRole:
         """Take up nothing more, and end the steps that are under way; what is left the next start finds."""
         await self._queue.finish(seconds)
 
-    async def _look(self, task: Task) -> None:
+    async def _reconcile(self, task: Task) -> None:
         if not self._leadership.is_leading:
             return
         if task in self._unusable:
@@ -195,13 +195,13 @@ class NodeClaimsRole:
             case Subject.CLAIM:
                 claim = self._cache.get(NodeClaim, ObjectKey("", task.name))
                 if claim is not None and self._mode is not NodeClaimsMode.PLAN:
-                    await self._look_at_claim(claim)
+                    await self._reconcile_claim(claim)
             case Subject.POOL:
-                await self._look_at_pool(task.name)
+                await self._reconcile_pool(task.name)
             case Subject.TYPE:
-                await self._look_at_type(task.name)
+                await self._reconcile_type(task.name)
             case Subject.GONE:
-                await self._look_at_gone(task.name)
+                await self._reconcile_gone(task.name)
 
     def _keep_gone(self, claim: NodeClaim) -> None:
         """Karpenter ends a failed launch within moments. A finalizer of ours could stall all its provisioning."""
@@ -210,7 +210,7 @@ class NodeClaimsRole:
             self._gone[meta.uid] = (replace(claim, metadata=meta), set())
             self._queue.add(Task(Subject.GONE, meta.uid))
 
-    async def _look_at_gone(self, uid: str) -> None:
+    async def _reconcile_gone(self, uid: str) -> None:
         if uid not in self._gone:
             return
         claim, written = self._gone[uid]
@@ -223,7 +223,7 @@ class NodeClaimsRole:
         else:
             self._gone.pop(uid, None)
 
-    async def _look_at_claim(self, claim: NodeClaim) -> None:
+    async def _reconcile_claim(self, claim: NodeClaim) -> None:
         step, instance_type = self._next_step(claim)
         if is_irreversible(claim, step):
             if not await is_cache_current(self._freshness, claim, self._index.nodes_of(claim)):
@@ -268,7 +268,7 @@ class NodeClaimsRole:
             last_pod_event=self._pod_events.last(claim.status.node_name),
         )
 
-    async def _look_at_pool(self, name: str) -> None:
+    async def _reconcile_pool(self, name: str) -> None:
         pool = self._cache.get(NodePool, ObjectKey("", name))
         if pool is None or not self._mode.creates or pool.metadata.is_deleting:
             return
@@ -285,7 +285,7 @@ class NodeClaimsRole:
         if status != pool.status:
             await self._writer.show_pool(pool, status)
 
-    async def _look_at_type(self, name: str) -> None:
+    async def _reconcile_type(self, name: str) -> None:
         value = self._cache.get(InstanceType, ObjectKey("", name))
         if value is None or value.metadata.is_deleting:
             return
@@ -312,7 +312,7 @@ class NodeClaimsRole:
                 self._queue.add(task)
 
     def _pods_moved(self, nodes: Iterable[str]) -> None:
-        """Have it said at once that nodes are not to be consolidated; when that was has time."""
+        """Report at once that nodes are not to be consolidated; the time of the event can wait."""
         if not self._index.has_machines:
             return
         claims = (claim for node in nodes for claim in self._index.claims_on(node))

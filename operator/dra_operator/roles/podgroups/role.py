@@ -1,13 +1,14 @@
 """Creates and updates the PodGroups of workloads. The garbage collector deletes them with their owners."""
 
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Coroutine, Iterable
 from http import HTTPStatus
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_kube.api import MERGE_PATCH, Json
 from dra_kube.errors import ApiError
-from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_operator.api.events import Regarding, ReportEvent, warning
 from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import POD_GROUPS
 from dra_operator.roles.podgroups.workload_watch import WatchingApi, WorkloadWatch
@@ -29,13 +30,13 @@ from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_
 
 WORKERS = 8
 UPDATE_SECONDS = 0.5
-"""A group that exists is looked at this long after a change. That bounds the writes for an owner that flaps.
+"""A group that exists is reconciled this long after a change. That bounds the writes for an owner that flaps.
 
 Only the first change of an owner after a pause is written at once: until then, the pods that a scale-up adds count as
 surplus, and other members could be evicted in their place.
 """
 REVIEW_SECONDS = 0.004
-"""A new leader looks at the groups that exist so far apart: thousands at once would hold up its first binds."""
+"""A new leader reconciles the groups that exist so far apart: thousands at once would hold up its first binds."""
 WARNING = "PodGrouperWarning"
 LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff")
 """As in KAI, these fields of an existing group are not overwritten."""
@@ -45,25 +46,26 @@ MINIMUMS = ("minMember", "minSubGroup", "subGroups")
 
 
 class PodGroupsRole:
-    """Reconciles one group at a time, on the event loop."""
+    """The role `podgroups`. It reconciles one group at a time, on the event loop."""
 
+    @old_arguments(tell="report_event")
     def __init__(
         self,
         settings: Settings,
         *,
         api: WatchingApi,
         cache: Cache,
-        tell: Callable[[EventMessage], None],
+        report_event: ReportEvent,
         leadership: Leadership,
     ) -> None:
-        self._api, self._cache, self._tell, self._leadership = api, cache, tell, leadership
+        self._api, self._cache, self._report_event, self._leadership = api, cache, report_event, leadership
         kinds = watched_owners(settings.owner_kinds)
         self._grouper = PodGrouper(settings.scheduler_name, kinds, settings.shard_label)
         self._shard_label = settings.shard_label
         self._watches = {kind: WorkloadWatch(api, kind, self._grouper, self._owner_changed) for kind in kinds}
         self._queue: WorkQueue[JobKey] = WorkQueue("podgroups")
         self._hurried: dict[JobKey, bool] = {}
-        """The groups that are to be looked at at once, and with False those that just have been."""
+        """The groups that are to be reconciled at once, and with False those that just have been."""
 
     def changed(self, value: KubernetesObject) -> None:
         """Take note of an object."""
@@ -182,7 +184,7 @@ class PodGroupsRole:
     def _report_topology(self, key: JobKey, wanted: PodGroup) -> None:
         for asked in self._grouper.ignored_topology(wanted):
             message = f"{key} does not honour the annotation {asked} of its pods; set the level on the workload"
-            self._tell_owner(key, wanted.metadata.owner_references[0], message)
+            self._report_owner(key, wanted.metadata.owner_references[0], message)
 
     async def _write(self, wanted: PodGroup, stored: PodGroup | None) -> Json | None:
         """Return the group as the server has stored it, None if there was nothing to write.
@@ -216,13 +218,13 @@ class PodGroupsRole:
         return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
 
     def _warn(self, key: JobKey, why: Ungroupable) -> None:
-        self._tell_owner(key, why.owner, f"{key} cannot be written: {why.problem}")
+        self._report_owner(key, why.owner, f"{key} cannot be written: {why.problem}")
 
-    def _tell_owner(self, key: JobKey, owner: OwnerReference, message: str) -> None:
+    def _report_owner(self, key: JobKey, owner: OwnerReference, message: str) -> None:
         regarding = Regarding(
             api_version=owner.api_version, kind=owner.kind, namespace=key.namespace, name=owner.name, uid=owner.uid
         )
-        self._tell(EventMessage(regarding=regarding, severity=EventType.WARNING, reason=WARNING, message=message))
+        self._report_event(warning(regarding, WARNING, message))
 
 
 def _managed(group: PodGroup, *more_labels: str) -> Json:

@@ -13,7 +13,7 @@ from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import DEVICE_USAGES, HOLD_SETS, POD_GROUPS
 from dra_operator.host import HOST, monotonic, wall_time
 from dra_operator.logs import log
-from dra_operator.rate_limiting import Clock, LevelGate
+from dra_operator.rate_limiting import CaughtUpGate, Clock
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter, measure_waits
 from dra_operator.roles.scheduler.leadership.takeover import Takeover
@@ -22,7 +22,7 @@ from dra_operator.roles.scheduler.samplers.faults import FaultSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.samplers.queue_positions import LineSampler
 from dra_operator.roles.scheduler.samplers.queues import QueueSampler
-from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread, Stop
+from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread, Stop
 from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
 from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWriter
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
@@ -74,7 +74,7 @@ def steady_wall_clock() -> Clock:
 
 
 class SchedulerRole:
-    """Everything that the role is made of. Lives on the event loop, apart from its thread."""
+    """The role `scheduler`, with all its parts. It lives on the event loop, apart from its thread."""
 
     def __init__(  # noqa: PLR0913  it joins the parts
         self,
@@ -85,13 +85,13 @@ class SchedulerRole:
         recorder: Recorder,
         leadership: Leadership,
         clock: Clock,
-        gate: LevelGate,
+        gate: CaughtUpGate,
         progress: Callable[[Kind], int],
         failed: Callable[[str], None],
         served: tuple[Resource, ...],
     ) -> None:
         self._gate = gate
-        self._level_wanted = asyncio.Event()
+        self._catch_up_wanted = asyncio.Event()
         self._scheduler_names = settings.scheduler_name
         self._leadership = leadership
         self._cache = cache
@@ -106,19 +106,19 @@ class SchedulerRole:
         shard = settings.own_shard
         record = USAGE_NAME if shard is None else shard.record_name
         self._queues = QueueWriter(
-            api, cache, recorder.tell, may_write=lambda: self._leads_in(self._taken_over), record=record
+            api, cache, recorder.report, may_write=lambda: self._leads_in(self._taken_over), record=record
         )
         self._default_queue = DefaultQueueWriter(
             api, settings.default_queue, may_write=lambda: leadership.is_leading and settings.is_in_default_shard
         )
         self._groups = GroupWriter(
-            api, cache, recorder.tell, served=served, may_write=lambda: self._leads_in(self._taken_over)
+            api, cache, recorder.report, served=served, may_write=lambda: self._leads_in(self._taken_over)
         )
         self._cluster, self._creates = loop.cluster, settings.nodeclaims.creates
         self._is_beside_karpenter = False
         self._autoscalers = AutoscalerDemand(loop.cluster)
         self._evictions = EvictionRecordWriter(
-            api, cache, recorder.tell, served=served, may_write=lambda: leadership.is_leading
+            api, cache, recorder.report, served=served, may_write=lambda: leadership.is_leading
         )
         self._holds = HoldWriter(
             api, cache, may_write=lambda: leadership.is_leading and HOLD_SETS in served, shard=settings.shard
@@ -127,7 +127,7 @@ class SchedulerRole:
             settings,
             api,
             cache,
-            recorder.tell,
+            recorder.report,
             may_write=lambda: leadership.is_leading and settings.is_in_default_shard,
         )
         self._stored_holds = loop.cluster.stored_holds
@@ -145,12 +145,12 @@ class SchedulerRole:
             background=self._background if settings.background_searches else None,
         )
         self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit), line, shard)
-        self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.tell))
+        self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
         self._thread = SchedulingThread(
             loop,
             clock=steady_wall_clock(),
             calls=Calls(
-                ask_level=lambda: self._call(self._level_wanted.set),
+                ask_caught_up=lambda: self._call(self._catch_up_wanted.set),
                 deliver=self._deliver,
                 failed=lambda error: self._call(failed, f"the scheduling thread ended: {error!r}"),
                 sample=self._sample,
@@ -214,7 +214,13 @@ class SchedulerRole:
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
         writers += [self._disruptions.run(), self._plain.run(), *self._queues.jobs(), *self._groups.jobs()]
         writers += [*self._holds.jobs(), self._default_queue.run(), self._usage.run(), self._templates.run()]
-        return (self._tell_level(), self._tell_leadership(), self._status.run(), self._evictions.run(), *writers)
+        return (
+            self._report_caught_up(),
+            self._follow_leadership(),
+            self._status.run(),
+            self._evictions.run(),
+            *writers,
+        )
 
     def leadership_changed(self) -> None:
         """Begin or stop to decide."""
@@ -246,15 +252,15 @@ class SchedulerRole:
     def _not_bound(self, pod: Pod, message: str) -> None:
         self.refused(pod, BIND_FAILED, message)
 
-    async def _tell_level(self) -> None:
+    async def _report_caught_up(self) -> None:
         while True:
-            await self._level_wanted.wait()
-            self._level_wanted.clear()
+            await self._catch_up_wanted.wait()
+            self._catch_up_wanted.clear()
             await self._gate.wait()
             self._deciding = self._taken_over
-            self._thread.inbox.put(Level())
+            self._thread.inbox.put(CaughtUp())
 
-    async def _tell_leadership(self) -> None:
+    async def _follow_leadership(self) -> None:
         while True:
             await self._leadership_news.wait()
             self._leadership_news.clear()

@@ -8,6 +8,8 @@ from collections.abc import Callable, Iterator
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords
+from dra_deprecated.old_places import keep_old_names
 from dra_operator.host import HOST, monotonic
 from dra_operator.rate_limiting import TokenBucket
 from dra_operator.roles.scheduler.cycle_reporter import measure
@@ -20,7 +22,7 @@ from dra_scheduling.wire import KubernetesObject
 SWITCH_INTERVAL = 0.0005
 IDLE_SECONDS = 60.0
 LONG_SECONDS = 0.1
-"""Of calls of `decide` that take longer the loop is told."""
+"""Calls of `decide` that take longer are reported to the loop."""
 TURNS_PER_SECOND, TURNS_AT_ONCE = 40.0, 20.0
 """In a stream of events the thread lets some gather: waking up costs more than taking one in."""
 BATCH = 5_000
@@ -28,29 +30,30 @@ STEPS = 50_000
 """After so many search steps, half a second or so, events are taken in."""
 
 
-class Level(msgspec.Struct, frozen=True):
-    """Everything that was known when this was asked for has been observed, of all kinds."""
+class CaughtUp(msgspec.Struct, frozen=True):
+    """The message that the watches of all kinds have caught up with what was known when it was asked for."""
 
 
 class Stop(msgspec.Struct, frozen=True):
     """The thread is to end."""
 
 
-class Calls(msgspec.Struct, frozen=True, kw_only=True):
-    """What the thread calls. `ask_level` asks for one `Level` message, before which nothing is decided."""
+class Calls(msgspec.Struct, frozen=True, kw_only=True, metaclass=OldKeywords):
+    """What the thread calls. `ask_caught_up` asks for one `CaughtUp` message, before which nothing is decided."""
 
-    ask_level: Callable[[], None]
+    ask_caught_up: Callable[[], None]
     deliver: Callable[[Decisions], None]
     failed: Callable[[BaseException], None]
     sample: Callable[[float], float] = lambda _: math.inf
     """Reads the cluster between decisions. It is given the time, and returns when it is to be called at the latest."""
+    ask_level = OldAttribute("ask_caught_up")
 
 
-Inbox = queue.SimpleQueue[Event | Level | Stop]
+Inbox = queue.SimpleQueue[Event | CaughtUp | Stop]
 
 
 class SchedulingThread(threading.Thread):
-    """Runs a loop until it is told to stop. Calls what `calls` holds from its own thread."""
+    """The thread that runs the loop until it gets `Stop`. It makes the `calls` itself."""
 
     def __init__(self, scheduler: SchedulingLoop, *, clock: Callable[[], float], calls: Calls) -> None:
         super().__init__(name="scheduling cycle", daemon=True)
@@ -87,26 +90,26 @@ class SchedulingThread(threading.Thread):
         return IDLE_SECONDS if self._has_asked else min(self._pause(), self._next_sample - self._clock())
 
     def turn(self, seconds: float = 0.0) -> bool:
-        """Wait so long at most for messages, take them in and decide; return False once told to stop."""
-        is_level, now = False, 0.0
+        """Wait so long at most for messages, take them in and decide; return False after a `Stop`."""
+        is_caught_up, now = False, 0.0
         for message in self._messages(seconds):
             if isinstance(message, Stop):
                 return False
-            if isinstance(message, Level):
-                is_level = True
+            if isinstance(message, CaughtUp):
+                is_caught_up = True
             else:
                 now = now or self._clock()
                 self._scheduler.observe(message, now)
-        if is_level:
+        if is_caught_up:
             self._has_asked = False
-        if is_level or self._scheduler.is_busy:
+        if is_caught_up or self._scheduler.is_busy:
             self._decide()
         measure(self._scheduler.backlog)
         if not self._scheduler.is_busy:
             self._next_sample = self._calls.sample(self._clock())
         if not self._has_asked and not self._scheduler.is_busy and not self._pause():
             self._has_asked = True
-            self._calls.ask_level()
+            self._calls.ask_caught_up()
         return True
 
     def _decide(self) -> None:
@@ -125,10 +128,13 @@ class SchedulingThread(threading.Thread):
         when = self._scheduler.next_time()
         return IDLE_SECONDS if when is None else min(max(when - self._clock(), 0.0), IDLE_SECONDS)
 
-    def _messages(self, seconds: float) -> Iterator[Event | Level | Stop]:
+    def _messages(self, seconds: float) -> Iterator[Event | CaughtUp | Stop]:
         try:
             yield self.inbox.get(timeout=seconds) if seconds > 0 else self.inbox.get_nowait()
             for _ in range(BATCH):
                 yield self.inbox.get_nowait()
         except queue.Empty:
             return
+
+
+keep_old_names(__name__)

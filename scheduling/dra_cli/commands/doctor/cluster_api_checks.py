@@ -16,7 +16,7 @@ from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.api.cluster_api_kinds import CORE_VERSION, ClonedKind, cloned_version, collection_in
 from dra_operator.api_resources import INSTANCE_TYPES
-from dra_operator.roles.cluster_api.patterns import (
+from dra_operator.roles.cluster_api.machine_deployments import (
     KUBEADM,
     MachinePattern,
     Templates,

@@ -279,7 +279,7 @@ async def test_binds_that_wait_leave_their_places_to_others() -> None:
 
 async def look(world: World) -> None:
     """Lets the suspects be looked at."""
-    world.binding.look()
+    world.binding.reconcile()
     await settle()
 
 

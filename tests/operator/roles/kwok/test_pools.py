@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from dra_operator.roles.kwok.behaviour import PREFIX, Behaviour, PoolFaults, behaviour_of
-from dra_operator.roles.kwok.pools import CONTENT, NOTHING, Publish, WantedPool, Withdraw, next_change, wanted
+from dra_operator.roles.kwok.resource_slices import CONTENT, NOTHING, Publish, WantedPool, Withdraw, next_change, wanted
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.instancetypes import DeviceGroup, InstanceDevices, InstanceOffering, InstanceType

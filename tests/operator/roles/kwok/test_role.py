@@ -403,7 +403,7 @@ async def test_a_machine_without_devices_publishes_nothing() -> None:
 
 
 @on_virtual_clock
-async def test_an_annotation_that_cannot_be_used_is_told() -> None:
+async def test_an_annotation_that_cannot_be_used_is_reported() -> None:
     machines = Machines()
     machines.instance_type()
     machines.claim(never="sleep")

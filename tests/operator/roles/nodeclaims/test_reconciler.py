@@ -27,7 +27,7 @@ class Telling(Recorder):
     def __init__(self) -> None:
         self.told: list[tuple[str, str, str]] = []
 
-    def tell(self, notice: EventMessage) -> None:
+    def report(self, notice: EventMessage) -> None:
         self.told.append((notice.regarding.kind, notice.reason, notice.message))
 
 

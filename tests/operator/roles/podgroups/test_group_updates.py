@@ -37,7 +37,7 @@ async def test_an_owner_that_flaps_costs_one_patch_and_only_of_our_own_fields() 
     api, cache, events = PatchedApi(), Cache(), list[object]()
     leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
     leadership.take()
-    role = PodGroupsRole(Settings(), api=api, cache=cache, tell=events.append, leadership=leadership)  # type: ignore[arg-type]
+    role = PodGroupsRole(Settings(), api=api, cache=cache, report_event=events.append, leadership=leadership)  # type: ignore[arg-type]
     for name, labels in (("foreign", {}), ("ours", MANAGED_BY)):
         meta = ObjectMeta(name=name, namespace="n", uid="u")
         group = PodGroup(replace(meta, name=f"pg-{name}-u", labels=labels), STORED)
@@ -66,7 +66,7 @@ async def test_a_new_leader_first_reviews_a_gang_that_was_scaled_meanwhile(
     monkeypatch.setattr("dra_operator.roles.podgroups.role.REVIEW_SECONDS", 3600.0)
     api, cache = PatchedApi(), Cache()
     leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
-    role = PodGroupsRole(Settings(), api=api, cache=cache, tell=lambda _: None, leadership=leadership)
+    role = PodGroupsRole(Settings(), api=api, cache=cache, report_event=lambda _: None, leadership=leadership)
     for name, places in (("a", ["n1"] * 3), ("z", nodes)):
         meta = ObjectMeta(name=name, namespace="n", uid="u")
         group = PodGroup(replace(meta, name=f"pg-{name}-u", labels=MANAGED_BY), replace(STORED, min_member=3))

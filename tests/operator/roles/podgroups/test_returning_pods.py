@@ -42,7 +42,9 @@ class Stage(MemoryApi):
         self.cache, self.cluster, self.written = Cache(), Cluster(grouping=Grouping.WATCHED), asyncio.Queue()
         leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
         leadership.take()
-        self.role = PodGroupsRole(Settings(), api=self, cache=self.cache, tell=self.told.append, leadership=leadership)
+        self.role = PodGroupsRole(
+            Settings(), api=self, cache=self.cache, report_event=self.told.append, leadership=leadership
+        )
         self.server.serve(custom_kind("kubeflow.org/v1", "PaddleJob"))
         self.put(WORKLOAD, workload(2))
         self.mute(COLLECTION)

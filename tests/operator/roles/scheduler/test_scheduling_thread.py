@@ -13,7 +13,7 @@ from dra_builders.values import (
 )
 from dra_controlplane.waiting import wait_until
 from dra_operator.metrics import REGISTRY
-from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread, Stop
+from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread, Stop
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler import Scheduler
@@ -31,7 +31,7 @@ class Scheduling:
         self.failures: list[BaseException] = []
         self.questions = threading.Semaphore(0)
         calls = Calls(
-            ask_level=self.questions.release,
+            ask_caught_up=self.questions.release,
             deliver=self.outcomes.put,
             failed=self.failures.append,
         )
@@ -50,7 +50,7 @@ class Scheduling:
     def outcome(self) -> Assignment | PodCondition:
         """Waits until the thread asks whether all is read, says so, and returns what it decides."""
         assert self.questions.acquire(timeout=60)
-        self.thread.inbox.put(Level())
+        self.thread.inbox.put(CaughtUp())
         (outcome,) = self.outcomes.get(timeout=60).outcomes
         return outcome
 
@@ -72,7 +72,7 @@ def test_nothing_is_decided_before_the_rest_of_the_news_was_read() -> None:
         assert scheduling.questions.acquire(timeout=60)
 
         scheduling.thread.changed(node("n1"))
-        scheduling.thread.inbox.put(Level())
+        scheduling.thread.inbox.put(CaughtUp())
         (outcome,) = scheduling.outcomes.get(timeout=60).outcomes
 
     assert isinstance(outcome, Assignment)

@@ -1,12 +1,13 @@
-"""Tells the pending pods of a shard that nobody leads why they wait. The leader of the default shard does that.
+"""Reports to the pending pods of a shard that nobody leads why they wait. The leader of the default shard does that.
 
 It only reads the Leases that the shards have anyway, and needs no clock of theirs: a Lease that has not changed from
-one look to the next has no holder.
+one read to the next has no holder.
 """
 
 import asyncio
 from collections.abc import Callable
 
+from dra_deprecated.old_members import old_arguments
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError
 from dra_operator.api.leader_election import Leadership, leases_of_shards, leases_path
@@ -19,13 +20,13 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import NO_LEADER, scheduler_of
 from dra_scheduling.wire import KubernetesObject
 
-LOOK_SECONDS = 30.0
+POLL_SECONDS = 30.0
 
 _log = log("shard")
 
 
 class LeaderlessShards:
-    """`status` is a writer that only it uses."""
+    """The watch over the other shards' Leases. `status` is a writer that only it uses."""
 
     def __init__(
         self, settings: Settings, *, api: Api, scope: ShardScope, status: PodStatusWriter, leadership: Leadership
@@ -40,9 +41,9 @@ class LeaderlessShards:
         """Take note of an object."""
         if isinstance(value, Pod) and _waits_elsewhere(value):
             before = exchange(self._waiting, value.metadata.uid, value)
-            # Not at each change: that may be the word of a shard which has found a leader since the last look.
+            # Not at each change: that may be the word of a shard which has found a leader since the last read.
             if before is None or before.spec.scheduler_name != value.spec.scheduler_name:
-                self._tell(value)
+                self._report(value)
         else:
             self.removed(value)
 
@@ -51,21 +52,22 @@ class LeaderlessShards:
         if self._waiting.pop(value.metadata.uid, None) is not None:
             self._status.removed(value)
 
-    async def run(self, on_look: Callable[[frozenset[str] | None], None]) -> None:
-        """Look until cancelled. `on_look` gets the shards that have a leader, or None if that is not known."""
+    @old_arguments(on_look="on_read")
+    async def run(self, on_read: Callable[[frozenset[str] | None], None]) -> None:
+        """Read the Leases until cancelled. `on_read` gets the shards that have a leader, or None if that is unknown."""
         before: dict[str, Json] | None = None
         while True:
             leases = await self._leases()
             self._led = None
             if leases is not None and before is not None:
                 self._led = frozenset(name for name, lease in leases.items() if lease != before.get(name))
-            on_look(self._led)
+            on_read(self._led)
             for pod in self._waiting.values():
-                self._tell(pod)
+                self._report(pod)
             before = leases
             # A Lease changes hands within twice its duration.
             durations = (2 * (one.get("spec", {}).get("leaseDurationSeconds") or 0) for one in (leases or {}).values())
-            await asyncio.sleep(max((LOOK_SECONDS, *durations)))
+            await asyncio.sleep(max((POLL_SECONDS, *durations)))
 
     async def _leases(self) -> dict[str, Json] | None:
         if not self._leadership.is_leading:
@@ -76,7 +78,7 @@ class LeaderlessShards:
             _log.warning("could not read the leases of the shards", error=str(error))
             return None
 
-    def _tell(self, pod: Pod) -> None:
+    def _report(self, pod: Pod) -> None:
         shard = self._scope.shard_of(pod)
         if self._led is None or shard in self._led:
             self._status.removed(pod)

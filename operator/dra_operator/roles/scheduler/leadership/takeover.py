@@ -27,7 +27,7 @@ LISTS = RetryPolicy(backoff=Backoff(1.0, 1.0))
 VERSIONS = RetryPolicy(backoff=Backoff(1.0, 1.0), repeated=(ApiError,))
 REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
 """Bounded: a pod whose status cannot be written must not stop the scheduling of all others."""
-LOOK_SECONDS = 0.02
+POLL_SECONDS = 0.02
 BOOKMARK_SECONDS = 3
 """The shortest watch that gets a bookmark: the server sends one two seconds before the end."""
 RECORDS = (HOLD_SETS, EVICTION_RECORDS)
@@ -37,7 +37,7 @@ _log = log("scheduler")
 
 
 class Takeover:
-    """`progress` returns the resource version up to which every change of a kind is in the cache."""
+    """The start of a term. `progress` returns the resource version up to which the cache has all changes of a kind."""
 
     def __init__(
         self,
@@ -101,7 +101,7 @@ class Takeover:
         """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
         version = await retry(partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_list_failed)
         while self._leadership.is_leading and self._progress(resource.kind) < version:  # noqa: ASYNC110  once a term
-            await asyncio.sleep(LOOK_SECONDS)
+            await asyncio.sleep(POLL_SECONDS)
 
     async def _newest(self, resource: Resource, selector: str) -> int:
         """Return a version that the watch will reach, and then lack no change. Raises `ApiError`."""
@@ -119,7 +119,7 @@ class Takeover:
     async def _last_change(self, resource: Resource, until: int) -> int | None:
         """Return the version of the last change up to that of a list, or of the next one; None if that is not known.
 
-        A second watch tells it in two seconds at most, where the rest of the list would take many.
+        A second watch shows it in two seconds at most, where the rest of the list would take many.
         """
         last = self._progress(resource.kind)
         if last >= until:

@@ -1,8 +1,7 @@
 """Counts the pods with faulty devices, and records an Event on each. For a lone pod there is no other report."""
 
-from collections.abc import Callable
-
-from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_deprecated.old_members import old_arguments
+from dra_operator.api.events import ReportEvent, warning
 from dra_operator.metrics import FAULT_BRAKED_PODS, FAULTY_PODS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import fault_condition
@@ -11,15 +10,16 @@ from dra_scheduling.model.ids import ObjectKey
 
 
 class FaultSampler:
-    """Runs on the scheduling thread, and looks only at the pods of this scheduler whose faults have changed."""
+    """The sampler of device faults, on the scheduling thread. It reads only our pods whose faults have changed."""
 
-    def __init__(self, cluster: Cluster, tell: Callable[[EventMessage], None]) -> None:
-        self._cluster, self._tell = cluster, tell
+    @old_arguments(tell="report_event")
+    def __init__(self, cluster: Cluster, report_event: ReportEvent) -> None:
+        self._cluster, self._report_event = cluster, report_event
         self._changed = set(cluster.faults.pods)
         self._was_leading = False
         self._causes: dict[ObjectKey, set[str]] = {}
         self._braked: set[ObjectKey] = set()
-        self._told: dict[ObjectKey, tuple[str, str]] = {}
+        self._reported: dict[ObjectKey, tuple[str, str]] = {}
         """The UID of each pod, and the message of its last Event."""
         cluster.faults.watchers.append(self._changed.add)
 
@@ -31,12 +31,12 @@ class FaultSampler:
         if not self._changed:
             return
         for key in sorted(self._changed):
-            self._look_at(key)
+            self._update(key)
         self._changed.clear()
         FAULT_BRAKED_PODS.set(len(self._braked))
 
-    def _look_at(self, key: ObjectKey) -> None:
-        cluster, pod, told = self._cluster, self._cluster.pod(key), self._told.pop(key, None)
+    def _update(self, key: ObjectKey) -> None:
+        cluster, pod, reported = self._cluster, self._cluster.pod(key), self._reported.pop(key, None)
         for cause in self._causes.pop(key, ()):
             FAULTY_PODS.labels(cause).dec()
         self._braked.discard(key)
@@ -50,11 +50,6 @@ class FaultSampler:
         if cluster.faults.guarded.get(key) is GuardState.ENGAGED:
             self._braked.add(key)
         if self._was_leading:
-            self._told[key] = (pod.metadata.uid, fault.message)
-            if told != self._told[key]:
-                about = Regarding.of(pod)
-                self._tell(
-                    EventMessage(
-                        regarding=about, severity=EventType.WARNING, reason=fault.reason, message=fault.message
-                    )
-                )
+            self._reported[key] = (pod.metadata.uid, fault.message)
+            if reported != self._reported[key]:
+                self._report_event(warning(pod, fault.reason, fault.message))

@@ -4,6 +4,7 @@ import math
 from collections.abc import Callable
 from functools import partial
 
+from dra_deprecated.old_members import OldAttribute
 from dra_operator.host import cpu_seconds
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground
 from dra_scheduling.cluster import Cluster
@@ -12,11 +13,11 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import LinePlace
 
 FIRST_SECONDS = 5.0
-"""A group that starts sooner is told nothing."""
+"""A group that starts sooner gets no position."""
 ROUND_SECONDS = 30.0
 TIME_SHARE = 0.02
 """Of the thread's time, rounds take this much at most."""
-MOST_TOLD = 100
+MOST_REPORTED = 100
 """In one round, from the front of each queue on."""
 FEW_PODS = 100
 """With more pods, or after a long round, the round is run in the background."""
@@ -26,7 +27,9 @@ _Round = tuple[dict[JobKey, LinePlace], float]
 
 
 class LineSampler:
-    """Has rounds only while a group waits. `reserve_after` is the setting of the loop."""
+    """The sampler of queue positions. It runs only while a group waits. `reserve_after` is the loop's setting."""
+
+    told = OldAttribute("reported")
 
     def __init__(
         self,
@@ -39,26 +42,26 @@ class LineSampler:
         self._ended: _Round | None = None
         self._took, self._tried_since = 0.0, math.inf
         self._cluster, self._reserve_after, self._cpu_seconds = cluster, reserve_after, cpu_seconds
-        self.told: dict[JobKey, LinePlace | None] = {}
+        self.reported: dict[JobKey, LinePlace | None] = {}
         """For each waiting group, the place that its status is to show; None until the first round."""
         self._due, self._rest_until = math.inf, 0.0
 
     @property
     def due(self) -> float:
         """When the next round is."""
-        return max(self._due, self._rest_until) if self.told else math.inf
+        return max(self._due, self._rest_until) if self.reported else math.inf
 
     def note(self, key: JobKey, now: float, *, is_waiting: bool) -> LinePlace | None:
         """Follow whether a group waits, and return its place."""
         if not is_waiting:
-            self.told.pop(key, None)
-        elif key not in self.told:
-            if not self.told:
+            self.reported.pop(key, None)
+        elif key not in self.reported:
+            if not self.reported:
                 self._ended, self._tried_since = None, math.inf
-            self._due = min(self._due if self.told else math.inf, now + FIRST_SECONDS)
+            self._due = min(self._due if self.reported else math.inf, now + FIRST_SECONDS)
             # What an earlier leader wrote may still hold.
-            self.told[key] = stored_place(self._cluster, key)
-        return self.told.get(key)
+            self.reported[key] = stored_place(self._cluster, key)
+        return self.reported.get(key)
 
     def run(self, now: float) -> list[JobKey]:
         """Have a round if one is due, and return the groups whose place has changed. No statement may be open."""
@@ -73,8 +76,8 @@ class LineSampler:
             places, self._took = ended or self._round(now)
         finally:
             self._rest_until = now + self._took / TIME_SHARE
-        changed = {key: place for key, place in places.items() if key in self.told}
-        self.told |= changed
+        changed = {key: place for key, place in places.items() if key in self.reported}
+        self.reported |= changed
         return list(changed)
 
     def _round(self, now: float) -> _Round:
@@ -83,8 +86,10 @@ class LineSampler:
             places = line_places(self._cluster, now, self._reserve_after).places
         finally:
             self._took = self._cpu_seconds() - began
-        outdated = (key for key, told in self.told.items() if key in places and is_outdated(told, places[key], now))
-        changed = sorted(outdated, key=lambda key: places[key].position)[:MOST_TOLD]
+        outdated = (
+            key for key, shown in self.reported.items() if key in places and is_outdated(shown, places[key], now)
+        )
+        changed = sorted(outdated, key=lambda key: places[key].position)[:MOST_REPORTED]
         return {key: places[key] for key in changed}, self._took
 
     def _is_long(self) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.events import Recorder, normal, warning
 from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.writers.write_results import result_of
@@ -33,7 +33,7 @@ _log = log("disruption")
 
 
 class DisruptionWriter:
-    """One writer behind a queue. `ended` is told when the writes of a list of steps have ended, and how."""
+    """The writer of disruption steps. `ended` gets the result of each list of steps."""
 
     def __init__(
         self,
@@ -47,7 +47,7 @@ class DisruptionWriter:
         self._api = api
         self._cache = cache
         self._freshness = Freshness(api, cache)
-        self._recorder = recorder
+        self._report = recorder.report
         self._ended = ended
         self._may_write = may_write
         self._waiting: asyncio.Queue[tuple[Step, ...]] = asyncio.Queue()
@@ -89,15 +89,15 @@ class DisruptionWriter:
                 await self._create(claim)
             case MarkNodeClaim(claim=claim, record=record, notice=notice):
                 await self._annotate(claim, {DISRUPTION: record.text})
-                self._tell(claim, EventType.NORMAL, DISRUPTING, notice)
+                self._report(normal(claim, DISRUPTING, f"Node {notice}"))
             case AbandonDecision(claim=claim, retry_after=until, notice=notice):
                 await self._annotate(claim, {DISRUPTION: None, RETRY_AFTER: until})
-                self._tell(claim, EventType.WARNING, GIVEN_UP, f"stays after all: {notice}")
+                self._report(warning(claim, GIVEN_UP, f"Node stays after all: {notice}"))
             case Remove(claim=claim, reason=reason, notice=notice):
                 await self._delete(claim)
-                self._tell(claim, EventType.NORMAL, DISRUPTED, f"is deleted ({reason}): {notice}")
+                self._report(normal(claim, DISRUPTED, f"Node is deleted ({reason}): {notice}"))
             case Stay(claim=claim, notice=notice):
-                self._tell(claim, EventType.NORMAL, UNCONSOLIDATABLE, f"stays: {notice}")
+                self._report(normal(claim, UNCONSOLIDATABLE, f"Node stays: {notice}"))
             case Close(node=node, uid=uid):
                 await self._taint(node, uid, is_closed=True)
             case Reopen(node=node, uid=uid):
@@ -145,11 +145,6 @@ class DisruptionWriter:
         guard = {"uid": uid, "resourceVersion": found["metadata"]["resourceVersion"]}
         body: Json = {"metadata": guard, "spec": {"taints": taints}}
         self._api.learn(await self._api.request("PATCH", path, body, content_type=MERGE_PATCH))
-
-    def _tell(self, claim: NodeClaim, severity: EventType, reason: str, message: str) -> None:
-        self._recorder.tell(
-            EventMessage(regarding=Regarding.of(claim), severity=severity, reason=reason, message=f"Node {message}")
-        )
 
 
 def _taints(node: Json, *, is_closed: bool) -> list[Any] | None:

@@ -5,10 +5,11 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_kube.api import Api
 from dra_kube.errors import MissingError
 from dra_kube.resources import Resource
-from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_operator.api.events import Regarding, ReportEvent, warning
 from dra_operator.api_resources import EVICTION_RECORDS
 from dra_operator.logs import log
 from dra_operator.metrics import EVICTION_BRAKES
@@ -26,16 +27,17 @@ _log = log("evictions")
 class EvictionRecordWriter:
     """Brings each record up to the scheduler's last state. Without the CRD, the records stay in memory."""
 
+    @old_arguments(tell="report_event")
     def __init__(
         self,
         api: Api,
         cache: Cache,
-        tell: Callable[[EventMessage], None],
+        report_event: ReportEvent,
         *,
         served: Iterable[Resource],
         may_write: Callable[[], bool],
     ) -> None:
-        self._api, self._cache, self._tell, self._may_write = api, cache, tell, may_write
+        self._api, self._cache, self._report_event, self._may_write = api, cache, report_event, may_write
         self._is_served = EVICTION_RECORDS in served
         self._wanted: dict[ObjectKey, EvictionRecord | None] = {}
         self._outdated: WorkQueue[ObjectKey] = WorkQueue("evictions")
@@ -55,9 +57,7 @@ class EvictionRecordWriter:
             about = Regarding(
                 api_version=job.api_version, kind=job.kind, namespace=one.namespace, name=job.name, uid=job.uid
             )
-            self._tell(
-                EventMessage(regarding=about, severity=EventType.WARNING, reason=one.reason, message=one.message)
-            )
+            self._report_event(warning(about, one.reason, one.message))
         if self._is_served:
             changed = {one.key: one for one in decisions.eviction_records} | dict.fromkeys(decisions.expired_records)
             self._wanted |= changed

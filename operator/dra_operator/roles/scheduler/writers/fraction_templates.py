@@ -9,9 +9,10 @@ from typing import cast
 import msgspec
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
-from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_operator.api.events import ReportEvent, warning
 from dra_operator.api_resources import CLAIM_TEMPLATES
 from dra_operator.host import monotonic
 from dra_operator.logs import log
@@ -38,7 +39,7 @@ KEEP_SECONDS = 5.0
 SURVEY_SECONDS = 0.5
 SURVEY_COST_FACTOR = 20
 """While slices keep changing, the pause between two surveys of all devices is this many times the cost of one."""
-MOST_PODS_TOLD = 20
+MOST_PODS_REPORTED = 20
 SUPPLY = (DeviceClass, ResourceSlice, InstanceType)
 SURVEY = ObjectKey("", "survey of shareable GPUs")
 
@@ -46,18 +47,22 @@ _log = log("fractions")
 
 
 class FractionTemplateWriter:
-    """Keeps no state that a restart would lose. A template is its own only while the checksum fits the content."""
+    """The writer of templates for fractions. One is its own only while the checksum fits the content.
 
+    It keeps no state that a restart would lose.
+    """
+
+    @old_arguments(tell="report_event")
     def __init__(
         self,
         settings: Settings,
         api: Api,
         cache: Cache,
-        tell: Callable[[EventMessage], None],
+        report_event: ReportEvent,
         *,
         may_write: Callable[[], bool],
     ) -> None:
-        self._api, self._cache, self._tell, self._may_write = api, cache, tell, may_write
+        self._api, self._cache, self._report_event, self._may_write = api, cache, report_event, may_write
         self._names, self._gpu = settings.scheduler_name, gpu_named(settings.gpu)
         self._users = InvertedIndex[ObjectKey]()
         self._waiting = InvertedIndex[ObjectKey]()
@@ -169,7 +174,7 @@ class FractionTemplateWriter:
         except ApiError as error:
             # After a conflict somebody was faster, and the watch will show it.
             if not isinstance(error, ConflictError):
-                self._tell_pods(key, f"could not create ResourceClaimTemplate {key}: {error.message or error}")
+                self._report_pods(key, f"could not create ResourceClaimTemplate {key}: {error.message or error}")
             raise
         _log.info("created ResourceClaimTemplate", template=str(key))
 
@@ -179,13 +184,10 @@ class FractionTemplateWriter:
             await self._api.request("DELETE", CLAIM_TEMPLATES.object_path(key_of(stored)), {"preconditions": seen})
             _log.info("deleted ResourceClaimTemplate", template=str(key_of(stored)))
 
-    def _tell_pods(self, key: ObjectKey, message: str) -> None:
-        for name in self._waiting.keys_with(key)[:MOST_PODS_TOLD]:
+    def _report_pods(self, key: ObjectKey, message: str) -> None:
+        for name in self._waiting.keys_with(key)[:MOST_PODS_REPORTED]:
             if (pod := self._cache.get(Pod, name)) is not None:
-                about = Regarding.of(pod)
-                self._tell(
-                    EventMessage(regarding=about, severity=EventType.WARNING, reason=NOT_CREATED, message=message)
-                )
+                self._report_event(warning(pod, NOT_CREATED, message))
 
 
 def _template(gpus: SharedGpus | str, key: ObjectKey) -> ResourceClaimTemplate | None:

@@ -160,7 +160,7 @@ class NodeClaimWriter:
     async def _is_so(self, claim: NodeClaim) -> bool:
         """Return whether the server has the NodeClaim with all its pods: an earlier request of ours, or of a replica.
 
-        What was read is taken in, since nobody would tell if it were gone again before it has been seen.
+        What was read is taken in, since no watch would show if it were gone again before it has been seen.
         """
         try:
             answer = await self._api.request("GET", NODE_CLAIMS.object_path(_key(claim)))

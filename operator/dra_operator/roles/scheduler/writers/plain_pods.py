@@ -100,7 +100,7 @@ class PlainPodBinder:
                 BINDS.labels("bound").inc()
                 _log.info("bound", pod=str(pod.key), node=node)
                 if node == assignment.node:
-                    self._recorder.tell(scheduled(pod, node))
+                    self._recorder.report(scheduled(pod, node))
                 return WriteResult.DONE
             case GiveUp():
                 BINDS.labels("failed").inc()
@@ -118,5 +118,5 @@ class PlainPodBinder:
     def _show_failure(self, assignment: Assignment, reason: str) -> None:
         _log.warning("bind failed", pod=str(assignment.pod.key), node=assignment.node, reason=reason)
         event = bind_failed(assignment.pod, assignment.node, reason)
-        self._recorder.tell(event)
+        self._recorder.report(event)
         self._reports.refused(assignment.pod, event.message)

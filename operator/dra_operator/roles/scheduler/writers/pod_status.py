@@ -2,7 +2,7 @@
 
 The newest message of a pod is written when its pause is over, so that a pod whose message changes all the time costs a
 write now and then. What the pod says already is not written again, and what is likely to pass in a moment, such as the
-wait for a claim that is made from a template, is not written at once, and told by an Event only once it is written.
+wait for a claim that is made from a template, is not written at once, and reported by an Event only once it is written.
 """
 
 import asyncio
@@ -10,11 +10,13 @@ import heapq
 import math
 from collections.abc import Callable, Container
 
+import msgspec
+
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff
 from dra_operator.api.binder_ports import POD_SCHEDULED
-from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.events import Recorder, normal, warning
 from dra_operator.api_resources import PODS
 from dra_operator.logs import log
 from dra_operator.metrics import PENDING
@@ -49,41 +51,30 @@ def _tenant_of(pod: Pod) -> _Tenant:
     return pod.metadata.namespace, pod.metadata.labels.get(QUEUE_LABEL, "")
 
 
-class _Told:
-    """What is to be said, and was said, about one pod."""
+class _PodReport(msgspec.Struct, eq=False):
+    """What is to be reported, and was reported, about one pod."""
 
-    __slots__ = (
-        "event_after",
-        "events",
-        "former_node",
-        "has_event_to_come",
-        "message",
-        "node",
-        "nominated",
-        "pod",
-        "reason",
-        "summary",
-        "write_after",
-        "writes",
-    )
-
-    def __init__(self, pod: Pod) -> None:
-        self.pod = pod
-        self.reason = self.message = self.summary = self.nominated = self.node = self.former_node = ""
-        self.writes = 0
-        self.write_after = 0.0
-        self.events = 0
-        self.event_after = 0.0
-        self.has_event_to_come = False
+    pod: Pod
+    reason: str = ""
+    message: str = ""
+    summary: str = ""
+    nominated: str = ""
+    node: str = ""
+    former_node: str = ""
+    writes: int = 0
+    write_after: float = 0.0
+    events: int = 0
+    event_after: float = 0.0
+    has_event_to_come: bool = False
 
 
-def _has_left(told: _Told, pod: Pod) -> bool:
+def _has_left(report: _PodReport, pod: Pod) -> bool:
     """Whether the pod has been placed, or has gone to another shard."""
-    return bool(pod.spec.node_name) or pod.spec.scheduler_name != told.pod.spec.scheduler_name
+    return bool(pod.spec.node_name) or pod.spec.scheduler_name != report.pod.spec.scheduler_name
 
 
 class PodStatusWriter:
-    """Tells pods why they wait. Everything here runs on the event loop."""
+    """The writer that reports on pods why they wait. It runs on the event loop."""
 
     def __init__(
         self, api: Api, recorder: Recorder, cache: Cache, *, clock: Clock, may_write: Callable[[], bool]
@@ -93,7 +84,7 @@ class PodStatusWriter:
         self._cache = cache
         self._clock = clock
         self._may_write = may_write
-        self._told: dict[str, _Told] = {}
+        self._reports: dict[str, _PodReport] = {}
         self._due: dict[_Tenant, list[tuple[float, str]]] = {}
         """Tenants take turns, the one that was served last at the end: one with many pods holds up no other."""
         self._event_buckets: dict[_Tenant, TokenBucket] = {}
@@ -118,51 +109,44 @@ class PodStatusWriter:
         else:
             if shown == UNSCHEDULABLE and outcome.pod.metadata.uid in unmarked:
                 shown = NOT_MARKED
-            told = self._tell(outcome.pod, queue_reason(outcome) or shown, outcome.message, summary=reason)
-            self._event(told, FAILED_SCHEDULING)
+            report = self._report(outcome.pod, queue_reason(outcome) or shown, outcome.message, summary=reason)
+            self._event(report)
 
     def waits(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod that it waits for somebody else's work, unless that passes in a moment."""
-        told = self._tell(pod, reason, message, summary=reason, patience=PASSING_SECONDS)
-        told.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED}
+        report = self._report(pod, reason, message, summary=reason, patience=PASSING_SECONDS)
+        report.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED}
 
     def _nominated(self, outcome: Nominated, shown: str) -> None:
-        told = self._tell(outcome.pod, shown, outcome.message, summary=NOMINATED, node=outcome.node)
-        # What the condition says already, an earlier process has told.
-        if outcome.message != told.nominated and not self._says_so(told):
-            self._recorder.tell(
-                EventMessage(
-                    regarding=Regarding.of(outcome.pod),
-                    severity=EventType.NORMAL,
-                    reason=NOMINATED,
-                    message=outcome.message,
-                )
-            )
-        told.nominated = outcome.message
+        report = self._report(outcome.pod, shown, outcome.message, summary=NOMINATED, node=outcome.node)
+        # What the condition says already, an earlier process has reported.
+        if outcome.message != report.nominated and not self._says_so(report):
+            self._recorder.report(normal(outcome.pod, NOMINATED, outcome.message))
+        report.nominated = outcome.message
 
     def refused(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod that something else than a cycle keeps it from being placed."""
-        self._tell(pod, reason, message, summary=reason)
+        self._report(pod, reason, message, summary=reason)
 
     def forget(self, uid: str) -> None:
         """The pod has been placed, or is gone."""
-        told = self._told.pop(uid, None)
-        if told is not None:
-            PENDING.labels(told.summary).dec()
+        report = self._reports.pop(uid, None)
+        if report is not None:
+            PENDING.labels(report.summary).dec()
 
     def changed(self, value: object) -> None:
         """Take note of a pod's new state."""
-        if not isinstance(value, Pod) or (told := self._told.get(value.metadata.uid)) is None:
+        if not isinstance(value, Pod) or (report := self._reports.get(value.metadata.uid)) is None:
             return
         shown = value.status.nominated_node_name
-        if _has_left(told, value):
+        if _has_left(report, value):
             self.forget(value.metadata.uid)
         elif any(one.reason == NO_LEADER for one in value.status.conditions):
-            # The default shard learns only at its next look that this one has a leader.
-            self._enqueue(told)
-        elif shown != told.node and (told.node or shown == told.former_node):
+            # The default shard learns only at its next read that this one has a leader.
+            self._enqueue(report)
+        elif shown != report.node and (report.node or shown == report.former_node):
             # The cache was behind when the nomination changed.
-            self._hurry(told)
+            self._hurry(report)
 
     def removed(self, value: object) -> None:
         """Take note of a pod that is gone."""
@@ -176,9 +160,9 @@ class PodStatusWriter:
             due = self._due[tenant] = self._due.pop(tenant)
             _, uid = heapq.heappop(due)
             self._queued.discard(uid)
-            told = self._told.get(uid)
-            if told is not None and self._may_write():
-                await self._write(told)
+            report = self._reports.get(uid)
+            if report is not None and self._may_write():
+                await self._write(report)
 
     async def _until_due(self) -> _Tenant:
         while True:
@@ -199,7 +183,7 @@ class PodStatusWriter:
         now, first = self._clock(), math.inf
         for tenant, due in list(self._due.items()):
             # What is settled meanwhile takes nothing from the rate.
-            while due and due[0][1] not in self._told:
+            while due and due[0][1] not in self._reports:
                 self._queued.discard(heapq.heappop(due)[1])
             if not due:
                 del self._due[tenant]
@@ -210,52 +194,48 @@ class PodStatusWriter:
                 first = min(first, due[0][0])
         return None, first - now if self._due else None
 
-    def _tell(
+    def _report(
         self, pod: Pod, reason: str, message: str, *, summary: str, patience: float = 0.0, node: str = ""
-    ) -> _Told:
+    ) -> _PodReport:
         uid = pod.metadata.uid
-        told = self._told.get(uid)
-        if told is None:
-            told = self._told[uid] = _Told(pod)
-            told.write_after = self._clock() + patience
+        report = self._reports.get(uid)
+        if report is None:
+            report = self._reports[uid] = _PodReport(pod)
+            report.write_after = self._clock() + patience
         else:
-            PENDING.labels(told.summary).dec()
+            PENDING.labels(report.summary).dec()
         PENDING.labels(summary).inc()
-        changes_hands = {told.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
-        told.pod, told.reason, told.message, told.summary = pod, reason, message, summary
-        told.has_event_to_come = False
-        if node != told.node:
-            told.former_node, told.node = told.node, node
-            self._hurry(told)
+        changes_hands = {report.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
+        report.pod, report.reason, report.message, report.summary = pod, reason, message, summary
+        report.has_event_to_come = False
+        if node != report.node:
+            report.former_node, report.node = report.node, node
+            self._hurry(report)
         elif changes_hands:
-            self._hurry(told)
-        self._enqueue(told)
-        return told
+            self._hurry(report)
+        self._enqueue(report)
+        return report
 
-    def _hurry(self, told: _Told) -> None:
+    def _hurry(self, report: _PodReport) -> None:
         """Write without the pause of the messages, because autoscalers read the nomination and the reason."""
-        told.write_after = self._clock()
-        self._queued.discard(told.pod.metadata.uid)
-        self._enqueue(told)
+        report.write_after = self._clock()
+        self._queued.discard(report.pod.metadata.uid)
+        self._enqueue(report)
 
-    def _enqueue(self, told: _Told) -> None:
-        uid = told.pod.metadata.uid
-        if uid not in self._queued and not self._says_so(told):
+    def _enqueue(self, report: _PodReport) -> None:
+        uid = report.pod.metadata.uid
+        if uid not in self._queued and not self._says_so(report):
             self._queued.add(uid)
-            heapq.heappush(self._due.setdefault(_tenant_of(told.pod), []), (told.write_after, uid))
+            heapq.heappush(self._due.setdefault(_tenant_of(report.pod), []), (report.write_after, uid))
             self._wake.set()
 
-    def _event(self, told: _Told, reason: str) -> None:
+    def _event(self, report: _PodReport) -> None:
         now = self._clock()
-        if now < told.event_after or not self._has_event_left(_tenant_of(told.pod)):
+        if now < report.event_after or not self._has_event_left(_tenant_of(report.pod)):
             return
-        told.events += 1
-        told.event_after = now + EVENT_PAUSES.pause(told.events)
-        self._recorder.tell(
-            EventMessage(
-                regarding=Regarding.of(told.pod), severity=EventType.WARNING, reason=reason, message=told.message
-            )
-        )
+        report.events += 1
+        report.event_after = now + EVENT_PAUSES.pause(report.events)
+        self._recorder.report(warning(report.pod, FAILED_SCHEDULING, report.message))
 
     def _has_event_left(self, tenant: _Tenant) -> bool:
         """Keep a tenant with a long line of writes from using up the Events of all."""
@@ -265,62 +245,62 @@ class PodStatusWriter:
             self._event_buckets[tenant] = TokenBucket(rate=EVENTS_PER_SECOND, burst=1, clock=self._clock)
         return self._event_buckets[tenant].take()
 
-    def _cached(self, told: _Told) -> Pod | None:
-        found = self._cache.get(Pod, told.pod.key)
-        return found if found is not None and found.metadata.uid == told.pod.metadata.uid else None
+    def _cached(self, report: _PodReport) -> Pod | None:
+        found = self._cache.get(Pod, report.pod.key)
+        return found if found is not None and found.metadata.uid == report.pod.metadata.uid else None
 
-    def _present(self, told: _Told) -> PodCondition | None:
+    def _present(self, report: _PodReport) -> PodCondition | None:
         """Return the condition that the pod has at this moment, as far as that is known."""
-        pod = self._cached(told) or told.pod
+        pod = self._cached(report) or report.pod
         return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
 
-    def _says_so(self, told: _Told) -> bool:
-        present = self._present(told)
-        if present is None or (present.status, present.reason) != ("False", told.reason):
+    def _says_so(self, report: _PodReport) -> bool:
+        present = self._present(report)
+        if present is None or (present.status, present.reason) != ("False", report.reason):
             return False
-        return told.reason == GATED or (present.message == told.message and self._shows_node(told))
+        return report.reason == GATED or (present.message == report.message and self._shows_node(report))
 
-    def _shows_node(self, told: _Told) -> bool:
-        return (self._cached(told) or told.pod).status.nominated_node_name == told.node
+    def _shows_node(self, report: _PodReport) -> bool:
+        return (self._cached(report) or report.pod).status.nominated_node_name == report.node
 
-    async def _write(self, told: _Told) -> None:
-        cached = self._cached(told)
-        if cached is not None and _has_left(told, cached):
+    async def _write(self, report: _PodReport) -> None:
+        cached = self._cached(report)
+        if cached is not None and _has_left(report, cached):
             self.forget(cached.metadata.uid)
             return
-        if self._says_so(told):
+        if self._says_so(report):
             return
         now = self._clock()
-        told.writes += 1
-        told.write_after = now + CONDITION_PAUSES.pause(told.writes)
-        meta = told.pod.metadata
-        body = self._patch(told, cached)
+        report.writes += 1
+        report.write_after = now + CONDITION_PAUSES.pause(report.writes)
+        meta = report.pod.metadata
+        body = self._patch(report, cached)
         try:
             await self._api.request(
-                "PATCH", PODS.object_path(told.pod.key, "status"), body, content_type=STRATEGIC_PATCH
+                "PATCH", PODS.object_path(report.pod.key, "status"), body, content_type=STRATEGIC_PATCH
             )
-            if told.has_event_to_come:
-                self._event(told, FAILED_SCHEDULING)
+            if report.has_event_to_come:
+                self._event(report)
         except MissingError:
             self.forget(meta.uid)
         except ConflictError:
-            self._enqueue(told)
+            self._enqueue(report)
         except ApiError as error:
-            _log.warning("could not write the condition of a pod", pod=str(told.pod.key), error=str(error))
-        if self._cached(told) is None:
-            # Nobody will tell when a pod goes that could not be read.
+            _log.warning("could not write the condition of a pod", pod=str(report.pod.key), error=str(error))
+        if self._cached(report) is None:
+            # The watch does not report the end of a pod that could not be read.
             self.forget(meta.uid)
 
-    def _patch(self, told: _Told, cached: Pod | None) -> Json:
-        condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": told.reason, "message": told.message}
-        before = self._present(told)
+    def _patch(self, report: _PodReport, cached: Pod | None) -> Json:
+        condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": report.reason, "message": report.message}
+        before = self._present(report)
         if before is None or before.status != "False":
             condition["lastTransitionTime"] = timestamp()
         # The uid makes the server refuse the patch for another pod of that name.
-        body: Json = {"metadata": {"uid": told.pod.metadata.uid}, "status": {"conditions": [condition]}}
+        body: Json = {"metadata": {"uid": report.pod.metadata.uid}, "status": {"conditions": [condition]}}
         if cached is not None:
             # A patch that the pod's Binding overtakes would mark a bound pod as not scheduled.
             body["metadata"]["resourceVersion"] = cached.metadata.resource_version
-        if not self._shows_node(told):
-            body["status"]["nominatedNodeName"] = told.node or None
+        if not self._shows_node(report):
+            body["status"]["nominatedNodeName"] = report.node or None
         return body

@@ -5,10 +5,11 @@ from collections.abc import Callable, Coroutine, Iterable, Sequence
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.resources import Resource
-from dra_operator.api.events import EventMessage, EventType, Regarding, evicted
+from dra_operator.api.events import EventMessage, EventType, Regarding, ReportEvent, evicted
 from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api_resources import PODS
 from dra_operator.host import wall_time
@@ -40,11 +41,7 @@ from dra_scheduling.model.eviction_events import (
     EvictionCause,
 )
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kubernetes_groups import (
-    CompositePodGroup,
-    KubernetesGroup,
-    KubernetesPodGroup,
-)
+from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesGroup, KubernetesPodGroup
 from dra_scheduling.model.metadata.claim_releases import RELEASE_REQUESTED, releases_text
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import key_of, write, write_value
@@ -69,16 +66,17 @@ Group = PodGroup | KubernetesGroup
 class GroupWriter:
     """Brings each group up to its latest report. `served` has the kinds of groups in the versions that are watched."""
 
+    @old_arguments(tell="report_event")
     def __init__(
         self,
         api: Api,
         cache: Cache,
-        tell: Callable[[EventMessage], None],
+        report_event: ReportEvent,
         *,
         served: Iterable[Resource],
         may_write: Callable[[], bool],
     ) -> None:
-        self._api, self._cache, self._tell, self._may_write = api, cache, tell, may_write
+        self._api, self._cache, self._report_event, self._may_write = api, cache, report_event, may_write
         self._served = {one.kind: one for one in served}
         self._unread = UnreadGroups(api, may_write)
         self._reports: dict[JobKey, GroupReport] = {}
@@ -203,7 +201,7 @@ class GroupWriter:
             reason = PREEMPTED if gang.preemptor else EVENT_REASONS.get(gang.cause, str(gang.cause))
             message = gang.message
             record_eviction(pod, gang.cause, message, gang.preemptor)
-        self._tell(evicted(pod, EventType.WARNING, reason, message))
+        self._report_event(evicted(pod, EventType.WARNING, reason, message))
         if pod is gang.pods[0] and (group := self._group(gang.job)) is not None:
             self._event(group, EventType.WARNING, reason, message)
 
@@ -211,7 +209,7 @@ class GroupWriter:
         regarding = Regarding.of(value)
         if isinstance(value, KubernetesPodGroup):
             regarding = replace(regarding, api_version=self._served[KubernetesPodGroup].api_version)
-        self._tell(EventMessage(regarding=regarding, severity=severity, reason=reason, message=message))
+        self._report_event(EventMessage(regarding=regarding, severity=severity, reason=reason, message=message))
 
 
 def _patience(before: GroupReport | None, report: GroupReport) -> float:

@@ -5,9 +5,10 @@ from collections.abc import Callable, Coroutine
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_kube.api import Api
 from dra_kube.retry import Sleep
-from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_operator.api.events import ReportEvent, normal, warning
 from dra_operator.api_resources import BY_KIND
 from dra_operator.roles.scheduler.samplers.queues import QueueSample
 from dra_operator.watch.cache import Cache
@@ -28,18 +29,19 @@ NO_SAMPLE = QueueSample(0.0, {}, {})
 class QueueWriter:
     """Brings the API up to the latest sample, one object at a time, the longest outdated first."""
 
+    @old_arguments(tell="report_event")
     def __init__(
         self,
         api: Api,
         cache: Cache,
-        tell: Callable[[EventMessage], None],
+        report_event: ReportEvent,
         *,
         may_write: Callable[[], bool],
         sleep: Sleep = asyncio.sleep,
         record: str = USAGE_NAME,
     ) -> None:
         self._record = record
-        self._api, self._cache, self._tell = api, cache, tell
+        self._api, self._cache, self._report_event = api, cache, report_event
         self._may_write, self._sleep = may_write, sleep
         self._sample = NO_SAMPLE
         self._outdated = WorkQueue[str]("queues")
@@ -88,11 +90,8 @@ class QueueWriter:
         for kind, usual, text in ((VALID, VALID, "is valid"), (OVER_QUOTA, "WithinQuota", "is within its quota")):
             before, now = condition_of(queue.status.conditions, kind), condition_of(status.conditions, kind)
             if now is not None and now.reason != (before.reason if before else usual):
-                severity = EventType.WARNING if kind == VALID and now.reason != usual else EventType.NORMAL
-                message = now.message or f"Queue {queue.name} {text} again"
-                self._tell(
-                    EventMessage(regarding=Regarding.of(queue), severity=severity, reason=now.reason, message=message)
-                )
+                event = warning if kind == VALID and now.reason != usual else normal
+                self._report_event(event(queue, now.reason, now.message or f"Queue {queue.name} {text} again"))
 
     async def _record_usage(self, name: str) -> None:
         record, sample = self._cache.get(QueueUsage, ObjectKey("", name)), self._sample

@@ -12,7 +12,7 @@ from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.samplers.queue_positions import (
     FEW_PODS,
     FIRST_SECONDS,
-    MOST_TOLD,
+    MOST_REPORTED,
     ROUND_SECONDS,
     LineSampler,
 )
@@ -80,11 +80,11 @@ def test_a_group_is_told_after_a_moment_and_no_more_once_it_has_started() -> Non
 
 
 def test_a_long_line_is_told_from_its_front_and_a_start_rewrites_few_places() -> None:
-    line = StoredLine(MOST_TOLD + 20)
+    line = StoredLine(MOST_REPORTED + 20)
     line.run(0)
 
-    assert line.run(FIRST_SECONDS) == line.names[:MOST_TOLD]
-    assert line.run(line.next) == line.names[MOST_TOLD:]
+    assert line.run(FIRST_SECONDS) == line.names[:MOST_REPORTED]
+    assert line.run(line.next) == line.names[MOST_REPORTED:]
     assert line.run(line.next) == []
 
     line.cluster.remove(Pod, ObjectKey("default", "g000"))

@@ -62,7 +62,7 @@ class Listener(Recorder):
         self.told: list[tuple[str, str, str]] = []
         self.severities: list[EventType] = []
 
-    def tell(self, notice: EventMessage) -> None:
+    def report(self, notice: EventMessage) -> None:
         self.severities.append(notice.severity)
         self.told.append((notice.regarding.name, notice.reason, notice.message))
 

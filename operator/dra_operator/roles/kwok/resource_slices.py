@@ -76,7 +76,7 @@ def next_change(wish: WantedPool, node: Node, found: Iterable[ResourceSlice]) ->
     return next((Withdraw(one) for one in there.values()), None)
 
 
-def is_made_up(value: ResourceSlice) -> bool:
+def is_published_here(value: ResourceSlice) -> bool:
     """Whether the slice was published here."""
     return CONTENT in value.metadata.annotations
 

@@ -6,6 +6,7 @@ Kopf looks for kinds only once, and of a kind that has gone what was last seen s
 import asyncio
 from collections.abc import Callable, Iterable
 
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
@@ -24,10 +25,12 @@ _log = log("upgrades")
 
 
 class Upgrades:
-    """Looks now and then. `changed` is called once, with the reason, when other optional kinds are there to stay.
+    """A periodic check of the served kinds. `changed` gets the reason, once, when other optional kinds stay.
 
     `watched` are the optional kinds that this process started with, `kinds` those that concern it.
     """
+
+    look = OldAttribute("check")
 
     def __init__(
         self,
@@ -49,17 +52,17 @@ class Upgrades:
 
     @property
     def pause(self) -> float:
-        """The seconds until the next look: short ones only while something is different."""
+        """The seconds until the next check: short ones only while something is different."""
         if self._times:
             return CONFIRM_SECONDS
         return MISSING_SECONDS if self.problems else PERIOD_SECONDS
 
     async def run(self) -> None:
-        """Look until cancelled."""
+        """Check until cancelled."""
         while True:
             await asyncio.sleep(self.pause)
             try:
-                await self.look()
+                await self.check()
             except ApiError as error:
                 _log.debug("cannot ask what is served", error=str(error))
 
@@ -69,12 +72,12 @@ class Upgrades:
             _log.error("the API server is too old", problems=outdated)
         self.outdated = outdated
 
-    async def look(self) -> None:
+    async def check(self) -> None:
         """Ask once. Raises `ApiError`."""
         self.take_version(await too_old(self._api))
         lines = await unserved(self._api, self._kinds)
         if lines != self.problems:
-            _tell(lines)
+            _report(lines)
         self.problems = lines
         served = await optional(self._api, self._kinds)
         is_same = served == self._served
@@ -85,7 +88,7 @@ class Upgrades:
             self._changed(f"the cluster serves other kinds now (new: {new}; gone: {gone}); start the operator again")
 
 
-def _tell(lines: tuple[str, ...]) -> None:
+def _report(lines: tuple[str, ...]) -> None:
     if lines:
         _log.warning("kinds are not served any more", problems=lines)
     else:
