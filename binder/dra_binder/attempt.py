@@ -2,19 +2,22 @@
 
 import math
 
-from dra_binder.allocations import has_binding_conditions
+from dra_binder.allocations import devices_of, has_binding_conditions
 from dra_binder.binding_conditions import NotReady, check_readiness, combine, latest, seconds_between
 from dra_binder.claim_locks import Turns
-from dra_binder.confirmation import usable_claims
 from dra_binder.device_conflicts import find_conflict
 from dra_binder.foreign_requests import left_to_others
 from dra_binder.gang_barrier import RECHECK_SECONDS, Member
-from dra_binder.outcomes import GiveUp, Stop
-from dra_binder.plan import Bound, Plan, make_plan
-from dra_binder.prechecks import is_contended, is_written
+from dra_binder.outcomes import GiveUp, Retry, Stop
+from dra_binder.plan import Bound, Plan, binding_state, make_plan
+from dra_binder.ports import Ports
+from dra_binder.prechecks import Taken, is_contended, is_written, refusal
 from dra_binder.progress import Progress
+from dra_binder.rollback import find_claim
 from dra_binder.steps import (
     bind,
+    read_claims,
+    read_pod,
     reserve_regular,
     reserve_special,
     settle,
@@ -22,10 +25,10 @@ from dra_binder.steps import (
     show_taken_of_node,
 )
 from dra_binder.volume_steps import check_volumes, volume_readiness, write_volumes
-from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 
 WAITING_FOR_GANG = "waiting for the other members of the gang"
 QUIET_SECONDS = 5.0
@@ -33,7 +36,7 @@ QUIET_SECONDS = 5.0
 
 
 class BindAttempt:
-    """Adds what is missing of a bind. Undoes nothing."""
+    """One attempt, which adds what is missing of a bind and undoes nothing."""
 
     __slots__ = ("has_waited", "ports", "progress", "request", "turns")
 
@@ -180,3 +183,62 @@ class BindAttempt:
         if not isinstance(known, dict):
             return known
         return await check_volumes(self.ports, plan) or known
+
+
+async def usable_claims(
+    ports: Ports, request: BindRequest, plan: Plan
+) -> dict[ObjectKey, ResourceClaim] | GiveUp | Retry:
+    """Return the regular claims by key if the plan may be carried out on them, else why not. Raises `ApiError`.
+
+    The API server is asked before a bind is refused: the scheduler may have seen a release that the cache has not.
+    """
+    claims = await read_claims(ports, plan)
+    if isinstance(claims, GiveUp):
+        return claims
+    refused = refusal(request, plan, claims, ports.view)
+    if not isinstance(refused, GiveUp):
+        return refused or claims
+    claims = await read_claims(ports, plan, is_cached=False)
+    return claims if isinstance(claims, GiveUp) else await _confirmed(ports, request, plan, claims) or claims
+
+
+async def _confirmed(
+    ports: Ports, request: BindRequest, plan: Plan, claims: dict[ObjectKey, ResourceClaim]
+) -> GiveUp | Retry | None:
+    outdated: set[str] = set()
+    while isinstance(refused := refusal(request, plan, claims, ports.view, outdated), Taken):
+        found = {one.metadata.uid for one in refused.by if not await _still_holds(ports, one)}
+        if not found:
+            break
+        outdated |= found
+    return refused
+
+
+async def _still_holds(ports: Ports, cached: ResourceClaim | BindRequest) -> bool:
+    if isinstance(cached, ResourceClaim):
+        return await _may_have(ports, cached.key, cached.status.allocation)
+    pod = await read_pod(ports.pods, cached.pod_key)
+    state = binding_state(cached, pod)
+    if pod is None or not isinstance(state, Bound):
+        return state is None
+    return any([await _may_have(ports, key, allocation) for key, allocation in _promised(cached, pod)])
+
+
+def _promised(request: BindRequest, pod: Pod) -> list[tuple[ObjectKey | None, AllocationResult]]:
+    """Return the request's allocations, each with its claim if the pod names it."""
+    keys = claim_keys(pod)
+    found = [(keys.get(one.name), one.allocation) for one in request.spec.resource_claim_allocations]
+    if (extended := request.spec.extended_resource_claim_allocation) is not None:
+        status = pod.status.extended_resource_claim_status
+        found.append(
+            (ObjectKey(pod.key.namespace, status.resource_claim_name) if status else None, extended.allocation)
+        )
+    return found
+
+
+async def _may_have(ports: Ports, key: ObjectKey | None, allocation: AllocationResult | None) -> bool:
+    """Whether the server leaves open that the claim has one of these devices. A share counts, unlike in `clash`."""
+    if key is None:
+        return True
+    claim = await find_claim(ports.claims, key)
+    return claim is not None and not set(devices_of(allocation)).isdisjoint(devices_of(claim.status.allocation))

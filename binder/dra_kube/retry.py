@@ -51,6 +51,16 @@ class RetryPolicy(msgspec.Struct, frozen=True, kw_only=True):
         return max(self.backoff.pause(failures), min(error.retry_after, self.longest_asked))
 
 
+WRITES = RetryPolicy(attempts=5, backoff=Backoff(0.4, 3.2))
+"""For writing a decision down. After these six seconds it is better made anew."""
+BEST_EFFORT = RetryPolicy(attempts=3, backoff=Backoff(1.0, 1.0), longest_asked=5.0)
+"""For a write that others wait behind, and that must not hold them up for long."""
+UNTIL_DONE = RetryPolicy(backoff=Backoff(1.0, 1.0))
+"""For a read without which nothing can go on."""
+RECONCILES = RetryPolicy(backoff=Backoff(0.2, 30.0))
+"""For an object in a work queue, which holds up no other."""
+
+
 def _ignore(_: ApiError, __: int) -> None:
     """Report nothing."""
 

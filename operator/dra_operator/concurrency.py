@@ -1,11 +1,31 @@
-"""A limit on the tasks that run at once, in which a task that waits gives its slot to another one meanwhile."""
+"""Tasks: running several as one, waiting for a condition, and a limit on those that run at once."""
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterable
 from contextlib import asynccontextmanager, nullcontext
 
 LONG_PAUSE = 0.2
 """Giving a slot away for less is not worth it."""
+POLL_SECONDS = 0.02
+
+
+async def run_all(jobs: Iterable[Coroutine[None, None, None]]) -> None:
+    """Run the jobs until cancelled. The first that fails ends the others, and its error is raised as it is."""
+    tasks = [asyncio.create_task(job) for job in jobs]
+    try:
+        await asyncio.gather(*tasks)
+    except Exception:
+        for task in tasks:
+            task.cancel()
+        raise
+
+
+async def wait_until(is_done: Callable[[], bool], seconds: float, poll_seconds: float = POLL_SECONDS) -> None:
+    """Return when the condition holds, and after so many seconds at the latest."""
+    clock = asyncio.get_running_loop().time
+    end = clock() + seconds
+    while not is_done() and clock() < end:  # noqa: ASYNC110  nothing signals these conditions
+        await asyncio.sleep(poll_seconds)
 
 
 class Slot:
@@ -40,7 +60,7 @@ class Slot:
 
 
 class Slots:
-    """So many slots as tasks may run at once.
+    """A limit on the tasks that run at once, in which a task that waits gives its slot to another one meanwhile.
 
     Only one new task at a time competes with those that come back from a wait. Otherwise the members of a gang would
     queue behind the whole backlog after their first Binding.

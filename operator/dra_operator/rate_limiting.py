@@ -5,7 +5,8 @@ import datetime as dt
 from collections.abc import Callable
 
 from dra_deprecated.old_members import old_arguments
-from dra_operator.host import monotonic, wall_time
+from dra_operator.concurrency import wait_until
+from dra_operator.host import wall_time
 
 Clock = Callable[[], float]
 
@@ -42,13 +43,8 @@ class CaughtUpGate:
         if self._is_caught_up():
             return
         if self._polling is None or self._polling.done():
-            self._polling = asyncio.create_task(self._poll())
+            self._polling = asyncio.create_task(wait_until(self._is_caught_up, CATCH_UP_SECONDS, POLL_SECONDS))
         await asyncio.shield(self._polling)
-
-    async def _poll(self) -> None:
-        end = monotonic() + CATCH_UP_SECONDS
-        while not self._is_caught_up() and monotonic() < end:  # noqa: ASYNC110  one for all who wait
-            await asyncio.sleep(POLL_SECONDS)
 
 
 class TokenBucket:

@@ -54,7 +54,6 @@ from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.watches import Watches
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.wire import KubernetesObject
 
 FINISH_SECONDS = 4.0
 POLL_SECONDS = 2.0
@@ -65,16 +64,8 @@ ABANDONED_FACTOR = 3.0
 _log = log("runtime")
 
 
-class RunningRole(Protocol):
-    """What a role is to the runtime."""
-
-    def changed(self, value: KubernetesObject) -> None:
-        """Take note of an object."""
-        ...
-
-    def removed(self, value: KubernetesObject) -> None:
-        """Take note that an object is gone."""
-        ...
+class RunningRole(CacheListener, Protocol):
+    """A role, as the runtime sees it."""
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Start, and return what is to run on the event loop until it is cancelled."""

@@ -15,9 +15,8 @@ from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Json
 from dra_kube.errors import BudgetError, ConflictError, MissingError
 from dra_kube.resources import Target
 from dra_operating.objects import allocation
-from dra_operator.api.binder_ports import KubeClaims, KubePods
+from dra_operator.api.binder_ports import KubeClaims, KubeDryRuns, KubePods
 from dra_operator.api.client import VERBS
-from dra_operator.api.dry_runs import KubeDryRuns
 from dra_operator.api.evictions import KubeEvictions
 from dra_operator.api.permissions import needed
 from dra_operator.api_resources import BY_KIND

@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from dra_binder.confirmation import usable_claims
+from dra_binder.attempt import usable_claims
 from dra_binder.plan import make_plan
 from dra_binder.prechecks import Taken
 from dra_binding.world import POD, SPECIAL_REQUEST, World, allocation

@@ -1,7 +1,9 @@
 import asyncio
 
+import pytest
+
 from dra_operating.loop import running, settle
-from dra_operator.concurrency import Slots
+from dra_operator.concurrency import Slots, run_all
 
 
 async def test_a_task_that_is_cancelled_on_its_way_back_to_a_slot_frees_none() -> None:
@@ -23,3 +25,20 @@ async def test_a_task_that_is_cancelled_on_its_way_back_to_a_slot_frees_none() -
         await settle()
 
         assert holders == ["first"]
+
+
+async def test_the_first_job_that_fails_ends_the_others_and_its_error_is_raised() -> None:
+    ended = asyncio.Event()
+
+    async def endless() -> None:
+        try:
+            await asyncio.Event().wait()
+        finally:
+            ended.set()
+
+    async def failing() -> None:
+        raise LookupError
+
+    with pytest.raises(LookupError):
+        await run_all((endless(), failing()))
+    await asyncio.wait_for(ended.wait(), 30)

@@ -1,4 +1,4 @@
-"""`dra_binder.ports` for claims, volumes, pods and BindRequests, as requests to the API server.
+"""`dra_binder.ports` for claims, volumes, pods, BindRequests and dry runs, as requests to the API server.
 
 Nothing is sent that these values do not describe: objects of newer API versions hold fields that ours would drop, and a
 claim's spec and allocation cannot be changed. So a claim is replaced as a whole only where its status is still empty,
@@ -9,9 +9,10 @@ the server refuse it for another object of the same name.
 from http import HTTPStatus
 from typing import TypeVar
 
-from dra_binder.ports import SELECTED_BY_BINDER
+from dra_binder.ports import CLAIM_QUOTA, SELECTED_BY_BINDER
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError
+from dra_operator.api.object_requests import as_seen, decoded
 from dra_operator.api_resources import BIND_REQUESTS, BY_KIND, CLAIMS, PODS, VOLUME_CLAIMS, VOLUMES
 from dra_operator.rate_limiting import timestamp
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
@@ -26,20 +27,24 @@ from dra_scheduling.model.persistent_volumes import (
     PersistentVolumeClaim,
 )
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
-from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read_as, write, write_value
+from dra_scheduling.wire import KubernetesObject, write, write_value
+from kube_cel.quantity import Quantity
 
+DRY_RUN = "?dryRun=All"
 T = TypeVar("T", Pod, PersistentVolume, PersistentVolumeClaim)
 POD_SCHEDULED = "PodScheduled"
 UNREADABLE = "Unreadable"
 
 
-class KubeClaims:
-    """`dra_binder.ports.Claims`."""
-
-    __slots__ = ("_api",)
+class _Port:
+    """A port of the binder, as requests."""
 
     def __init__(self, api: Api) -> None:
         self._api = api
+
+
+class KubeClaims(_Port):
+    """`dra_binder.ports.Claims`."""
 
     async def get(self, key: ObjectKey) -> ResourceClaim:
         """Return the claim as the server holds it now."""
@@ -52,12 +57,12 @@ class KubeClaims:
 
     async def replace_finalizers(self, claim: ResourceClaim, finalizers: tuple[str, ...]) -> ResourceClaim:
         """Set the finalizers and nothing else."""
-        body: Json = {"metadata": {**_version(claim), "finalizers": list(finalizers)}}
+        body: Json = {"metadata": {**as_seen(claim), "finalizers": list(finalizers)}}
         return _claim(await _patch(self._api, CLAIMS.object_path(claim.key), body), claim.key)
 
     async def annotate(self, claim: ResourceClaim, name: str, value: str) -> ResourceClaim:
         """Set one annotation and nothing else."""
-        body: Json = {"metadata": {**_version(claim), "annotations": {name: value}}}
+        body: Json = {"metadata": {**as_seen(claim), "annotations": {name: value}}}
         return _claim(await _patch(self._api, CLAIMS.object_path(claim.key), body), claim.key)
 
     async def replace_status(self, claim: ResourceClaim, status: ResourceClaimStatus) -> ResourceClaim:
@@ -69,12 +74,12 @@ class KubeClaims:
         fields: Json = {"reservedFor": [write_value(consumer) for consumer in status.reserved_for]}
         if status.allocation != claim.status.allocation:
             fields["allocation"] = write_value(status.allocation) if status.allocation else None
-        body = {"metadata": _version(claim), "status": fields}
+        body = {"metadata": as_seen(claim), "status": fields}
         return _claim(await _patch(self._api, path, body), claim.key)
 
     async def delete(self, claim: ResourceClaim) -> ResourceClaim | None:
         """Delete the claim unless it has changed; return it while finalizers hold it."""
-        options = _only(claim) | {"preconditions": _version(claim)}
+        options = _only(claim) | {"preconditions": as_seen(claim)}
         answer = await self._api.request("DELETE", CLAIMS.object_path(claim.key), options)
         if answer.get("kind") != ResourceClaim.__name__:
             return None
@@ -82,13 +87,8 @@ class KubeClaims:
         return left if left.metadata.finalizers else None
 
 
-class KubeVolumes:
+class KubeVolumes(_Port):
     """`dra_binder.ports.PersistentVolumes`."""
-
-    __slots__ = ("_api",)
-
-    def __init__(self, api: Api) -> None:
-        self._api = api
 
     async def get_claim(self, key: ObjectKey) -> PersistentVolumeClaim:
         """Return the claim as the server holds it now."""
@@ -100,7 +100,7 @@ class KubeVolumes:
 
     async def set_claim_ref(self, volume: PersistentVolume, claim: PersistentVolumeClaim | None) -> None:
         """Reserve the volume for the claim, or for none."""
-        metadata = _version(volume)
+        metadata = as_seen(volume)
         if claim is None or volume.spec.claim_ref is None:
             metadata["annotations"] = {BOUND_BY_CONTROLLER: None if claim is None else "yes"}
         body: Json = {"metadata": metadata, "spec": {"claimRef": None if claim is None else _reference(claim)}}
@@ -108,17 +108,12 @@ class KubeVolumes:
 
     async def set_selected_node(self, claim: PersistentVolumeClaim, node: str | None) -> None:
         """Ask the provisioner for a volume on the node, or withdraw the request."""
-        body: Json = {"metadata": {**_version(claim), "annotations": {SELECTED_NODE: node, SELECTED_BY_BINDER: node}}}
+        body: Json = {"metadata": {**as_seen(claim), "annotations": {SELECTED_NODE: node, SELECTED_BY_BINDER: node}}}
         await _patch(self._api, VOLUME_CLAIMS.object_path(claim.key), body)
 
 
-class KubePods:
+class KubePods(_Port):
     """`dra_binder.ports.Pods` and `PodBindings`."""
-
-    __slots__ = ("_api",)
-
-    def __init__(self, api: Api) -> None:
-        self._api = api
 
     async def get(self, key: ObjectKey) -> Pod:
         """Return the pod as the server holds it now."""
@@ -161,13 +156,8 @@ class KubePods:
             raise ApiError(f"patch pods/status {pod.key}", 0, reason="FieldPruned", message=message)
 
 
-class KubeBindRequests:
+class KubeBindRequests(_Port):
     """`dra_binder.ports.BindRequests`."""
-
-    __slots__ = ("_api",)
-
-    def __init__(self, api: Api) -> None:
-        self._api = api
 
     async def patch_status(self, request: BindRequest, status: BindRequestStatus) -> None:
         """Set the status; empty fields are removed.
@@ -181,7 +171,7 @@ class KubeBindRequests:
             "observedGeneration": status.observed_generation,
             "lastAttemptTime": status.last_attempt_time or None,
         }
-        path, metadata = BIND_REQUESTS.object_path(request.key, "status"), _version(request)
+        path, metadata = BIND_REQUESTS.object_path(request.key, "status"), as_seen(request)
         try:
             await _patch(self._api, path, {"metadata": metadata, "status": fields})
         except ConflictError:
@@ -194,6 +184,38 @@ class KubeBindRequests:
     async def delete(self, request: BindRequest) -> None:
         """Delete the object."""
         await self._api.request("DELETE", BIND_REQUESTS.object_path(request.key), _only(request))
+
+
+class KubeDryRuns(_Port):
+    """`dra_binder.ports.DryRuns`: writes that pass admission and are not stored."""
+
+    async def create_claim(self, claim: ResourceClaim) -> None:
+        """Raise what the creation of the claim would raise."""
+        await self._api.request("POST", CLAIMS.collection_path(claim.metadata.namespace) + DRY_RUN, write(claim))
+
+    async def bind(self, pod: Pod, node: str) -> None:
+        """Raise what the Binding would raise."""
+        await self._api.request("POST", PODS.object_path(pod.key, "binding") + DRY_RUN, binding_of(pod, node))
+
+    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
+        """Raise what naming the special claim in the pod's status would raise."""
+        await KubePods(self._api).patch_status(pod, status, DRY_RUN)
+
+    async def room_for_claims(self, namespace: str) -> int | None:
+        """Return how many more claims the ResourceQuotas allow; None without a limit, or the right to read them."""
+        try:
+            answer = await self._api.request("GET", f"/api/v1/namespaces/{namespace}/resourcequotas")
+        except ApiError as error:
+            if error.code == HTTPStatus.FORBIDDEN:
+                return None
+            raise
+        statuses = (one.get("status") or {} for one in answer.get("items") or ())
+        limited = (one for one in statuses if CLAIM_QUOTA in one.get("hard", ()))
+        return min((_count(one["hard"]) - _count(one.get("used", {})) for one in limited), default=None)
+
+
+def _count(amounts: dict[str, str]) -> int:
+    return Quantity.parse(amounts.get(CLAIM_QUOTA, "0")).ceil_value()
 
 
 async def _patch(api: Api, path: str, body: Json) -> Json:
@@ -223,19 +245,12 @@ def binding_of(pod: Pod, node: str, version: str = "") -> Json:
 async def _get(api: Api, kind: type[T], key: ObjectKey) -> T:
     resource = BY_KIND[kind]
     answer = await api.request("GET", resource.object_path(key))
-    try:
-        return read_as(kind, answer)
-    except InvalidObjectError as error:
-        raise _unreadable(resource.plural, key, error) from error
-
-
-def _version(value: KubernetesObject) -> Json:
-    return {"uid": value.metadata.uid, "resourceVersion": value.metadata.resource_version}
+    return decoded(kind, answer, f"read {resource.plural} {key}", UNREADABLE)
 
 
 def _reference(claim: PersistentVolumeClaim) -> Json:
     names = {"namespace": claim.metadata.namespace, "name": claim.metadata.name}
-    return {"apiVersion": "v1", "kind": PersistentVolumeClaim.__name__, **names, **_version(claim)}
+    return {"apiVersion": "v1", "kind": PersistentVolumeClaim.__name__, **names, **as_seen(claim)}
 
 
 def _only(value: KubernetesObject) -> Json:
@@ -243,11 +258,4 @@ def _only(value: KubernetesObject) -> Json:
 
 
 def _claim(answer: Json, key: ObjectKey) -> ResourceClaim:
-    try:
-        return read_as(ResourceClaim, answer)
-    except InvalidObjectError as error:
-        raise _unreadable("resourceclaims", key, error) from error
-
-
-def _unreadable(resource: str, key: ObjectKey, error: InvalidObjectError) -> ApiError:
-    return ApiError(f"read {resource} {key}", 0, reason=UNREADABLE, message=str(error))
+    return decoded(ResourceClaim, answer, f"read resourceclaims {key}", UNREADABLE)

@@ -4,8 +4,8 @@ import re
 from typing import NamedTuple
 
 from dra_kube.api import Api
-from dra_kube.errors import ApiError, MissingError
 from dra_kube.resources import Kind, Resource
+from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import BIND_REQUESTS, EVERY_KIND, NODES, PODS, WatchedKinds
 
 LEAST_VERSION = (1, 36)
@@ -31,10 +31,7 @@ class MissingKind(NamedTuple):
 
 async def too_old(api: Api) -> tuple[str, ...]:
     """Return a line if the API server is, or emulates, an older version than is supported. Raises `ApiError`."""
-    try:
-        said = await api.request("GET", "/version")
-    except MissingError:
-        return ()
+    said = await get_or_none(api, "/version") or {}
     major, minor = (said.get(f"emulation{part}") or said.get(part.lower()) for part in ("Major", "Minor"))
     # Managed clusters say "35+", and servers built without a version say nothing.
     found = re.match(r"(\d+)\.(\d+)", f"{major}.{minor}")
@@ -70,9 +67,4 @@ async def optional(api: Api, kinds: WatchedKinds = EVERY_KIND) -> tuple[Resource
 
 
 async def _served(api: Api, root: str) -> set[str]:
-    try:
-        return {str(entry["name"]) for entry in (await api.request("GET", root)).get("resources") or ()}
-    except ApiError as error:
-        if error.code == 404:  # noqa: PLR2004  HTTP's Not Found: there is no such group or version
-            return set()
-        raise
+    return {str(entry["name"]) for entry in (await get_or_none(api, root) or {}).get("resources") or ()}

@@ -12,9 +12,10 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
-from dra_kube.retry import Backoff, RetryPolicy, Sleep, retry
+from dra_kube.retry import BEST_EFFORT, Sleep, retry
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import EVENTS
@@ -29,8 +30,6 @@ PER_SECOND = 50.0
 AT_ONCE = 300.0
 MAX_WAITING = 500
 """So many notices of one reason wait to be written; more than that a server is too slow for."""
-WRITES = RetryPolicy(attempts=3, backoff=Backoff(1.0, 1.0), longest_asked=5.0)
-"""The others wait behind it, so that no long pause is granted."""
 MAX_REMEMBERED = 20_000
 MAX_MESSAGE = 1_024
 DEFAULT_NAMESPACE = "default"
@@ -157,7 +156,7 @@ class Recorder:
             notice = await self._waiting.get()
             self._left[notice.reason] -= 1
             try:
-                await retry(partial(self._write, notice), WRITES, self._sleep)
+                await retry(partial(self._write, notice), BEST_EFFORT, self._sleep)
             except ApiError as error:
                 EVENTS.labels(notice.reason, "failed").inc()
                 if error.code != HTTPStatus.FORBIDDEN:
@@ -212,3 +211,6 @@ class Recorder:
 
     def _repetition(self, notice: EventMessage, count: int) -> Json:
         return {"count": count, "message": notice.message[:MAX_MESSAGE], "lastTimestamp": timestamp()}
+
+
+keep_old_names(__name__)

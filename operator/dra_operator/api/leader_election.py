@@ -15,6 +15,7 @@ import msgspec
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.resources import Resource
+from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import POD_GROUPS
 from dra_operator.logs import log
 from dra_operator.metrics import LEADING
@@ -121,7 +122,7 @@ class Leadership:
 
 
 class Election:
-    """Holds the Lease of a role while it can. A shard stands back while a scheduler of the whole cluster leads."""
+    """The election for the Lease of one role. A shard stands back while a scheduler of the whole cluster leads."""
 
     def __init__(self, api: Api, leadership: Leadership, settings: Settings, clock: Clock) -> None:
         self._api = api
@@ -219,10 +220,7 @@ class Election:
         return True
 
     async def _is_superseded(self) -> bool:
-        try:
-            lease = await self._api.request("GET", f"{self._collection}/{self._superior}")
-        except MissingError:
-            lease = {}
+        lease = await get_or_none(self._api, f"{self._collection}/{self._superior}") or {}
         spec = lease.get("spec") or {}
         # Also after it has expired, Bindings of its holder may be on their way.
         self._has_predecessor = not _is_settled(lease)
@@ -240,9 +238,7 @@ class Election:
             with suppress(MissingError):
                 if await self._claim(written, written["spec"]):
                     return True
-        try:
-            lease = await self._api.request("GET", f"{self._collection}/{self._name}")
-        except MissingError:
+        if (lease := await get_or_none(self._api, f"{self._collection}/{self._name}")) is None:
             return await self._create()
         spec: Json = lease.get("spec") or {}
         self._is_settled = _is_settled(lease)

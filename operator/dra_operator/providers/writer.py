@@ -2,15 +2,16 @@
 
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
-from dra_kube.api import MERGE_PATCH, Api, Json
+from dra_kube.api import Api, Json
 from dra_kube.errors import MissingError
-from dra_kube.resources import Resource
 from dra_operator.api.events import Recorder, warning
-from dra_operator.api_resources import NODE_CLAIMS, NODES
+from dra_operator.api.object_requests import delete_if_there, patch_as_seen, path_of
+from dra_operator.api_resources import NODE_CLAIMS
 from dra_operator.providers.instances import FINALIZER, NODE_UIDS_KEY, PROVIDER_KEY
 from dra_operator.providers.machine_port import ProviderMachine
 from dra_operator.rate_limiting import timestamp
@@ -42,16 +43,16 @@ class LaunchWriter:
         """Write which machine a NodeClaim gets from whom, and that the machine has to go before it."""
         finalizers = list(dict.fromkeys((*claim.metadata.finalizers, FINALIZER)))
         metadata = {"labels": dict(labels), "annotations": {PROVIDER_KEY: provider}, "finalizers": finalizers}
-        await self._patch(claim, {"metadata": metadata})
+        await patch_as_seen(self._api, claim, {"metadata": metadata})
 
     async def note_nodes(self, claim: NodeClaim, nodes: tuple[Node, ...]) -> None:
         """Write which nodes are those of its machine: once that is gone, its provider id may be another's."""
         uids = ",".join(sorted(node.metadata.uid for node in nodes))
-        await self._patch(claim, {"metadata": {"annotations": {NODE_UIDS_KEY: uids}}})
+        await patch_as_seen(self._api, claim, {"metadata": {"annotations": {NODE_UIDS_KEY: uids}}})
 
     async def show(self, claim: NodeClaim, status: Json) -> None:
         """Write into the status of a NodeClaim."""
-        await self._patch(claim, {"status": status}, "status")
+        await patch_as_seen(self._api, claim, {"status": status}, "status")
 
     async def say(self, claim: NodeClaim, kind: str, status: str, reason: str, message: str) -> None:
         """Let the NodeClaim have a condition, unless it has."""
@@ -72,19 +73,17 @@ class LaunchWriter:
 
     async def delete_claim(self, claim: NodeClaim) -> None:
         """Delete the NodeClaim, and no other of its name."""
-        await self._delete(NODE_CLAIMS, claim)
+        await delete_if_there(self._api, path_of(claim), {"uid": claim.metadata.uid})
 
     async def delete_node(self, node: Node) -> None:
         """Delete the node, and no other of its name."""
-        await self._delete(NODES, node)
+        await delete_if_there(self._api, path_of(node), {"uid": node.metadata.uid})
 
     async def release(self, claim: NodeClaim) -> None:
         """Let the NodeClaim go."""
         rest = [name for name in claim.metadata.finalizers if name != FINALIZER]
-        try:
-            await self._patch(claim, {"metadata": {"finalizers": rest}})
-        except MissingError:
-            return
+        with suppress(MissingError):
+            await patch_as_seen(self._api, claim, {"metadata": {"finalizers": rest}})
 
     async def is_orphan(self, machine: ProviderMachine) -> bool:
         """Whether the server has no NodeClaim for the machine at this moment."""
@@ -96,19 +95,6 @@ class LaunchWriter:
                 raise
             return True
         return not is_made_for(machine, found["metadata"]["uid"], (found.get("status") or {}).get("providerID", ""))
-
-    async def _patch(self, claim: NodeClaim, body: Json, subresource: str = "") -> None:
-        guard = {"uid": claim.metadata.uid, "resourceVersion": claim.metadata.resource_version}
-        body = {**body, "metadata": {**body.get("metadata", {}), **guard}}
-        path = NODE_CLAIMS.object_path(ObjectKey("", claim.name), subresource)
-        await self._api.request("PATCH", path, body, content_type=MERGE_PATCH)
-
-    async def _delete(self, resource: Resource, value: NodeClaim | Node) -> None:
-        body: Json = {"preconditions": {"uid": value.metadata.uid}}
-        try:
-            await self._api.request("DELETE", resource.object_path(ObjectKey("", value.name)), body)
-        except MissingError:
-            return
 
 
 def is_made_for(machine: ProviderMachine, uid: str, provider_id: str) -> bool:

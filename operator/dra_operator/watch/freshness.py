@@ -12,6 +12,7 @@ from urllib.parse import quote
 from dra_kube.api import Api, Json
 from dra_kube.errors import MissingError
 from dra_kube.resources import Kind, Resource
+from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import NODES
 from dra_operator.watch.cache import Cache, version
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -27,7 +28,7 @@ BEHIND_SECONDS = 0.5
 
 
 class Freshness:
-    """Compares the cache with the server. Every method raises `ApiError`.
+    """The comparison of the cache with the server. Every method raises `ApiError`.
 
     The answer holds for what was there when the question was put: whoever asks has to look into the cache after that.
     """
@@ -43,11 +44,8 @@ class Freshness:
 
     async def has(self, resource: Resource, name: str) -> bool:
         """Whether the cache knows the object without namespace as it is now; one that is not there need not be."""
-        try:
-            found = await self._api.request("GET", resource.object_path(ObjectKey("", name)))
-        except MissingError:
-            return True
-        return self._is_seen(resource.kind, found)
+        found = await get_or_none(self._api, resource.object_path(ObjectKey("", name)))
+        return found is None or self._is_seen(resource.kind, found)
 
     async def has_all(
         self, resource: Resource, selector: str = "", *, includes: Callable[[Json], bool] = lambda _: True

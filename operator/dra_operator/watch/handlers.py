@@ -1,25 +1,21 @@
 """What Kopf calls: handlers of three lines, which pass everything on to the operator in the memo."""
 
-from collections.abc import Callable
-from collections.abc import Mapping
-from dra_kube.resources import Kind
-from dra_kube.resources import Resource
-from dra_operator.api.credentials import Access
-from dra_operator.api.credentials import NoAccessError
-from dra_operator.logs import configure
-from dra_operator.logs import log
+import asyncio
+import sys
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import Any, NoReturn, Protocol
+
+import kopf
+
+from dra_kube.resources import Kind, Resource
+from dra_operator.api.credentials import Access, NoAccessError
+from dra_operator.logs import configure, log
 from dra_operator.probes import AddressInUseError
 from dra_operator.settings import Settings
 from dra_operator.watch.kopf_settings import tune
 from dra_operator.watch.watches import Watches
 from dra_scheduling.settings.setting import SettingsError
-from functools import partial
-from typing import Any
-from typing import NoReturn
-from typing import Protocol
-import asyncio
-import kopf
-import sys
 
 FAILED, USAGE_ERROR = 1, 2
 

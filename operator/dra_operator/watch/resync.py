@@ -13,8 +13,9 @@ from typing import NamedTuple
 
 from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Api, Json
-from dra_kube.errors import ApiError, MissingError
+from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
+from dra_operator.api.object_requests import get_or_none
 from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.metrics import REPAIRS
@@ -170,10 +171,7 @@ class Audit:
                 yield _key(item), Identity(item["metadata"]["uid"], version_of(item))
 
     async def _repair(self, resource: Resource, key: ObjectKey) -> None:
-        try:
-            self._intake.correct(resource.kind, key, await self._api.request("GET", resource.object_path(key)))
-        except MissingError:
-            self._intake.correct(resource.kind, key, None)
+        self._intake.correct(resource.kind, key, await get_or_none(self._api, resource.object_path(key)))
 
 
 def _identity(value: KubernetesObject) -> Identity:

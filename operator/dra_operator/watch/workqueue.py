@@ -5,14 +5,14 @@ from collections.abc import Awaitable, Callable, Hashable
 from typing import Generic, TypeVar
 
 from dra_deprecated.old_members import old_arguments
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError, ConflictError
-from dra_kube.retry import Backoff, RetryPolicy
+from dra_kube.retry import RECONCILES, Backoff, RetryPolicy
+from dra_operator.concurrency import wait_until
 from dra_operator.logs import log
 
 K = TypeVar("K", bound=Hashable)
 CONFLICTS = RetryPolicy(backoff=Backoff(0.05, 30.0))
-FAILURES = RetryPolicy(backoff=Backoff(0.2, 30.0))
-FINISH_LOOK_SECONDS = 0.02
 
 
 class WorkQueue(Generic[K]):
@@ -78,9 +78,7 @@ class WorkQueue(Generic[K]):
         """Take up nothing more, and return when the running reconciles have ended, or after so many seconds."""
         self._is_closed = True
         self.clear()
-        end = asyncio.get_running_loop().time() + seconds
-        while self._busy and asyncio.get_running_loop().time() < end:  # noqa: ASYNC110  once in a life
-            await asyncio.sleep(FINISH_LOOK_SECONDS)
+        await wait_until(lambda: not self._busy, seconds)
 
     @old_arguments(look="reconcile")
     async def work(self, reconcile: Callable[[K], Awaitable[None]]) -> None:
@@ -117,6 +115,9 @@ class WorkQueue(Generic[K]):
 
 def _pause(error: Exception, failures: int) -> float:
     if not isinstance(error, ApiError):
-        return FAILURES.backoff.pause(failures)
-    policy = CONFLICTS if isinstance(error, ConflictError) else FAILURES
+        return RECONCILES.backoff.pause(failures)
+    policy = CONFLICTS if isinstance(error, ConflictError) else RECONCILES
     return policy.pause(error, failures)
+
+
+keep_old_names(__name__)

@@ -34,7 +34,7 @@ async def by_the_scheduler(api, cause):
     writer = GroupWriter(api, Cache(), events.put_nowait, served=(), may_write=lambda: True)
     lost = PREEMPTOR.key if cause in FOR_A_JOB else None
     writer.evict([EvictionRequest(JobKey("default", "g"), (VICTIM,), "why", cause, lost)])
-    tasks = list(map(asyncio.create_task, writer.jobs()))
+    tasks = [asyncio.create_task(writer.run())]
     await asyncio.wait_for(events.get(), 30)
     for task in tasks:
         task.cancel()

@@ -54,9 +54,9 @@ async def _keep_claim(_, claim, __):
     return claim
 
 
-async def _never_delete_holds(writer, key, wanted) -> None:
+async def _never_delete_holds(writer, node, wanted) -> None:
     if wanted is not None:
-        await _WRITE_HOLDS(writer, key, wanted)
+        await _WRITE_HOLDS(writer, node, wanted)
 
 
 def _has_ended_or_is_leaving(pod) -> bool:

@@ -68,8 +68,6 @@ class OpenBindings:
 class FencedPods(KubePods):
     """`dra_binder.ports.Pods` whose Bindings can be revoked."""
 
-    __slots__ = ("_open",)
-
     def __init__(self, api: Api, bindings: OpenBindings) -> None:
         super().__init__(api)
         self._open = bindings

@@ -15,8 +15,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Api, RetryingApi
 from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
-from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubeVolumes
-from dra_operator.api.dry_runs import KubeDryRuns
+from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubeDryRuns, KubeVolumes
 from dra_operator.api.events import EventType, Recorder, bind_failed, evicted, normal, scheduled
 from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api.leader_election import Leadership

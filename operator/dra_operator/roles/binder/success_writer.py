@@ -10,10 +10,11 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from dra_binder.ports import BindRequests
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import MissingError
 from dra_operator.concurrency import Slots
 from dra_operator.host import monotonic
-from dra_operator.watch.workqueue import WorkQueue
+from dra_operator.watch.desired_state import DesiredState
 from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 
@@ -22,7 +23,7 @@ WRITERS = 8
 LONGEST_DELAY = 60.0
 LULL_SECONDS = 1.0
 """Binds of which none has ended for so long are held up by something else than these writes."""
-LOOK_SECONDS = 0.2
+POLL_SECONDS = 0.2
 
 
 class _Success(NamedTuple):
@@ -52,48 +53,36 @@ class SuccessWriter:
         self._slots = slots
         self._is_binding = is_binding
         self._may_write = may_write
-        self._unwritten: dict[ObjectKey, _Success] = {}
-        self._queue: WorkQueue[ObjectKey] = WorkQueue("binding")
+        self._unwritten = DesiredState("binding", self._write, may_write, outlasts_term=True)
         self._busy_until = 0.0
 
     def submit(self, request: BindRequest, status: BindRequestStatus) -> None:
         """Write the status when binds leave room for it, and after `LONGEST_DELAY` in any case."""
         now = monotonic()
         self._busy_until = now + LULL_SECONDS
-        self._unwritten[request.key] = _Success(request.metadata.uid, status, now + LONGEST_DELAY)
-        self._queue.add(request.key)
+        self._unwritten.submit(request.key, _Success(request.metadata.uid, status, now + LONGEST_DELAY))
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        return tuple(self._queue.work(self._write) for _ in range(WRITERS))
+        return (self._unwritten.run(WRITERS),)
 
     def lead(self) -> None:
         """Take up what an earlier term has left: its binds are not run again."""
-        for key in self._unwritten:
-            self._queue.add(key)
+        self._unwritten.requeue()
 
     async def finish(self, seconds: float) -> None:
         """Return when all is written, or after so many seconds; the next leader writes the rest."""
-        end = monotonic() + seconds
-        while self._unwritten and self._may_write() and monotonic() < end:  # noqa: ASYNC110  once in a life
-            await asyncio.sleep(LOOK_SECONDS / 10)
+        await self._unwritten.drain(seconds)
 
-    async def _write(self, key: ObjectKey) -> None:
-        success = self._unwritten.get(key)
-        if success is None:
-            return
+    async def _write(self, key: ObjectKey, success: _Success) -> None:
         while self._is_binding() and monotonic() < min(success.due, self._busy_until):  # noqa: ASYNC110  only in a burst
-            await asyncio.sleep(LOOK_SECONDS)
+            await asyncio.sleep(POLL_SECONDS)
         # It has waited already, and behind a backlog of binds it would not keep its deadline.
         async with self._slots.taken(ahead=True):
-            if not self._may_write():
-                return
             shown = self._shown(key)
-            if shown is not None and success.is_news_to(shown):
+            if self._may_write() and shown is not None and success.is_news_to(shown):
                 with suppress(MissingError):
                     await self._requests.patch_status(shown, success.status)
-        if self._unwritten.get(key) is success:
-            del self._unwritten[key]
 
 
 class LateSuccesses:
@@ -115,3 +104,6 @@ class LateSuccesses:
     async def delete(self, request: BindRequest) -> None:
         """Delete the object."""
         await self._requests.delete(request)
+
+
+keep_old_names(__name__)

@@ -8,6 +8,7 @@ from urllib.parse import quote
 from dra_kube.api import JSON, MERGE_PATCH, Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff
+from dra_operator.api.object_requests import delete_if_there
 from dra_operator.logs import log
 from dra_operator.providers import ProviderError
 from dra_operator.watch.following import LISTED, WatchingApi, follow_collection
@@ -64,12 +65,9 @@ class FollowedCollection:
         """Bring one object up to date, whatever the watch has reported."""
         if not self._path:
             return
-        try:
-            self._learn(
-                await self._api.request("GET", f"{self._path}/{quote(name, safe='')}", accept=self._accept.format(""))
-            )
-        except MissingError:
-            return
+        path = f"{self._path}/{quote(name, safe='')}"
+        with suppress(MissingError):
+            self._learn(await self._api.request("GET", path, accept=self._accept.format("")))
 
     async def create(self, body: Json) -> None:
         """Create an object, in the version that it names."""
@@ -88,8 +86,7 @@ class FollowedCollection:
         metadata = raw["metadata"]
         if metadata.get("deletionTimestamp"):
             return
-        with suppress(MissingError):
-            await self._api.request("DELETE", self._path_of(raw), {"preconditions": {"uid": metadata["uid"]}})
+        await delete_if_there(self._api, self._path_of(raw), {"uid": metadata["uid"]})
         # Spares the same request until the watch reports it.
         known = self.objects.get(metadata["name"], raw)["metadata"]
         if known["uid"] == metadata["uid"]:

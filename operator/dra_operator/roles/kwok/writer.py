@@ -1,8 +1,11 @@
 """The requests of provider, kubelet and drivers. Each may be made twice, and changes what it was decided on only."""
 
-from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
-from dra_kube.errors import ConflictError, MissingError
-from dra_operator.api_resources import CSI_NODES, NODES, PODS, SLICES
+from contextlib import suppress
+
+from dra_kube.api import MERGE_PATCH, Api, Json
+from dra_kube.errors import ConflictError
+from dra_operator.api.object_requests import as_seen, delete_if_there, get_or_none, patch_status, path_of
+from dra_operator.api_resources import CSI_NODES, NODES, SLICES
 from dra_operator.rate_limiting import micro_timestamp
 from dra_operator.roles.kwok.objects import LEASE_NAMESPACE, lease_of, node_of, node_status, provider_id
 from dra_operator.roles.kwok.old_methods import OldKwokWriter
@@ -12,7 +15,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.storage import CSINode
-from dra_scheduling.wire import KubernetesObject, write
+from dra_scheduling.wire import write
 
 LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{LEASE_NAMESPACE}/leases"
 
@@ -40,20 +43,16 @@ class KwokWriter(OldKwokWriter):
 
     async def create_csi_node(self, csi_node: CSINode) -> None:
         """Register the CSI drivers of a node. The garbage collector deletes the object with the node."""
-        try:
+        with suppress(ConflictError):
             await self._api.request("POST", CSI_NODES.path, write(csi_node))
-        except ConflictError:
-            return
 
     async def show_ready(self, node: Node, *, is_ready: bool) -> None:
         """Say whether the node is ready."""
-        body: Json = {"metadata": {"uid": node.metadata.uid}, "status": node_status(is_ready=is_ready)}
-        path = NODES.object_path(_key(node), "status")
-        await self._api.request("PATCH", path, body, content_type=STRATEGIC_PATCH)
+        await patch_status(self._api, node, node_status(is_ready=is_ready))
 
     async def delete_node(self, name: str, uid: str) -> None:
         """Delete the node, and no other of its name."""
-        await self._delete(NODES.object_path(ObjectKey("", name)), uid)
+        await delete_if_there(self._api, NODES.object_path(ObjectKey("", name)), {"uid": uid})
 
     async def create_lease(self, name: str, uid: str) -> None:
         """Say for the first time that a node is alive."""
@@ -66,10 +65,7 @@ class KwokWriter(OldKwokWriter):
 
     async def delete_lease(self, name: str) -> None:
         """Delete the Lease of a node."""
-        try:
-            await self._api.request("DELETE", f"{LEASES}/{name}", {})
-        except MissingError:
-            return
+        await delete_if_there(self._api, f"{LEASES}/{name}")
 
     async def publish(self, step: Publish) -> None:
         """Create a slice, or put it in the place of the one of its name."""
@@ -77,42 +73,25 @@ class KwokWriter(OldKwokWriter):
         if step.before is None:
             await self._api.request("POST", SLICES.path, body)
             return
-        meta = step.before.metadata
-        body["metadata"] |= {"uid": meta.uid, "resourceVersion": meta.resource_version}  # type: ignore[operator]
-        await self._api.request("PUT", SLICES.object_path(_key(step.before)), body)
+        body["metadata"] |= as_seen(step.before)  # type: ignore[operator]
+        await self._api.request("PUT", path_of(step.before), body)
 
     async def withdraw(self, step: Withdraw) -> None:
         """Delete a slice."""
-        await self._delete(SLICES.object_path(_key(step.slice)), step.slice.metadata.uid)
+        await delete_if_there(self._api, path_of(step.slice), {"uid": step.slice.metadata.uid})
 
     async def show_pod(self, pod: Pod, status: Json) -> None:
         """Write into the status of a pod."""
-        body: Json = {"metadata": {"uid": pod.metadata.uid}, "status": status}
-        path = PODS.object_path(pod.key, "status")
-        await self._api.request("PATCH", path, body, content_type=STRATEGIC_PATCH)
+        await patch_status(self._api, pod, status)
 
     async def end_pod(self, pod: Pod) -> None:
         """Let a pod be gone: nothing of it runs any more."""
-        await self._delete(PODS.object_path(pod.key), pod.metadata.uid, gracePeriodSeconds=0)
+        await delete_if_there(self._api, path_of(pod), {"uid": pod.metadata.uid}, gracePeriodSeconds=0)
 
     async def node(self, name: str) -> Json:
         """Return the node that the server has under that name, whatever its machine is; empty where it has none."""
-        try:
-            return await self._api.request("GET", NODES.object_path(ObjectKey("", name)))
-        except MissingError:
-            return {}
-
-    async def _delete(self, path: str, uid: str, **options: int) -> None:
-        body: Json = {"preconditions": {"uid": uid}, **options}
-        try:
-            await self._api.request("DELETE", path, body)
-        except MissingError:
-            return
+        return await get_or_none(self._api, NODES.object_path(ObjectKey("", name))) or {}
 
 
 def _is_machine_of(node: Json, claim: NodeClaim) -> bool:
     return bool((node.get("spec") or {}).get("providerID") == provider_id(claim))
-
-
-def _key(value: KubernetesObject) -> ObjectKey:
-    return ObjectKey(value.metadata.namespace, value.metadata.name)

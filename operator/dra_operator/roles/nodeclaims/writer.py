@@ -12,10 +12,10 @@ import msgspec
 
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError, ThrottledError, UnclearError
-from dra_kube.resources import Resource
 from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.api.evictions import KubeEvictions, record_eviction
-from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, NODES
+from dra_operator.api.object_requests import as_seen, delete_if_there, get_or_none, patch_as_seen, path_of
+from dra_operator.api_resources import BY_KIND, NODES
 from dra_operator.rate_limiting import Clock
 from dra_operator.roles.nodeclaims.unusable import Unusable
 from dra_scheduling.model.conditions import Condition
@@ -27,7 +27,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType
 from dra_scheduling.nodeclaims.conditions_and_steps import TERMINATION
-from dra_scheduling.wire import KubernetesObject, write_value
+from dra_scheduling.wire import write_value
 
 EVICTIONS = RetryPolicy(backoff=Backoff(1.0, 10.0), longest_asked=10.0)
 MOST_REMEMBERED = 10_000
@@ -47,7 +47,7 @@ class Blocked(msgspec.Struct, frozen=True):
 
 
 class StepWriter:
-    """Requests about NodeClaims, their nodes and pods. Every method raises `ApiError`."""
+    """The writer of NodeClaims, their nodes and pods. Every method raises `ApiError`."""
 
     __slots__ = ("_api", "_blocked", "_clock")
 
@@ -59,9 +59,7 @@ class StepWriter:
     async def change_node(self, step: ChangeNode) -> bool:
         """Give a node what the step says; return whether anything was left to be written."""
         path = NODES.object_path(ObjectKey("", step.name))
-        try:
-            node = await self._api.request("GET", path)
-        except MissingError:
+        if (node := await get_or_none(self._api, path)) is None:
             return False
         meta = node["metadata"]
         if meta["uid"] != step.uid or step.resource_version not in {"", meta["resourceVersion"]}:
@@ -79,7 +77,7 @@ class StepWriter:
             "nodeName": step.status.node_name or None,
             "lastPodEventTime": step.status.last_pod_event_time or None,
         }
-        await self._patch(NODE_CLAIMS, claim, {"status": status}, "status")
+        await patch_as_seen(self._api, claim, {"status": status}, "status")
 
     async def change_type(self, value: InstanceType, step: ChangeType) -> None:
         """Write how often in a row a type has failed at something."""
@@ -88,7 +86,7 @@ class StepWriter:
         status = {count: step.failures, until: step.retry_after or None, where: offerings or None}
         if step.failure is Failure.LAUNCH:
             status["launchFailureMessage"] = step.message or None
-        await self._patch(INSTANCE_TYPES, value, {"status": status}, "status")
+        await patch_as_seen(self._api, value, {"status": status}, "status")
 
     async def show_type(self, value: InstanceType, status: InstanceTypeStatus) -> None:
         """Write what is made of a type."""
@@ -99,7 +97,7 @@ class StepWriter:
             "devices": status.devices,
             "cheapestPrice": status.cheapest_price,
         }
-        await self._patch(INSTANCE_TYPES, value, {"status": body}, "status")
+        await patch_as_seen(self._api, value, {"status": body}, "status")
 
     async def show_unusable(self, value: Unusable, now: str) -> None:
         """Say of an object that cannot be read what is wrong with it, unless it says so or has gone."""
@@ -118,25 +116,18 @@ class StepWriter:
             "resources": gone | {name: str(amount) for name, amount in status.resources.items()},
             "nodes": status.nodes,
         }
-        await self._patch(NODE_POOLS, value, {"status": body}, "status")
+        await patch_as_seen(self._api, value, {"status": body}, "status")
 
     async def delete(self, claim: NodeClaim) -> None:
         """Delete the NodeClaim, unless it has changed meanwhile."""
-        metadata = claim.metadata
-        options: Json = {"preconditions": {"uid": metadata.uid, "resourceVersion": metadata.resource_version}}
-        try:
-            await self._api.request("DELETE", NODE_CLAIMS.object_path(_key(claim)), options)
-        except MissingError:
-            return
+        await delete_if_there(self._api, path_of(claim), as_seen(claim))
 
     async def hold(self, claim: NodeClaim, *, is_held: bool) -> None:
         """Put the finalizer on the NodeClaim, or take it off."""
         others = [name for name in claim.metadata.finalizers if name != TERMINATION]
         finalizers = [*others, TERMINATION] if is_held else others
-        try:
-            await self._patch(NODE_CLAIMS, claim, {"metadata": {"finalizers": finalizers}})
-        except MissingError:
-            return
+        with suppress(MissingError):
+            await patch_as_seen(self._api, claim, {"metadata": {"finalizers": finalizers}})
 
     async def evict(self, pod: Pod) -> Blocked | None:
         """Ask for the pod's eviction, unless it is too early to ask again; None if it was granted."""
@@ -159,11 +150,10 @@ class StepWriter:
 
     async def end(self, pod: Pod) -> None:
         """Delete the pod, whatever budgets say; it has its own time to end."""
-        try:
+        with suppress(MissingError, ConflictError):
             await KubeEvictions(self._api).delete(pod)
-        except (MissingError, ConflictError):
-            return
-        record_eviction(pod, EvictionCause.NODE_DRAINED, "deleted, because its node's termination grace period ends")
+            message = "deleted, because its node's termination grace period ends"
+            record_eviction(pod, EvictionCause.NODE_DRAINED, message)
 
     def _refused(self, uid: str, before: Blocked | None, error: ThrottledError | UnclearError) -> Blocked:
         times = 1 if before is None else before.times + 1
@@ -172,13 +162,6 @@ class StepWriter:
             self._blocked.clear()
         found = self._blocked[uid] = Blocked(str(error), times, self._clock() + pause)
         return found
-
-    async def _patch(self, resource: Resource, value: KubernetesObject, body: Json, subresource: str = "") -> None:
-        metadata = value.metadata
-        guard = {"uid": metadata.uid, "resourceVersion": metadata.resource_version}
-        body = {**body, "metadata": {**body.get("metadata", {}), **guard}}
-        path = resource.object_path(_key(value), subresource)
-        await self._api.request("PATCH", path, body, content_type=MERGE_PATCH)
 
 
 def _node_patch(node: Mapping[str, Any], step: ChangeNode) -> Json | None:
@@ -223,7 +206,3 @@ def _conditions(conditions: tuple[Condition, ...]) -> list[Json]:
         }
         for one in conditions
     ]
-
-
-def _key(value: KubernetesObject) -> ObjectKey:
-    return ObjectKey(value.metadata.namespace, value.metadata.name)

@@ -6,6 +6,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
@@ -17,30 +18,32 @@ from dra_operator.rate_limiting import CaughtUpGate, Clock
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter, measure_waits
 from dra_operator.roles.scheduler.leadership.takeover import Takeover
+from dra_operator.roles.scheduler.leadership.term import Term
 from dra_operator.roles.scheduler.recordings import RecordingFiles
 from dra_operator.roles.scheduler.samplers.faults import FaultSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.samplers.queue_positions import LineSampler
 from dra_operator.roles.scheduler.samplers.queues import QueueSampler
 from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread, Stop
-from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
 from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWriter
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
 from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
 from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
-from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter, OrderReports
+from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter
 from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.roles.scheduler.writers.queues import QueueWriter
+from dra_operator.roles.scheduler.writers.writer import Reports, Writer
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
-from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, SearchEnded, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
 from dra_scheduling.cycle.scheduler import Scheduler, SchedulingLoop
@@ -61,8 +64,6 @@ from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import KubernetesObject
 
 CACHE_SECONDS = 120.0
-WRITERS = 16
-NODE_CLAIM_WRITERS = 8
 UNWRITTEN = "BindRequestNotWritten"
 NODE_CLAIM_UNWRITTEN = "NodeClaimNotWritten"
 
@@ -96,47 +97,21 @@ class SchedulerRole:
         self._leadership = leadership
         self._cache = cache
         self._takeover = Takeover(settings, api, cache, leadership, progress, served)
-        # Changes of leadership are counted: a decision of an earlier term may be older than another leader's Bindings.
-        self._term = self._taken_over = self._deciding = 0
+        self._term = Term(leadership)
         self._loop = asyncio.get_running_loop()
         self._leadership_news = asyncio.Event()
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
-        self._background, self._reporter = CopyBackground(self._search_ended), MetricsReporter()
+        self._background, self._reporter = CopyBackground(self._observe), MetricsReporter()
         loop = _loop(_loop_settings(settings, served), self._reporter, self._background, self._recording)
-        shard = settings.own_shard
-        record = USAGE_NAME if shard is None else shard.record_name
-        self._queues = QueueWriter(
-            api, cache, recorder.report, may_write=lambda: self._leads_in(self._taken_over), record=record
-        )
-        self._default_queue = DefaultQueueWriter(
-            api, settings.default_queue, may_write=lambda: leadership.is_leading and settings.is_in_default_shard
-        )
-        self._groups = GroupWriter(
-            api, cache, recorder.report, served=served, may_write=lambda: self._leads_in(self._taken_over)
-        )
         self._cluster, self._creates = loop.cluster, settings.nodeclaims.creates
         self._is_beside_karpenter = False
         self._autoscalers = AutoscalerDemand(loop.cluster)
-        self._evictions = EvictionRecordWriter(
-            api, cache, recorder.report, served=served, may_write=lambda: leadership.is_leading
-        )
-        self._holds = HoldWriter(
-            api, cache, may_write=lambda: leadership.is_leading and HOLD_SETS in served, shard=settings.shard
-        )
-        self._templates = FractionTemplateWriter(
-            settings,
-            api,
-            cache,
-            recorder.report,
-            may_write=lambda: leadership.is_leading and settings.is_in_default_shard,
-        )
+        self._build_writers(settings, api, recorder, clock, served)
         self._stored_holds = loop.cluster.stored_holds
-        if HOLD_SETS not in served:
+        self._stores_holds = HOLD_SETS in served
+        if not self._stores_holds:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
         self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
-        self._usage = DeviceUsageWriter(
-            api, is_served=DEVICE_USAGES in served, may_write=lambda: self._leads_in(self._taken_over), record=record
-        )
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = False
         line = LineSampler(
@@ -144,7 +119,9 @@ class SchedulerRole:
             settings.reservation_seconds,
             background=self._background if settings.background_searches else None,
         )
-        self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit), line, shard)
+        self._group_sampler = GroupSampler(
+            loop.cluster, partial(self._call, self._groups.submit), line, settings.own_shard
+        )
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
         self._thread = SchedulingThread(
             loop,
@@ -156,31 +133,48 @@ class SchedulerRole:
                 sample=self._sample,
             ),
         )
-        self._status = PodStatusWriter(api, recorder, cache, clock=clock, may_write=lambda: leadership.is_leading)
-        self._writer = BindRequestWriter(
+
+    def _build_writers(
+        self, settings: Settings, api: WatchingApi, recorder: Recorder, clock: Clock, served: tuple[Resource, ...]
+    ) -> None:
+        cache, term, report = self._cache, self._term, recorder.report
+        self._status = PodStatusWriter(api, recorder, cache, clock=clock, may_write=term.is_leading)
+        self._evictions = EvictionRecordWriter(api, cache, report, served=served, may_write=term.is_leading)
+        self._requests = BindRequestWriter(
             api,
             cache,
             Reports(ended=self._bind_request_written, refused=self._not_written),
             gpu=gpu_named(settings.gpu),
             backoff_limit=settings.backoff_limit,
-            may_write=lambda: leadership.is_leading,
+            may_write=term.is_leading,
         )
-        self._plain = PlainPodBinder(
-            settings, KubePods(api), cache, recorder, Reports(ended=self._bind_request_written, refused=self._not_bound)
-        )
-        self._orders = NodeClaimWriter(
-            api,
-            cache,
-            OrderReports(ended=self._node_claim_written, refused=self._order_refused),
-            may_write=lambda: leadership.is_leading,
-        )
-
-        self._disruptions = DisruptionWriter(
-            api,
-            cache,
-            recorder,
-            ended=self._thread.inbox.put,
-            may_write=lambda: leadership.is_leading,
+        orders = Reports(ended=self._node_claim_written, refused=self._order_refused)
+        self._orders = NodeClaimWriter(api, cache, orders, may_write=term.is_leading)
+        self._disruptions = DisruptionWriter(api, cache, recorder, ended=self._observe, may_write=term.is_leading)
+        binds = Reports(ended=self._bind_request_written, refused=self._not_bound)
+        self._plain = PlainPodBinder(settings, KubePods(api), cache, recorder, binds)
+        record = USAGE_NAME if settings.own_shard is None else settings.own_shard.record_name
+        self._queues = QueueWriter(api, cache, report, may_write=term.has_taken_over, record=record)
+        self._groups = GroupWriter(api, cache, report, served=served, may_write=term.has_taken_over)
+        self._holds = HoldWriter(api, cache, may_write=term.is_leading, shard=settings.shard)
+        default_queue = settings.default_queue if settings.is_in_default_shard else ""
+        self._default_queue = DefaultQueueWriter(api, default_queue, may_write=term.is_leading)
+        has_usage = DEVICE_USAGES in served
+        self._usage = DeviceUsageWriter(api, is_served=has_usage, may_write=term.has_taken_over, record=record)
+        self._templates = FractionTemplateWriter(settings, api, cache, report, may_write=term.is_leading)
+        self._writers: tuple[Writer, ...] = (
+            self._status,
+            self._evictions,
+            self._requests,
+            self._orders,
+            self._disruptions,
+            self._plain,
+            self._queues,
+            self._groups,
+            self._holds,
+            self._default_queue,
+            self._usage,
+            self._templates,
         )
 
     def changed(self, value: KubernetesObject) -> None:
@@ -197,7 +191,7 @@ class SchedulerRole:
     def removed(self, value: KubernetesObject) -> None:
         """Pass on that an object is gone."""
         if isinstance(value, BindRequest):
-            self._writer.removed(value)
+            self._requests.removed(value)
         self._thread.removed(value)
         self._status.removed(value)
         self._templates.changed(value, is_gone=True)
@@ -210,37 +204,28 @@ class SchedulerRole:
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Start the thread, and return what is to run on the event loop."""
         HOST.get().start_thread(self._thread)
-        writers = [self._writer.run_revocations(), *(self._writer.run() for _ in range(WRITERS))]
-        writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
-        writers += [self._disruptions.run(), self._plain.run(), *self._queues.jobs(), *self._groups.jobs()]
-        writers += [*self._holds.jobs(), self._default_queue.run(), self._usage.run(), self._templates.run()]
-        return (
-            self._report_caught_up(),
-            self._follow_leadership(),
-            self._status.run(),
-            self._evictions.run(),
-            *writers,
-        )
+        return (self._report_caught_up(), self._follow_leadership(), *(writer.run() for writer in self._writers))
 
     def leadership_changed(self) -> None:
         """Begin or stop to decide."""
-        self._term += 1
-        self._usage.leadership_changed()
+        self._term.advance()
+        for writer in self._writers:
+            writer.on_leadership(has_taken_over=False)
         if not self._leadership.is_leading:
             self._thread.inbox.put(LeadershipChanged(is_leading=False))
         self._leadership_news.set()
 
     async def stop(self, seconds: float) -> None:
         """End the thread; what it decided last and nobody has written holds no longer."""
-        binds = asyncio.create_task(self._plain.finish(seconds))
+        # First, so that no bind begins while the thread ends.
+        binds = asyncio.create_task(self._plain.drain(seconds))
         self._thread.inbox.put(Stop())
         await HOST.get().join_thread(self._thread, seconds)
         self._background.stop()
-        has_ended, has_written, _, _ = await asyncio.gather(
-            binds, self._writer.finish(seconds), self._holds.finish(seconds), self._usage.finish(seconds)
+        others = (writer.drain(seconds) for writer in self._writers if writer is not self._plain)
+        self._leadership.may_hand_over = (
+            all(await asyncio.gather(binds, *others)) and self._term.has_revoked_late_writes
         )
-        is_revoked = self._leadership.was_handed_over or self._taken_over == self._term
-        self._leadership.may_hand_over = has_ended and has_written and is_revoked
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
 
@@ -257,31 +242,27 @@ class SchedulerRole:
             await self._catch_up_wanted.wait()
             self._catch_up_wanted.clear()
             await self._gate.wait()
-            self._deciding = self._taken_over
+            self._term.begin_decisions()
             self._thread.inbox.put(CaughtUp())
 
     async def _follow_leadership(self) -> None:
         while True:
             await self._leadership_news.wait()
             self._leadership_news.clear()
-            term = self._term
+            number = self._term.number
             if self._leadership.is_leading:
                 await self._default_queue.take_over()
-                await self._takeover.run(self._writer.revoke)
-            if self._leads_in(term):
-                self._taken_over = term
-                self._groups.take_over()
-                self._templates.take_over()
+                await self._takeover.run(self._requests.revoke)
+            if self._term.end_takeover(number):
+                for writer in self._writers:
+                    writer.on_leadership(has_taken_over=True)
                 self._reporter.plan_began = None
                 self._thread.inbox.put(LeadershipChanged(is_leading=True))
 
-    def _leads_in(self, term: int) -> bool:
-        return term == self._term and self._leadership.is_leading
-
     def _sample(self, now: float) -> float:
         """Read on the scheduling thread what is written besides decisions; return when to do so again."""
-        self._fault_sampler.run(is_leading=self._leads_in(self._taken_over))
-        if outdated := self._stored_holds.take_outdated():
+        self._fault_sampler.run(is_leading=self._term.has_taken_over())
+        if (outdated := self._stored_holds.take_outdated()) and self._stores_holds:
             self._call(self._holds.submit, outdated)
         self._is_loaded = self._is_loaded or (self._leadership.is_leading and self._thread.inbox.empty())
         return min(self._queue_sampler.run(now), self._usage_sampler.run(now), self._group_sampler.run(now))
@@ -316,12 +297,12 @@ class SchedulerRole:
         for outcome in decisions.outcomes:
             self._status.decided(outcome, unmarked, reasons.get(outcome.pod.metadata.uid, UNSCHEDULABLE))
         for promised in decisions.withdrawn_promises:
-            self._writer.withdraw(promised)
+            self._requests.withdraw(promised)
         for group in (*decisions.bind_groups, *decisions.promises):
             if self._plain.takes(group):
-                self._plain.submit(group.members[0], partial(self._leads_in, self._deciding))
+                self._plain.submit(group.members[0], self._term.of_decisions())
             else:
-                self._writer.submit(group, partial(self._leads_in, self._deciding))
+                self._requests.submit(group, self._term.of_decisions())
         for order in decisions.node_claims:
             self._orders.submit(order)
         for claim in decisions.withdrawn:
@@ -334,7 +315,7 @@ class SchedulerRole:
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(function, *arguments)
 
-    def _search_ended(self, event: SearchEnded) -> None:
+    def _observe(self, event: Event) -> None:
         self._thread.inbox.put(event)
 
     def _bind_request_written(self, pod: Pod, result: WriteResult) -> None:
@@ -372,3 +353,6 @@ def _loop_settings(settings: Settings, served: tuple[Resource, ...]) -> Schedule
     found = scheduler_settings(settings, Grouping.WATCHED if POD_GROUPS in served else Grouping.OFF)
     patience = PATIENCE_SECONDS if settings.background_searches else None
     return replace(found, cache_seconds=CACHE_SECONDS, patience_seconds=patience)
+
+
+keep_old_names(__name__)

@@ -1,16 +1,20 @@
 """What a new leader does before its first decision: it sees all that the last one wrote, and revokes what is late."""
 
 import asyncio
+import math
 from collections.abc import Callable, Container, Iterator
 from contextlib import aclosing, suppress
 from functools import partial
 
+from msgspec.structs import replace
+
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
-from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_kube.retry import BEST_EFFORT, UNTIL_DONE, retry
 from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import BIND_REQUESTS, EVICTION_RECORDS, HOLD_SETS, NODE_CLAIMS, PODS
+from dra_operator.concurrency import wait_until
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
 from dra_operator.settings import Settings
@@ -23,11 +27,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import scheduler_of
 
-LISTS = RetryPolicy(backoff=Backoff(1.0, 1.0))
-VERSIONS = RetryPolicy(backoff=Backoff(1.0, 1.0), repeated=(ApiError,))
-REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
-"""Bounded: a pod whose status cannot be written must not stop the scheduling of all others."""
-POLL_SECONDS = 0.02
+VERSIONS = replace(UNTIL_DONE, repeated=(ApiError,))
 BOOKMARK_SECONDS = 3
 """The shortest watch that gets a bookmark: the server sends one two seconds before the end."""
 RECORDS = (HOLD_SETS, EVICTION_RECORDS)
@@ -82,7 +82,8 @@ class Takeover:
             if not self._leadership.is_leading:
                 break
             try:
-                unknown += await retry(partial(self._revoke_one, pod), REVOCATIONS, asyncio.sleep)
+                # A pod whose status cannot be written must not stop the scheduling of all others.
+                unknown += await retry(partial(self._revoke_one, pod), BEST_EFFORT, asyncio.sleep)
             except ApiError as error:
                 unknown += 1
                 left(pod)
@@ -100,8 +101,7 @@ class Takeover:
     async def _catch_up(self, resource: Resource, selector: str = "") -> None:
         """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
         version = await retry(partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_list_failed)
-        while self._leadership.is_leading and self._progress(resource.kind) < version:  # noqa: ASYNC110  once a term
-            await asyncio.sleep(POLL_SECONDS)
+        await wait_until(lambda: not self._leadership.is_leading or self._progress(resource.kind) >= version, math.inf)
 
     async def _newest(self, resource: Resource, selector: str) -> int:
         """Return a version that the watch will reach, and then lack no change. Raises `ApiError`."""
@@ -143,7 +143,7 @@ class Takeover:
             return await self._api.request("GET", NODE_CLAIMS.path) if self._leadership.is_leading else {}
 
         try:
-            answer = await retry(listed, LISTS, asyncio.sleep, failed=_list_failed)
+            answer = await retry(listed, UNTIL_DONE, asyncio.sleep, failed=_list_failed)
         except ApiError as error:
             _log.debug("there are no NodeClaims to list", error=str(error))
             return

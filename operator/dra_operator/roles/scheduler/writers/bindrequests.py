@@ -1,21 +1,20 @@
 """Writes decisions down as BindRequests: one a pod, in the place of what is left of earlier ones."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-
-import msgspec
 
 from dra_binder.claim_locks import Turns
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_operator.concurrency import run_all
 from dra_operator.host import new_id
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
 from dra_operator.roles.scheduler.writers.stored_request import InstalledCrd, StoredRequest
-from dra_operator.roles.scheduler.writers.write_results import result_of
+from dra_operator.roles.scheduler.writers.writer import QueuedWriter, Reports, result_of
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -31,18 +30,12 @@ from dra_scheduling.model.shards import scheduler_of
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment
 
+WORKERS = 16
 WITHDRAW_AGAIN_SECONDS = 5.0
 DOUBTS = RetryPolicy(attempts=10, backoff=Backoff(0.5, 16.0))
 """The pauses add up to more than the minute after which the API server gives a request up."""
 
 _log = log("bindrequests")
-
-
-class Reports(msgspec.Struct, frozen=True, kw_only=True):
-    """Who is told how it ended: the scheduler's thread, and for errors the pod."""
-
-    ended: Callable[[Pod, WriteResult], None]
-    refused: Callable[[Pod, str], None]
 
 
 class _GroupWrites:
@@ -58,19 +51,22 @@ class _GroupWrites:
         self.is_incomplete = False
 
 
-class BindRequestWriter:
-    """A number of writers behind one queue."""
+class BindRequestWriter(QueuedWriter):
+    """The writer of BindRequests, and of the revocations of those that may still arrive."""
+
+    workers = WORKERS
 
     def __init__(
         self,
         api: Api,
         cache: Cache,
-        reports: Reports,
+        reports: Reports[Pod],
         *,
         backoff_limit: int,
         may_write: Callable[[], bool],
         gpu: DeviceResource = DEFAULT_GPU,
     ) -> None:
+        super().__init__()
         self._api = api
         self._cache = cache
         self._reports = reports
@@ -78,7 +74,6 @@ class BindRequestWriter:
         self._gpu = gpu
         self._crd = InstalledCrd()
         self._may_write = may_write
-        self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
         self._turns = Turns()
         self._unrevoked: dict[ObjectKey, Pod] = {}
@@ -112,18 +107,12 @@ class BindRequestWriter:
         await self._revocations.work(self._revoke)
 
     async def run(self) -> None:
-        """Be one of the writers, until cancelled."""
-        while True:
-            work = await self._waiting.get()
-            await work()
-            self._waiting.task_done()
+        """Write until cancelled."""
+        await run_all((self.run_revocations(), super().run()))
 
-    async def finish(self, seconds: float) -> bool:
+    async def drain(self, seconds: float) -> bool:
         """Write for so many seconds more; return whether no BindRequest can arrive afterwards."""
-        try:
-            async with asyncio.timeout(seconds):
-                await self._waiting.join()
-        except TimeoutError:
+        if not await self._join(seconds):
             return False
         self._may_write = lambda: False
         return not self._unrevoked

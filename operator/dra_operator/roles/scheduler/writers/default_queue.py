@@ -7,6 +7,7 @@ from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api_resources import QUEUES
 from dra_operator.default_queue import default_queue_of
 from dra_operator.logs import log
+from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.ids import ObjectKey
@@ -16,8 +17,8 @@ APPLY_PATCH = "application/apply-patch+yaml"
 _log = log("queues")
 
 
-class DefaultQueueWriter:
-    """A server-side apply without force, so what somebody else has changed stays. Empty `resources`: does nothing."""
+class DefaultQueueWriter(Writer):
+    """The writer of the default Queue, unless `resources` is empty. It applies without force, so edits stay."""
 
     def __init__(self, api: Api, resources: str, *, may_write: Callable[[], bool]) -> None:
         self._api, self._may_write = api, may_write

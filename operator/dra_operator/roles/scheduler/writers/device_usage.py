@@ -3,14 +3,18 @@
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Api
-from dra_kube.errors import ApiError, MissingError
+from dra_kube.errors import ApiError
+from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import DEVICE_USAGES
 from dra_operator.logs import log
 from dra_operator.metrics import DEVICE_SECONDS
 from dra_operator.roles.scheduler.samplers.queues import SAMPLE_SECONDS
 from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
+from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -28,7 +32,7 @@ _log = log("usage")
 
 
 class DeviceUsageSampler:
-    """Reads the devices in use on the scheduling thread, at intervals."""
+    """The sampler that reads the devices in use on the scheduling thread, at intervals."""
 
     def __init__(self, cluster: Cluster, deliver: Callable[[DevicesInUse, float], None]) -> None:
         self._cluster, self._deliver = cluster, deliver
@@ -45,8 +49,10 @@ class DeviceUsageSampler:
         return self._due
 
 
-class DeviceUsageWriter:
-    """Counts while this replica leads. Without the CRD only the metric is kept, and a restart begins it at 0."""
+class DeviceUsageWriter(Writer):
+    """The leader's counter of device hours. Without the CRD only the metric is kept, and a restart begins it at 0."""
+
+    leadership_changed = OldAttribute("on_leadership", lambda call: partial(call, has_taken_over=False))
 
     def __init__(self, api: Api, *, is_served: bool, may_write: Callable[[], bool], record: str = RECORD_NAME) -> None:
         self._path, self._empty = DEVICE_USAGES.object_path(ObjectKey("", record)), DeviceUsage(ObjectMeta(name=record))
@@ -79,17 +85,20 @@ class DeviceUsageWriter:
             self._due = now + max(WRITE_SECONDS, SECONDS_PER_ENTRY * len(self._written.status.entries))
             self._outdated.add(RECORD_NAME)
 
-    def leadership_changed(self) -> None:
+    def on_leadership(self, *, has_taken_over: bool) -> None:
         """Forget the totals, since another replica may add to them."""
+        if has_taken_over:
+            return
         self._term += 1
         self._sample, self._meter, self._written, self._due = None, None, self._empty, 0.0
         self._export(DeviceUsageStatus())
 
-    async def finish(self, seconds: float) -> None:
+    async def drain(self, seconds: float) -> bool:
         """Write what was counted since the last write, if that takes only a short time."""
         with suppress(TimeoutError, ApiError):
             async with asyncio.timeout(min(seconds, LAST_SECONDS)):
                 await self._write(RECORD_NAME)
+        return True
 
     async def _write(self, _: str) -> None:
         async with self._writing:
@@ -119,10 +128,8 @@ class DeviceUsageWriter:
         return self._meter
 
     async def _get(self) -> DeviceUsage:
-        try:
-            return read_as(DeviceUsage, await self._api.request("GET", self._path))
-        except MissingError:
-            return self._empty
+        answer = await get_or_none(self._api, self._path)
+        return self._empty if answer is None else read_as(DeviceUsage, answer)
 
     async def _put(self, record: DeviceUsage) -> DeviceUsage:
         method, path = ("PUT", self._path) if record.metadata.uid else ("POST", DEVICE_USAGES.path)

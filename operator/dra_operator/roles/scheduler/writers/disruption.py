@@ -3,16 +3,17 @@
 Whatever was not written is found out again from what is.
 """
 
-import asyncio
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from dra_kube.api import MERGE_PATCH, Api, Json
-from dra_kube.errors import ApiError, ConflictError, MissingError
+from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api.events import Recorder, normal, warning
+from dra_operator.api.object_requests import as_seen, decoded, delete_if_there, get_or_none, path_of
 from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS
 from dra_operator.logs import log
-from dra_operator.roles.scheduler.writers.write_results import result_of
+from dra_operator.roles.scheduler.writers.writer import QueuedWriter, result_of
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness, on_node
 from dra_scheduling.cycle.events import DisruptionWrites, WriteResult
@@ -22,7 +23,7 @@ from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT
-from dra_scheduling.wire import InvalidObjectError, read_as, write, write_value
+from dra_scheduling.wire import key_of, write, write_value
 
 DISRUPTING = "Disrupting"
 DISRUPTED = "Disrupted"
@@ -32,7 +33,7 @@ UNCONSOLIDATABLE = "Unconsolidatable"
 _log = log("disruption")
 
 
-class DisruptionWriter:
+class DisruptionWriter(QueuedWriter):
     """The writer of disruption steps. `ended` gets the result of each list of steps."""
 
     def __init__(
@@ -44,22 +45,17 @@ class DisruptionWriter:
         ended: Callable[[DisruptionWrites], None],
         may_write: Callable[[], bool],
     ) -> None:
+        super().__init__()
         self._api = api
         self._cache = cache
         self._freshness = Freshness(api, cache)
         self._report = recorder.report
         self._ended = ended
         self._may_write = may_write
-        self._waiting: asyncio.Queue[tuple[Step, ...]] = asyncio.Queue()
 
     def submit(self, steps: tuple[Step, ...]) -> None:
         """Make these writes soon."""
-        self._waiting.put_nowait(steps)
-
-    async def run(self) -> None:
-        """Be the writer, until cancelled."""
-        while True:
-            await self.write(await self._waiting.get())
+        self._waiting.put_nowait(partial(self.write, steps))
 
     async def write(self, steps: tuple[Step, ...]) -> None:
         """Make these writes, and report which NodeClaims were created."""
@@ -109,35 +105,27 @@ class DisruptionWriter:
             answer = await self._api.request("POST", NODE_CLAIMS.path, write(claim))
         except ConflictError:
             # An earlier request whose answer was lost, or another node of that name.
-            answer = await self._api.request("GET", NODE_CLAIMS.object_path(_key(claim)))
-            if _claim(answer).metadata.annotations.get(REPLACES) != claim.metadata.annotations[REPLACES]:
+            answer = await self._api.request("GET", path_of(claim))
+            found = decoded(NodeClaim, answer, "read a NodeClaim")
+            if found.metadata.annotations.get(REPLACES) != claim.metadata.annotations[REPLACES]:
                 raise
         self._api.learn(answer)
 
     async def _annotate(self, claim: NodeClaim, annotations: dict[str, str | None]) -> None:
-        current = self._cache.get(NodeClaim, _key(claim)) or claim
+        current = self._cache.get(NodeClaim, key_of(claim)) or claim
         guard = {"uid": claim.metadata.uid, "resourceVersion": current.metadata.resource_version}
         body: Json = {"metadata": {**guard, "annotations": annotations}}
-        path = NODE_CLAIMS.object_path(_key(claim))
-        self._api.learn(await self._api.request("PATCH", path, body, content_type=MERGE_PATCH))
+        self._api.learn(await self._api.request("PATCH", path_of(claim), body, content_type=MERGE_PATCH))
 
     async def _delete(self, claim: NodeClaim) -> None:
         if claim.status.node_name and not await self._freshness.has_all(PODS, on_node(claim.status.node_name)):
             raise ConflictError("delete nodeclaim", 409, message="pods on its node have not been seen yet")
         # Whatever was written since the decision may speak against it.
-        meta = claim.metadata
-        preconditions = {"uid": meta.uid, "resourceVersion": meta.resource_version}
-        body: Json = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": preconditions}
-        try:
-            await self._api.request("DELETE", NODE_CLAIMS.object_path(_key(claim)), body)
-        except MissingError:
-            return
+        await delete_if_there(self._api, path_of(claim), as_seen(claim))
 
     async def _taint(self, node: str, uid: str, *, is_closed: bool) -> None:
         path = NODES.object_path(ObjectKey("", node))
-        try:
-            found = await self._api.request("GET", path)
-        except MissingError:
+        if (found := await get_or_none(self._api, path)) is None:
             return
         taints = _taints(found, is_closed=is_closed)
         if found["metadata"]["uid"] != uid or taints is None:
@@ -154,14 +142,3 @@ def _taints(node: Json, *, is_closed: bool) -> list[Any] | None:
     others = [one for one in before if (one["key"], one["effect"]) != wanted]
     after = [*others, write_value(DISRUPTED_TAINT)] if is_closed else others
     return None if len(after) == len(before) else after
-
-
-def _claim(answer: Json) -> NodeClaim:
-    try:
-        return read_as(NodeClaim, answer)
-    except InvalidObjectError as error:
-        raise ApiError("read a NodeClaim", 0, reason="Invalid", message=str(error)) from error
-
-
-def _key(claim: NodeClaim) -> ObjectKey:
-    return ObjectKey("", claim.name)

@@ -4,18 +4,21 @@ import asyncio
 import hashlib
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import cast
 
 import msgspec
 from msgspec.structs import replace
 
-from dra_deprecated.old_members import old_arguments
+from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_operator.api.events import ReportEvent, warning
+from dra_operator.api.object_requests import as_seen, path_of
 from dra_operator.api_resources import CLAIM_TEMPLATES
 from dra_operator.host import monotonic
 from dra_operator.logs import log
+from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
@@ -46,11 +49,13 @@ SURVEY = ObjectKey("", "survey of shareable GPUs")
 _log = log("fractions")
 
 
-class FractionTemplateWriter:
+class FractionTemplateWriter(Writer):
     """The writer of templates for fractions. One is its own only while the checksum fits the content.
 
-    It keeps no state that a restart would lose.
+    It keeps no state that a restart would lose, and writes only in the default shard.
     """
+
+    take_over = OldAttribute("on_leadership", lambda call: partial(call, has_taken_over=True))
 
     @old_arguments(tell="report_event")
     def __init__(
@@ -62,7 +67,8 @@ class FractionTemplateWriter:
         *,
         may_write: Callable[[], bool],
     ) -> None:
-        self._api, self._cache, self._report_event, self._may_write = api, cache, report_event, may_write
+        self._api, self._cache, self._report_event = api, cache, report_event
+        self._may_write = may_write if settings.is_in_default_shard else lambda: False
         self._names, self._gpu = settings.scheduler_name, gpu_named(settings.gpu)
         self._users = InvertedIndex[ObjectKey]()
         self._waiting = InvertedIndex[ObjectKey]()
@@ -78,11 +84,12 @@ class FractionTemplateWriter:
         """Write until cancelled."""
         await self._queue.work(self._reconcile)
 
-    def take_over(self) -> None:
+    def on_leadership(self, *, has_taken_over: bool) -> None:
         """Reconcile every template, as the new leader."""
-        self._gpus = None
-        self._unused_since.clear()
-        self._add_all()
+        if has_taken_over:
+            self._gpus = None
+            self._unused_since.clear()
+            self._add_all()
 
     def changed(self, value: KubernetesObject, *, is_gone: bool = False) -> None:
         """Take note of a new, changed or deleted object."""
@@ -179,9 +186,8 @@ class FractionTemplateWriter:
         _log.info("created ResourceClaimTemplate", template=str(key))
 
     async def _delete(self, stored: ResourceClaimTemplate) -> None:
-        seen = {"uid": stored.metadata.uid, "resourceVersion": stored.metadata.resource_version}
         with suppress(MissingError):
-            await self._api.request("DELETE", CLAIM_TEMPLATES.object_path(key_of(stored)), {"preconditions": seen})
+            await self._api.request("DELETE", path_of(stored), {"preconditions": as_seen(stored)})
             _log.info("deleted ResourceClaimTemplate", template=str(key_of(stored)))
 
     def _report_pods(self, key: ObjectKey, message: str) -> None:

@@ -2,64 +2,54 @@
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 
-import msgspec
-
-from dra_kube.api import MERGE_PATCH, Api, Json
+from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
-from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api_resources import NODE_CLAIMS, PODS
+from dra_kube.retry import WRITES, retry
+from dra_operator.api.object_requests import as_seen, decoded, get_or_none, patch_as_seen, path_of
+from dra_operator.api_resources import NODE_CLAIMS
 from dra_operator.logs import Log, log
 from dra_operator.metrics import NODECLAIMS_WRITTEN
-from dra_operator.roles.scheduler.writers.write_results import result_of
+from dra_operator.roles.scheduler.writers.writer import QueuedWriter, Reports, result_of
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.decisions import NodeClaimOrder
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.nominations import NOMINATED_PODS, REQUESTED_DRIVERS
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.format_versions import NOMINATED_PODS_VERSION
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.wire import InvalidObjectError, read_as, write
+from dra_scheduling.wire import key_of, write
 
-WRITES = RetryPolicy(attempts=5, backoff=Backoff(0.4, 3.2))
+WORKERS = 8
 ASKED_PODS = 3
 """A watch may be behind without anybody noticing: that so many pods have gone is taken for all of them."""
 
 _log = log("nodeclaims")
 
 
-class OrderReports(msgspec.Struct, frozen=True, kw_only=True):
-    """Who is told how it ended: the scheduler's thread, and with the message of the API server the pods."""
+class NodeClaimWriter(QueuedWriter):
+    """The writer of planned NodeClaims. Of one NodeClaim there is never more than one order at a time."""
 
-    ended: Callable[[NodeClaimOrder, WriteResult], None]
-    refused: Callable[[NodeClaimOrder, str], None]
+    workers = WORKERS
 
-
-class NodeClaimWriter:
-    """A number of writers behind one queue. Of one NodeClaim there is never more than one order at a time."""
-
-    def __init__(self, api: Api, cache: Cache, reports: OrderReports, *, may_write: Callable[[], bool]) -> None:
+    def __init__(
+        self, api: Api, cache: Cache, reports: Reports[NodeClaimOrder], *, may_write: Callable[[], bool]
+    ) -> None:
+        super().__init__()
         self._api = api
         self._cache = cache
         self._reports = reports
         self._may_write = may_write
-        self._waiting: asyncio.Queue[NodeClaimOrder | NodeClaim] = asyncio.Queue()
 
     def submit(self, order: NodeClaimOrder) -> None:
         """Write the order down soon."""
-        self._waiting.put_nowait(order)
+        self._waiting.put_nowait(partial(self.write, order))
 
     def withdraw(self, double: NodeClaim) -> None:
         """Delete a NodeClaim soon whose pods wait for another one, unless it changes before."""
-        self._waiting.put_nowait(double)
-
-    async def run(self) -> None:
-        """Be one of the writers, until cancelled."""
-        while True:
-            task = await self._waiting.get()
-            await (self.write(task) if isinstance(task, NodeClaimOrder) else self.take_back(task))
+        self._waiting.put_nowait(partial(self.take_back, double))
 
     async def write(self, order: NodeClaimOrder) -> None:
         """Write one order down and report how it ended."""
@@ -82,13 +72,10 @@ class NodeClaimWriter:
     async def take_back(self, double: NodeClaim) -> None:
         """Delete a NodeClaim as it was seen; best effort, since an empty node goes, too."""
         line = _log.bind(nodeclaim=double.name)
-        meta = double.metadata
-        preconditions = {"uid": meta.uid, "resourceVersion": meta.resource_version}
-        body: Json = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": preconditions}
         if not self._may_write():
             return
         try:
-            await self._api.request("DELETE", NODE_CLAIMS.object_path(_key(double)), body)
+            await self._api.request("DELETE", path_of(double), {"preconditions": as_seen(double)})
         except ApiError as error:
             line.warning("could not delete a duplicate NodeClaim", error=str(error))
         else:
@@ -127,32 +114,19 @@ class NodeClaimWriter:
     async def _is_waited_for(self, order: NodeClaimOrder) -> bool:
         """Whether the server, too, has one of the first few pods, and without a node."""
         for one in order.nominated[:ASKED_PODS]:
-            try:
-                found = await self._api.request("GET", PODS.object_path(one.pod.key))
-            except MissingError:
-                continue
-            if _is_waiting(found, one.pod):
+            found = await get_or_none(self._api, path_of(one.pod))
+            if found is not None and _is_waiting(found, one.pod):
                 return True
         return False
 
     async def _extend(self, claim: NodeClaim) -> bool:
-        current = self._cache.get(NodeClaim, _key(claim))
+        current = self._cache.get(NodeClaim, key_of(claim))
         if current is None or not _is_as_planned(current, claim):
             return False
-        annotations = claim.metadata.annotations
-        body: Json = {
-            "metadata": {
-                "uid": current.metadata.uid,
-                "resourceVersion": current.metadata.resource_version,
-                "annotations": {
-                    name: annotations[name]
-                    for name in (NOMINATED_PODS, NOMINATED_PODS_VERSION, REQUESTED_DRIVERS)
-                    if name in annotations
-                },
-            }
-        }
+        names, planned = (NOMINATED_PODS, NOMINATED_PODS_VERSION, REQUESTED_DRIVERS), claim.metadata.annotations
+        annotations = {name: planned[name] for name in names if name in planned}
         try:
-            await self._api.request("PATCH", NODE_CLAIMS.object_path(_key(claim)), body, content_type=MERGE_PATCH)
+            await patch_as_seen(self._api, current, {"metadata": {"annotations": annotations}})
         except MissingError:
             return False
         return True
@@ -162,13 +136,9 @@ class NodeClaimWriter:
 
         What was read is taken in, since no watch would show if it were gone again before it has been seen.
         """
-        try:
-            answer = await self._api.request("GET", NODE_CLAIMS.object_path(_key(claim)))
-            found = read_as(NodeClaim, answer)
-        except MissingError:
+        if (answer := await get_or_none(self._api, path_of(claim))) is None:
             return False
-        except InvalidObjectError as error:
-            raise ApiError(f"use nodeclaim {claim.name}", 0, reason="Invalid", message=str(error)) from error
+        found = decoded(NodeClaim, answer, f"use nodeclaim {claim.name}")
         self._api.learn(answer)
         return not found.metadata.is_deleting and set(nominees_of(claim)) <= set(nominees_of(found))
 
@@ -188,7 +158,3 @@ def _is_as_planned(current: NodeClaim, planned: NodeClaim) -> bool:
         and current.status == planned.status
         and set(nominees_of(current)) <= set(nominees_of(planned))
     )
-
-
-def _key(claim: NodeClaim) -> ObjectKey:
-    return ObjectKey("", claim.name)

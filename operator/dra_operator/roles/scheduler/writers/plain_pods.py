@@ -13,7 +13,7 @@ from dra_operator.api.events import Recorder, bind_failed, scheduled
 from dra_operator.concurrency import Slot, Slots
 from dra_operator.logs import log
 from dra_operator.metrics import BIND_SECONDS, BINDS
-from dra_operator.roles.scheduler.writers.bindrequests import Reports
+from dra_operator.roles.scheduler.writers.writer import QueuedWriter, Reports
 from dra_operator.settings import BindRequestsMode, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.decisions import BindGroup
@@ -26,12 +26,13 @@ from dra_scheduling.state.assignments import Assignment
 _log = log("bindings")
 
 
-class PlainPodBinder:
-    """Runs one task for each pod; `DRA_BIND_CONCURRENCY` of them talk to the API server at a time."""
+class PlainPodBinder(QueuedWriter):
+    """The binder of plain pods, with one task for each; `DRA_BIND_CONCURRENCY` of them are under way at a time."""
 
     def __init__(
-        self, settings: Settings, pods: PodBindings, cache: Cache, recorder: Recorder, reports: Reports
+        self, settings: Settings, pods: PodBindings, cache: Cache, recorder: Recorder, reports: Reports[Pod]
     ) -> None:
+        super().__init__()
         self._mode = settings.bind_requests
         self._attempts = limit_of(settings.backoff_limit)
         self._slots = Slots(settings.bind_concurrency)
@@ -39,7 +40,6 @@ class PlainPodBinder:
         self._cache = cache
         self._recorder = recorder
         self._reports = reports
-        self._waiting: asyncio.Queue[tuple[Assignment, Callable[[], bool]]] = asyncio.Queue()
         self._is_stopping = False
 
     def takes(self, group: BindGroup) -> bool:
@@ -51,30 +51,24 @@ class PlainPodBinder:
 
     def submit(self, assignment: Assignment, may_write: Callable[[], bool]) -> None:
         """Bind the pod soon, as long as `may_write` holds."""
-        self._waiting.put_nowait((assignment, may_write))
+        self._waiting.put_nowait(partial(self._bind, assignment, may_write))
 
     async def run(self) -> None:
         """Bind what is submitted, until cancelled."""
         async with asyncio.TaskGroup() as binds:
             while True:
-                binds.create_task(self._bind(*await self._waiting.get()))
+                binds.create_task(self._complete(await self._waiting.get()))
 
-    async def finish(self, seconds: float) -> bool:
+    async def drain(self, seconds: float) -> bool:
         """Begin no more binds; return whether those under way ended within so many seconds."""
         self._is_stopping = True
-        try:
-            async with asyncio.timeout(seconds):
-                await self._waiting.join()
-        except TimeoutError:
-            return False
-        return True
+        return await self._join(seconds)
 
     async def _bind(self, assignment: Assignment, may_write: Callable[[], bool]) -> None:
         async with self._slots.taken() as slot:
             with BIND_SECONDS.time():
                 end = await self._carry_out(assignment, may_write, slot)
         self._reports.ended(assignment.pod, self._report(assignment, end))
-        self._waiting.task_done()
 
     async def _carry_out(
         self, assignment: Assignment, may_write: Callable[[], bool], slot: Slot
@@ -84,14 +78,11 @@ class PlainPodBinder:
         pod = self._cache.get(Pod, assignment.pod.key)
         if pod is None or not is_as_decided(pod, assignment.pod):
             return Gone("the pod has changed since it was scheduled")
-        if not self._has_node(assignment):
+        if self._cache.get(Node, ObjectKey("", assignment.node)) is None:
             return Gone("the node no longer exists")
         unsettled = partial(self._unsettled, assignment)
         ports = DirectPorts(pods=self._pods, sleep=slot.sleep, may_write=may_write, unsettled=unsettled)
         return await DirectBind(ports, pod, assignment.node, assignment.queue).run(self._attempts)
-
-    def _has_node(self, assignment: Assignment) -> bool:
-        return self._cache.get(Node, ObjectKey("", assignment.node)) is not None
 
     def _report(self, assignment: Assignment, end: Bound | GiveUp | Gone) -> WriteResult:
         pod = assignment.pod

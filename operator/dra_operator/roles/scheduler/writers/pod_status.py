@@ -9,6 +9,7 @@ import asyncio
 import heapq
 import math
 from collections.abc import Callable, Container
+from contextlib import suppress
 
 import msgspec
 
@@ -17,10 +18,11 @@ from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff
 from dra_operator.api.binder_ports import POD_SCHEDULED
 from dra_operator.api.events import Recorder, normal, warning
-from dra_operator.api_resources import PODS
+from dra_operator.api.object_requests import path_of
 from dra_operator.logs import log
 from dra_operator.metrics import PENDING
 from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
+from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
@@ -73,7 +75,7 @@ def _has_left(report: _PodReport, pod: Pod) -> bool:
     return bool(pod.spec.node_name) or pod.spec.scheduler_name != report.pod.spec.scheduler_name
 
 
-class PodStatusWriter:
+class PodStatusWriter(Writer):
     """The writer that reports on pods why they wait. It runs on the event loop."""
 
     def __init__(
@@ -172,11 +174,9 @@ class PodStatusWriter:
                 tenant, pause = self._next_tenant()
                 if tenant is not None and self._bucket.take():
                     return tenant
-            try:
+            with suppress(TimeoutError):
                 async with asyncio.timeout(pause):
                     await self._wake.wait()
-            except TimeoutError:
-                pass
 
     def _next_tenant(self) -> tuple[_Tenant | None, float | None]:
         """Return the first tenant with a write that is due, else in how many seconds there is one."""
@@ -276,9 +276,7 @@ class PodStatusWriter:
         meta = report.pod.metadata
         body = self._patch(report, cached)
         try:
-            await self._api.request(
-                "PATCH", PODS.object_path(report.pod.key, "status"), body, content_type=STRATEGIC_PATCH
-            )
+            await self._api.request("PATCH", path_of(report.pod, "status"), body, content_type=STRATEGIC_PATCH)
             if report.has_event_to_come:
                 self._event(report)
         except MissingError:

@@ -1,21 +1,25 @@
 """Writes status and Events of PodGroups, ours and Kubernetes' own, evicts stale gangs and has claims released."""
 
 import asyncio
-from collections.abc import Callable, Coroutine, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
-from dra_deprecated.old_members import old_arguments
-from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api
+from dra_deprecated.old_members import OldAttribute, old_arguments
+from dra_kube.api import MERGE_PATCH, Api
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.resources import Resource
 from dra_operator.api.events import EventMessage, EventType, Regarding, ReportEvent, evicted
 from dra_operator.api.evictions import KubeEvictions, record_eviction
-from dra_operator.api_resources import PODS
+from dra_operator.api.object_requests import patch_status
+from dra_operator.concurrency import run_all
 from dra_operator.host import wall_time
 from dra_operator.roles.scheduler.writers.queues import WRITE_PAUSE
 from dra_operator.roles.scheduler.writers.unread_groups import UnreadGroups
+from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.desired_state import DesiredState
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import EvictionRequest, PodCondition, ReleaseRequest
@@ -63,8 +67,10 @@ EVENT_REASONS = {
 Group = PodGroup | KubernetesGroup
 
 
-class GroupWriter:
-    """Brings each group up to its latest report. `served` has the kinds of groups in the versions that are watched."""
+class GroupWriter(Writer):
+    """The writer that brings each group up to its latest report. `served` has the watched versions of their kinds."""
+
+    take_over = OldAttribute("on_leadership", lambda call: partial(call, has_taken_over=True))
 
     @old_arguments(tell="report_event")
     def __init__(
@@ -80,23 +86,17 @@ class GroupWriter:
         self._served = {one.kind: one for one in served}
         self._unread = UnreadGroups(api, may_write)
         self._reports: dict[JobKey, GroupReport] = {}
+        """Kept after the write, unlike a `DesiredState`: the next report is compared with the last."""
         self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
         # Apart, so that no job waits for the status of the thousands of groups below a CompositePodGroup.
         self._outdated_children: WorkQueue[JobKey] = WorkQueue("groups")
-        self._stale: dict[ObjectKey, tuple[Pod, EvictionRequest]] = {}
-        self._evictions: WorkQueue[ObjectKey] = WorkQueue("groups")
-        self._releases: dict[ObjectKey, ReleaseRequest] = {}
-        self._unrequested: WorkQueue[ObjectKey] = WorkQueue("groups")
+        self._evictions = DesiredState("groups", self._evict, may_write, tries_once=True)
+        self._releases = DesiredState("groups", self._request_release, may_write, tries_once=True)
 
-    def jobs(self) -> list[Coroutine[None, None, None]]:
-        """Return what is to run until it is cancelled."""
-        return [
-            self._unread.run(),
-            *(self._outdated.work(self._write) for _ in range(WRITERS)),
-            *(self._outdated_children.work(self._write) for _ in range(WRITERS)),
-            self._unrequested.work(self._request_release),
-            *(self._evictions.work(self._evict) for _ in range(EVICTORS)),
-        ]
+    async def run(self) -> None:
+        """Write until cancelled."""
+        statuses = (one.work(self._write) for one in (self._outdated, self._outdated_children) for _ in range(WRITERS))
+        await run_all((self._unread.run(), *statuses, self._releases.run(), self._evictions.run(EVICTORS)))
 
     def submit(self, reports: Sequence[tuple[JobKey, GroupReport | None]]) -> None:
         """Take the latest reports; None forgets a group."""
@@ -115,30 +115,25 @@ class GroupWriter:
         if KubernetesPodGroup not in self._served:
             self._unread.decided(conditions)
 
-    def take_over(self) -> None:
+    def on_leadership(self, *, has_taken_over: bool) -> None:
         """Write what the last leader has left unwritten, once this one has had time to decide."""
-        for key in self._reports:
+        for key in self._reports if has_taken_over else ():
             self._queue_of(key).add_in(key, PASSING_SECONDS)
 
     def evict(self, gangs: Iterable[EvictionRequest]) -> None:
         """Try once to evict each pod. The scheduler decides anew about those that stay."""
         for gang in gangs:
             for pod in gang.pods:
-                self._stale[pod.key] = (pod, gang)
-                self._evictions.add(pod.key)
+                self._evictions.submit(pod.key, (pod, gang))
 
     def request_releases(self, requests: Iterable[ReleaseRequest]) -> None:
         """Try once to pass each on to the binder. The scheduler repeats those that are still needed."""
         for one in requests:
-            self._releases[one.pod.key] = one
-            self._unrequested.add(one.pod.key)
+            self._releases.submit(one.pod.key, one)
 
-    async def _request_release(self, key: ObjectKey) -> None:
-        request = self._releases.pop(key, None)
-        if request is not None and self._may_write():
-            condition = {"type": RELEASE_REQUESTED, "status": "True", "message": releases_text(request.claims)}
-            patch = {"metadata": {"uid": request.pod.metadata.uid}, "status": {"conditions": [condition]}}
-            await self._api.request("PATCH", PODS.object_path(key, "status"), patch, content_type=STRATEGIC_PATCH)
+    async def _request_release(self, _: ObjectKey, request: ReleaseRequest) -> None:
+        condition = {"type": RELEASE_REQUESTED, "status": "True", "message": releases_text(request.claims)}
+        await patch_status(self._api, request.pod, {"conditions": [condition]})
 
     def _group(self, key: JobKey) -> Group | None:
         name = ObjectKey(key.namespace, key.name)
@@ -185,12 +180,8 @@ class GroupWriter:
             severity = EventType.NORMAL if one.reason in {SCHEDULED, "Nominated", RESERVED} else EventType.WARNING
             self._event(group, severity, one.reason, one.message)
 
-    async def _evict(self, key: ObjectKey) -> None:
-        if key not in self._stale:
-            return
-        pod, gang = self._stale.pop(key)
-        if not self._may_write():
-            return
+    async def _evict(self, _: ObjectKey, victim: tuple[Pod, EvictionRequest]) -> None:
+        pod, gang = victim
         try:
             await KubeEvictions(self._api).evict(pod)
         except (MissingError, ConflictError):

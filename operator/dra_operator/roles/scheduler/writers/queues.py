@@ -1,7 +1,7 @@
 """Writes the status of Queues, their Events, and the usage record."""
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 
 from msgspec.structs import replace
 
@@ -9,8 +9,10 @@ from dra_deprecated.old_members import old_arguments
 from dra_kube.api import Api
 from dra_kube.retry import Sleep
 from dra_operator.api.events import ReportEvent, normal, warning
-from dra_operator.api_resources import BY_KIND
+from dra_operator.api.object_requests import path_of
+from dra_operator.concurrency import run_all
 from dra_operator.roles.scheduler.samplers.queues import QueueSample
+from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
@@ -19,15 +21,15 @@ from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueStatus, Que
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.queue_status import OVER_QUOTA, VALID, QueueFigures, queue_status
 from dra_scheduling.queues.usage_decay import UsageMeter
-from dra_scheduling.wire import key_of, write
+from dra_scheduling.wire import write
 
 WRITE_PAUSE = 0.05
 """Seconds between two writes: the status of thousands of queues must not crowd out binds."""
 NO_SAMPLE = QueueSample(0.0, {}, {})
 
 
-class QueueWriter:
-    """Brings the API up to the latest sample, one object at a time, the longest outdated first."""
+class QueueWriter(Writer):
+    """The writer that brings Queues up to the latest sample, one at a time, the longest outdated first."""
 
     @old_arguments(tell="report_event")
     def __init__(
@@ -51,9 +53,9 @@ class QueueWriter:
         """By name, the UID and the figures. The stored status is no guide: KAI's CRD prunes `fairShare` from it."""
         self._meter: UsageMeter | None = None
 
-    def jobs(self) -> list[Coroutine[None, None, None]]:
-        """Return what is to run until it is cancelled."""
-        return [self._outdated.work(self._write_status), self._usage.work(self._record_usage)]
+    async def run(self) -> None:
+        """Write until cancelled."""
+        await run_all((self._outdated.work(self._write_status), self._usage.work(self._record_usage)))
 
     def submit(self, sample: QueueSample) -> None:
         """Take a sample; it replaces one that is not written yet."""
@@ -107,6 +109,6 @@ class QueueWriter:
     async def _put(self, value: Queue | QueueUsage) -> None:
         """Replace the status, unless the object has changed since it was read."""
         try:
-            await self._api.request("PUT", BY_KIND[type(value)].object_path(key_of(value), "status"), write(value))
+            await self._api.request("PUT", path_of(value, "status"), write(value))
         finally:
             await self._sleep(WRITE_PAUSE)

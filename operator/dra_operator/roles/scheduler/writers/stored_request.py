@@ -2,24 +2,24 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 from itertools import count
 
 from msgspec.structs import replace
 
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
-from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_kube.retry import WRITES, retry
+from dra_operator.api.object_requests import decoded, delete_if_there, get_or_none
 from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.logs import log
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.model.metadata.revocations import pod_version, with_pod_version
-from dra_scheduling.wire import InvalidObjectError, read_as, write
+from dra_scheduling.wire import write
 from dra_scheduling.wire.carried_fields import with_carried_decision
 
-WRITES = RetryPolicy(attempts=5, backoff=Backoff(0.4, 3.2), at_once=(ConflictError, MissingError))
+REWRITES = replace(WRITES, at_once=(ConflictError, MissingError))
 ESSENTIAL_FIELDS = {
     "promise": "promise",
     "gang": "gang",
@@ -44,7 +44,7 @@ class InstalledCrd:
 
 
 class StoredRequest:
-    """Writes with retries; every method raises `ApiError` in the end. `is_in_doubt` once a write got no answer."""
+    """The BindRequest of one pod. Methods retry, then raise `ApiError`. `is_in_doubt` once a write got no answer."""
 
     __slots__ = ("_api", "_crd", "_key", "is_in_doubt")
 
@@ -67,7 +67,7 @@ class StoredRequest:
         def failed(error: ApiError, times: int) -> None:
             _log.debug("the BindRequest was not written", bindrequest=str(self._key), error=str(error), attempt=times)
 
-        return await retry(attempt, WRITES, asyncio.sleep, failed=failed)
+        return await retry(attempt, REWRITES, asyncio.sleep, failed=failed)
 
     async def delete_if(
         self, is_meant: Callable[[BindRequest], bool], first: Callable[[BindRequest], Awaitable[None]] | None = None
@@ -81,7 +81,7 @@ class StoredRequest:
                     await first(found)
                 await self._delete(found, resourceVersion=found.metadata.resource_version)
 
-        await retry(attempt, WRITES, asyncio.sleep)
+        await retry(attempt, REWRITES, asyncio.sleep)
 
     async def _write_over(self, found: BindRequest | None, wanted: BindRequest) -> bool:
         if found is not None and (found.pod_key, found.pod_uid) == (wanted.pod_key, wanted.pod_uid):
@@ -122,21 +122,16 @@ class StoredRequest:
 
     async def read(self) -> BindRequest | None:
         """Return the BindRequest as the server holds it now, in one attempt."""
-        try:
-            return self._decode(await self._api.request("GET", BIND_REQUESTS.object_path(self._key)))
-        except MissingError:
-            return None
+        answer = await get_or_none(self._api, BIND_REQUESTS.object_path(self._key))
+        return None if answer is None else self._decode(answer)
 
     def _decode(self, answer: Json) -> BindRequest:
-        try:
-            return read_as(BindRequest, answer)
-        except InvalidObjectError as error:
-            raise ApiError(f"use bindrequest {self._key}", 0, reason="Invalid", message=str(error)) from error
+        return decoded(BindRequest, answer, f"use bindrequest {self._key}")
 
     async def _delete(self, found: BindRequest, **preconditions: str) -> None:
-        options: Json = {"preconditions": {"uid": found.metadata.uid, **preconditions}}
-        with suppress(MissingError):
-            await self._api.request("DELETE", BIND_REQUESTS.object_path(self._key), options)
+        await delete_if_there(
+            self._api, BIND_REQUESTS.object_path(self._key), {"uid": found.metadata.uid, **preconditions}
+        )
 
 
 def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:

@@ -23,7 +23,7 @@ MESSAGE = f"dra-scheduler reads PodGroups in {', '.join(KIND.versions)}; enable 
 
 
 class UnreadGroups:
-    """Of the unknown schema it relies on `status.conditions` alone."""
+    """The writer of that condition. Of the unknown schema it relies on `status.conditions` alone."""
 
     def __init__(self, api: Api, may_write: Callable[[], bool]) -> None:
         self._api, self._may_write = api, may_write

@@ -5,7 +5,8 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_operating.objects import at, bind_request, raw
-from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
+from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.metadata.revocations import POD_VERSION

@@ -20,7 +20,7 @@ class Replica:
 
     def lead(self, *, is_leading):
         self.is_leading = is_leading
-        self.writer.leadership_changed()
+        self.writer.on_leadership(has_taken_over=False)
 
     async def sample(self, now, gpus):
         self.writer.submit({("q", "n", "gpu"): int(gpus * 10**9)} if gpus else {}, now)
@@ -62,7 +62,7 @@ async def test_steady_use_is_counted_exactly_through_failed_writes_and_changes_o
         await leader.sample(now, 0.5)
         await standby.sample(now, 0.5)
     api.faults.clear()
-    await leader.writer.finish(30)
+    await leader.writer.drain(30)
 
     assert stored(api) == metric() == 0.5 * (now - 1000)
 

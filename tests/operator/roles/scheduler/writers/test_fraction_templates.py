@@ -214,7 +214,7 @@ async def test_a_new_leader_does_what_was_left_undone_and_a_standby_nothing(site
     assert await site.after(LONG) == [path("a"), path("b")]
 
     site.is_leading = True
-    site.writer.take_over()
+    site.writer.on_leadership(has_taken_over=True)
 
     assert await site.after(LONG) == [path("b"), path("c")]
     assert site.api.verbs() == ["create", "create", "create", "delete"]

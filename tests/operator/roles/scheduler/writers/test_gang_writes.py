@@ -13,7 +13,8 @@ from dra_kube.errors import ApiError, UnclearError
 from dra_operating.loop import running, settle
 from dra_operating.objects import at
 from dra_operator.api_resources import BIND_REQUESTS
-from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
+from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
@@ -64,7 +65,7 @@ class World:
 
     async def write(self, *members: Assignment) -> dict[str, str]:
         self.writer.submit(BindGroup(members))
-        async with running(self.writer.run(), self.writer.run()):
+        async with running(self.writer.run()):
             await settle()
             return dict([await self.results.get() for _ in members])
 

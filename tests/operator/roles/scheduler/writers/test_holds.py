@@ -28,7 +28,7 @@ class Replica:
 
     async def stored(self):
         self.submit()
-        await run_briefly(*self.writer.jobs())
+        await run_briefly(self.writer.run())
         return [hold["id"] for one in self.api.objects.values() for hold in one["spec"]["holds"]]
 
 
@@ -59,8 +59,8 @@ async def test_a_write_that_fails_is_repeated():
     replica.api.faults.append(Fault(verb="create", path="holdsets", error=UnclearError("create", 500)))
     replica.cluster.holds.put(FIRST)
     replica.submit()
-    async with running(*replica.writer.jobs()):
-        await replica.writer.finish(2)
+    async with running(replica.writer.run()):
+        await replica.writer.drain(2)
     assert (replica.api.verbs(), len(replica.api.objects)) == (["create", "create"], 1)
 
 

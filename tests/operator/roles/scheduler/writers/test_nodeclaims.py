@@ -7,7 +7,8 @@ from dra_operating.loop import on_virtual_clock
 from dra_operating.objects import at
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import NODE_CLAIMS, PODS
-from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter, OrderReports
+from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter
+from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import NodeClaimOrder
@@ -29,7 +30,7 @@ class World:
         self.may_write = True
         self.told: list[str] = []
         self.refusals: list[str] = []
-        reports = OrderReports(
+        reports = Reports(
             ended=lambda _, result: self.told.append(result.value),
             refused=lambda _, message: self.refusals.append(message),
         )

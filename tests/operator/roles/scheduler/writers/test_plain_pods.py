@@ -9,8 +9,8 @@ from dra_operating.loop import run_briefly
 from dra_operating.objects import bind_request
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import Recorder
-from dra_operator.roles.scheduler.writers.bindrequests import Reports
 from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
+from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster

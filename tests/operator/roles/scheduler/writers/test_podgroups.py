@@ -32,7 +32,7 @@ async def test_a_write_that_hangs_does_not_hold_up_other_groups() -> None:
             key=key, uid=key.name, placed=1, pending=0, scheduled=scheduled, stale=None, resources=GroupResources()
         )
         writer.submit([(key, report)])
-    tasks = list(map(asyncio.create_task, writer.jobs()))
+    tasks = [asyncio.create_task(writer.run())]
 
     assert await asyncio.wait_for(written.get(), 30) == "small"
 

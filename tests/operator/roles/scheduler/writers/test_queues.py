@@ -56,7 +56,7 @@ class Replica:
         self.now += after
         self.api.calls.clear()
         self.sampler.run(self.now)
-        await run_briefly(*self.writer.jobs())
+        await run_briefly(self.writer.run())
         return [body["metadata"]["name"] for _, _, body in self.api.calls]
 
 
@@ -81,7 +81,7 @@ async def test_a_failed_write_is_repeated() -> None:
 
     replica.sampler.run(0)
 
-    async with asyncio.timeout(30), running(*replica.writer.jobs()):
+    async with asyncio.timeout(30), running(replica.writer.run()):
         while len(replica.api.calls) < 3:  # noqa: ASYNC110  the work queue's timer
             await asyncio.sleep(0.01)
 

@@ -3,7 +3,8 @@ import msgspec
 from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
 from dra_operator.api_resources import BIND_REQUESTS
-from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
+from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus

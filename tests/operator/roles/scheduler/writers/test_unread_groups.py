@@ -24,7 +24,7 @@ async def test_a_group_says_so_unless_it_is_scheduled_or_says_so_already() -> No
         loop.observe(ObjectChanged(value), 0)
     loop.observe(LeadershipChanged(is_leading=True), 0)
     writer = GroupWriter(api, Cache(), print, served=(), may_write=lambda: True)
-    tasks = list(map(asyncio.create_task, writer.jobs()))
+    tasks = [asyncio.create_task(writer.run())]
 
     writer.refused(loop.decide(10).conditions)
     async with asyncio.timeout(60):

@@ -1,0 +1,83 @@
+"""What the writers of the role have in common: their life cycle, a queue of writes, and how a write ended."""
+
+import asyncio
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable
+from typing import Generic, TypeVar
+
+import msgspec
+
+from dra_deprecated.old_members import OldAttribute
+from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
+from dra_operator.concurrency import run_all
+from dra_scheduling.cycle.events import WriteResult
+
+T = TypeVar("T")
+
+
+class Writer(ABC):
+    """The protocol by which the role runs each of its writers. Each is given a `may_write` of the role's `Term`."""
+
+    jobs = OldAttribute("run", lambda run: lambda: [run()])
+    finish = OldAttribute("drain")
+
+    @abstractmethod
+    async def run(self) -> None:
+        """Write until cancelled."""
+
+    def on_leadership(self, *, has_taken_over: bool) -> None:  # noqa: B027  most writers keep nothing of a term
+        """Take note of a gain or loss of the lead, or with `has_taken_over` of the end of a takeover."""
+
+    async def drain(self, seconds: float) -> bool:  # noqa: ARG002  most writers leave the rest to the next leader
+        """Write what must not wait for the next leader; return whether the Lease may be handed over afterwards."""
+        return True
+
+
+class QueuedWriter(Writer):
+    """A writer that begins its writes in the order of their submission, `workers` at a time, and repeats none."""
+
+    workers = 1
+
+    def __init__(self) -> None:
+        self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
+
+    async def run(self) -> None:
+        """Write until cancelled."""
+        await run_all(self._work() for _ in range(self.workers))
+
+    async def _work(self) -> None:
+        while True:
+            await self._complete(await self._waiting.get())
+
+    async def _complete(self, write: Callable[[], Awaitable[None]]) -> None:
+        await write()
+        self._waiting.task_done()
+
+    async def _join(self, seconds: float) -> bool:
+        """Return whether all writes have ended within so many seconds."""
+        try:
+            async with asyncio.timeout(seconds):
+                await self._waiting.join()
+        except TimeoutError:
+            return False
+        return True
+
+
+class Reports(msgspec.Struct, Generic[T], frozen=True, kw_only=True):
+    """The callbacks for the end of a write: `ended` for the scheduling thread, `refused` for the pods' condition."""
+
+    ended: Callable[[T, WriteResult], None]
+    refused: Callable[[T, str], None]
+
+
+def result_of(error: ApiError) -> WriteResult:
+    """Return what an error of the API server means for the decision that was to be written."""
+    match error:
+        case ConflictError():
+            return WriteResult.CONFLICT
+        case ThrottledError():
+            return WriteResult.THROTTLED
+        case UnclearError():
+            return WriteResult.LOST
+        case _:
+            return WriteResult.REFUSED
