@@ -68,7 +68,7 @@ REVIEW_STEPS_PER_SECOND, BURST_SECONDS = 10_000, 5.0
 
 def attempt_budget(deadlines: SearchDeadlines, overruns: int = 0) -> SearchBudget:
     """Return the steps and the time of an attempt that begins now, and as much again for each of its `overruns`."""
-    rounds = min(1 + overruns, MOST_ROUNDS) if overruns else 1
+    rounds = min(1 + overruns, MOST_ROUNDS)
     return SearchBudget(steps=POD_STEPS * rounds, is_late=deadlines.start(SECONDS_PER_POD * rounds))
 
 

@@ -12,7 +12,7 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 
-from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
+from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
@@ -26,7 +26,7 @@ from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.cycle.search_policy import POD_STEPS
+from dra_scheduling.cycle.search_policy import attempt_budget
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.gangs.lost_places import former_of
 from dra_scheduling.jobs.job import Job, JobKey
@@ -212,7 +212,7 @@ class GangRepair(LoopPart):
             self._moves_due[job.key] = (now + MOVE_RETRY_SECONDS, now + MOVE_RETRY_SECONDS)
 
     def _budget(self) -> SearchBudget:
-        return SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
+        return attempt_budget(self._deadlines)
 
     def _mark_dirty(self) -> None:
         self._is_dirty = bool(self._replacements.wanting)
