@@ -36,7 +36,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         return INTERRUPTED
     except BrokenPipeError:
-        # Whoever read the output has seen enough.
+        # The reader of the output has seen enough.
         _write_no_more()
         return 0
     except OSError as error:
@@ -67,7 +67,7 @@ def _run(argv: Sequence[str]) -> int:
         sys.stderr.write(f"{InputProblem('input', 'object', '$', 'expected less deep nesting')}\n")
         return UNUSABLE
     except MemoryError:
-        # Told outside of this block, whose traceback holds all that memory.
+        # Reported outside of this block, whose traceback holds all that memory.
         pass
     sys.stderr.write(f"{InputProblem('input', 'object', '-', 'expected what fits in the memory of this process')}\n")
     return UNUSABLE

@@ -62,18 +62,6 @@ Flags may also stand before the command, as in `%(prog)s --context prod -n team-
 """
 
 
-class _Version(argparse.Action):
-    def __call__(
-        self,
-        parser: argparse.ArgumentParser,
-        namespace: argparse.Namespace,  # noqa: ARG002 - argparse's signature
-        values: str | Sequence[object] | None,  # noqa: ARG002 - argparse's signature
-        option_string: str | None = None,  # noqa: ARG002 - argparse's signature
-    ) -> None:
-        sys.stdout.write(version_text(parser.prog))
-        parser.exit()
-
-
 class _CommandParser(argparse.ArgumentParser):
     """Parses the words of one command. As with kubectl, flags may stand between the positional ones."""
 
@@ -128,24 +116,20 @@ def command_position(words: Sequence[str], commands: Iterable[argparse.ArgumentP
     return at
 
 
-def parser(program: str) -> argparse.ArgumentParser:
-    """Return the parser of the whole command line."""
-    return _program_parser(program)
-
-
 def command_parsers(program: str) -> dict[str, argparse.ArgumentParser]:
     """Return the parser of each command by its name."""
-    return _program_parser(program).commands
+    return parser(program).commands
 
 
-def _program_parser(program: str) -> _ProgramParser:
+def parser(program: str) -> _ProgramParser:
+    """Return the parser of the whole command line."""
     top = _ProgramParser(
         prog=program,
         description="Simulates dra-scheduler on files, checks manifests, and inspects a live cluster.",
         epilog=EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    top.add_argument("--version", action=_Version, nargs=0, help="show the version and exit")
+    top.add_argument("--version", action="version", version=version_text("%(prog)s"), help="show the version and exit")
     add_connection(top)
     top.set_defaults(program=program)
     top.commands = {}

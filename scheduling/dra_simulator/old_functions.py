@@ -14,8 +14,11 @@ from dra_cli.manifests.api_validation.request_fields import selector_faults
 from dra_cli.manifests.unknown_fields import schema_faults
 from dra_cli.reports.gang_states import GangState, gang_states
 from dra_cli.reports.gang_tables import GangRecord, gang_record, gang_tables
+from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.sources.scheduler_flags import EVICTION_SETTINGS, TOPOLOGY_SETTINGS, add_setting_flags, given_settings
+from dra_cli.sources.snapshots import mention_gaps, snapshots
 from dra_cli.terminal.output import Block, show
+from dra_cli.terminal.problems import InputProblem
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.jobs.job import JobKey
@@ -23,7 +26,9 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.slices import DeviceSelector
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_scheduling.wire import WireFault
+from dra_scheduling.wire import KubernetesObject, WireFault
+
+Record = dict[str, str | list[str]]
 
 
 def fields_that_do_not_exist(
@@ -31,9 +36,6 @@ def fields_that_do_not_exist(
 ) -> tuple[WireFault, ...]:
     """Return the unknown fields of `schema_faults`."""
     return tuple(schema_faults(raw, templates).unknown)
-
-
-Record = dict[str, str | list[str]]
 
 
 def compile_remarks(selectors: Sequence[DeviceSelector], path: str) -> Remarks:
@@ -78,3 +80,19 @@ add_ready_timeout = partial(add_setting_flags, fields={"ready_seconds"})
 add_replacement = partial(add_setting_flags, fields={"replacement_seconds"})
 add_eviction_flags = partial(add_setting_flags, fields=EVICTION_SETTINGS)
 add_topology_args = partial(add_setting_flags, fields=TOPOLOGY_SETTINGS)
+
+
+def objects_of(arguments: Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
+    """Return the objects of the given files or else of the cluster, the time, and what cannot be used of files."""
+    snapshot = next(snapshots(arguments))
+    return snapshot.objects, snapshot.now, snapshot.problems
+
+
+def everything(live: LiveCluster, *only: type[KubernetesObject]) -> list[KubernetesObject]:
+    """Return all that a cycle sees, or only these kinds, and report on standard error what of it cannot be read.
+
+    Raises `UnusableInputError`.
+    """
+    objects = list(live.objects(*only))
+    mention_gaps(live)
+    return objects

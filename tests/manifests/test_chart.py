@@ -9,8 +9,7 @@ import pytest
 import yaml
 
 from dra_checkout import project_files
-from dra_cli.commands.install.run import operator_objects
-from dra_cli.commands.install.shard_objects import with_shards
+from dra_cli.commands.install.run import operator_objects, with_shards
 from dra_controlplane.client import Json
 from dra_controlplane.installation import CRDS, ROOT, documents
 from dra_manifests.chart import CHART, MANIFESTS, WITHOUT_CRDS, RefusedValuesError, render

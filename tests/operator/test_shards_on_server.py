@@ -7,8 +7,7 @@ import pytest
 
 from dra_builders import manifests
 from dra_cases.command import dra
-from dra_cli.commands.install.run import operator_objects
-from dra_cli.commands.install.shard_objects import with_shards
+from dra_cli.commands.install.run import operator_objects, with_shards
 from dra_cluster.operators import Operators, run_all
 from dra_cluster.world import World, devices
 from dra_controlplane.client import ApiClient, path_of

@@ -1,1 +1,1 @@
-"""The commands of `dra`. Each has a folder with its flags, its work and its output."""
+"""The commands of `dra`. Each has a folder: `flags.py` has its help and imports nothing heavy, `run.py` its work."""

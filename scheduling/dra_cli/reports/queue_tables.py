@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_cli.reports.queue_states import QueueSummary, queue_states, tree_lines
+from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
@@ -76,8 +76,7 @@ def tree_labels(cluster: Cluster, top: str | None) -> dict[str, str]:
     ours = (pod for pod in pods if pod.spec.scheduler_name in cluster.scheduler_names and not pod.is_finished)
     names = {*tree.objects, *(cluster.jobs.job_of(pod).queue for pod in ours)}
     if top is not None and top not in names:
-        message = f"expected an existing Queue: {in_short(sorted(tree.objects), 10) or 'there is none'}"
-        raise UnusableInputError(InputProblem("queues", f"Queue {top}", "-", message))
+        raise not_found("queues", f"Queue {top}", "an existing Queue", sorted(tree.objects), 10)
     return tree_lines(tree, names, top)
 
 

@@ -24,14 +24,14 @@ from dra_scheduling.wire import KubernetesObject, key_of
 
 
 class ObjectWatcher(Protocol):
-    """Follows the objects of a simulation."""
+    """An observer of the objects of a simulation."""
 
     def __call__(self, value: KubernetesObject, *, exists: bool) -> None:
         """Take note of an object that was stored or deleted. The scheduler has seen that already."""
 
 
 class SimulatedApi:
-    """Stores objects, and shows every change to the scheduler at once. `time` is in seconds since 1970."""
+    """An API server in memory, which shows every change to the scheduler at once. `time` is in seconds since 1970."""
 
     def __init__(self, scheduler: Scheduler, time: float) -> None:
         self._scheduler = scheduler

@@ -18,16 +18,12 @@ from dra_cli.reports.eviction_rows import VictimChoice, choice_of
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.provider import Arrival, Provider
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
-from dra_scheduling.cycle.events import (
-    BindRequestWrite,
-    LeadershipChanged,
-    NodeClaimWrite,
-    WriteResult,
-)
+from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.gang_health.unready_gangs import LONGEST_BACKOFF
 from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.reporter import CycleReporter
@@ -57,7 +53,7 @@ MOST_NODES_A_POD = 2
 
 
 class Watcher(Protocol):
-    """Is shown each pod as it is decided."""
+    """An observer that is shown each pod as it is decided."""
 
     def before(self, cluster: Cluster, pod: Pod, time: float, /) -> None:
         """The pod is the next one at this time (seconds since 1970), and this is the cluster as it is then."""
@@ -73,7 +69,7 @@ class Watcher(Protocol):
 
 
 class _Reporter(CycleReporter):
-    """Passes on to watchers what the loop does, and counts search steps."""
+    """The reporter of a simulation: passes on to watchers what the loop does, and counts search steps."""
 
     def __init__(self, watchers: Sequence[Watcher], now: str) -> None:
         self.cluster = Cluster()
@@ -173,7 +169,7 @@ class SimulatedCluster:
         return self._reporter.steps + self._daemon_steps
 
     def pass_over(self, pods: Iterable[Pod]) -> None:
-        """Give these pending pods no turn. Their queues still ask for them, and what is held for them stays held."""
+        """Skip these pending pods. Their queues still ask for them, and what is held for them stays held."""
         self._scheduler.pass_over(pods)
 
     def plan(self, horizon: float = BATCH_SECONDS) -> None:
@@ -194,12 +190,14 @@ class SimulatedCluster:
         api = self.api
         end = api.time + max(seconds, BATCH_SECONDS)
         while True:
-            following, due = self.turn()
+            following, due = self.advance()
             api.time = min(max(api.time, following), end)
             if following > end:
                 return due
 
-    def turn(self) -> tuple[float, float]:
+    turn = OldAttribute("advance")
+
+    def advance(self) -> tuple[float, float]:
         """Decide, bind and evict what is due; return when there is more to do, and when the next grace period ends."""
         self._is_binding = True
         now = self.api.time
@@ -219,7 +217,7 @@ class SimulatedCluster:
         while due < inf or evicted < len(self.evictions.done) or self._awaits_backoff:
             evicted = len(self.evictions.done)
             if inf > due > self.api.time + horizon:
-                # A grace period may last for days, in which pending pods would be retried in vain.
+                # A grace period may last for days, in which pending pods would be retried for nothing.
                 self.api.time = due
             due = self.run_for(horizon)
 
@@ -261,7 +259,7 @@ class SimulatedCluster:
         return MOST_IDLE_CALLS + len(self.cluster.placements.pods)
 
     def _start(self, daemons: Iterable[Pod]) -> None:
-        """Give pods of DaemonSets their devices before any other pod, whoever schedules them."""
+        """Give pods of DaemonSets their devices before any other pod, whatever their scheduler."""
         for pod in daemons:
             ours = replace(pod, spec=replace(pod.spec, scheduler_name=min(self.cluster.scheduler_names)))
             self.cluster.apply(ours)
@@ -276,9 +274,9 @@ class SimulatedCluster:
 
     def _carry_out(self, decisions: Decisions) -> bool:
         """Write the decisions down; return whether any of them is new."""
-        told = (*decisions.outcomes, *(one for order in decisions.node_claims for one in order.nominated))
-        is_new = any(self.outcomes.get(one.pod.key) != one for one in told) or bool(decisions.withdrawn)
-        self.outcomes |= {one.pod.key: one for one in told}
+        decided = (*decisions.outcomes, *(one for order in decisions.node_claims for one in order.nominated))
+        is_new = any(self.outcomes.get(one.pod.key) != one for one in decided) or bool(decisions.withdrawn)
+        self.outcomes |= {one.pod.key: one for one in decided}
         for release in (each for one in decisions.releases for each in one.claims):
             self.api.release(release)
         self._write_requests(decisions)

@@ -33,7 +33,7 @@ MOST_REPLACEMENTS = 10
 
 
 class PodOwner(Protocol):
-    """Plays the controller of some pods, and so decides by itself whether and how they are replaced."""
+    """The simulated controller of some pods, which decides whether and how they are replaced."""
 
     def owns(self, pod: Pod) -> bool:
         """Whether the pod is one of its own. The other methods are called only for these."""
@@ -49,7 +49,7 @@ class PodOwner(Protocol):
 
 
 class SimulatedEvictions:
-    """Evicts the victims of promises, stale gangs and the users of tainted devices. `done` lists them in order."""
+    """The evictions of a simulation: victims, stale gangs and users of tainted devices. `done` lists them in order."""
 
     def __init__(self, api: SimulatedApi) -> None:
         self._api = api

@@ -37,7 +37,7 @@ DRAIN_SECONDS = 30.0
 
 
 class SimulatedNodes:
-    """Plays the roles that write NodeClaims, and a cloud whose machines take `launch_seconds` to come up."""
+    """The simulated roles that write NodeClaims, and a cloud whose machines take `launch_seconds` to come up."""
 
     def __init__(self, played: SimulatedCluster, scheduler: Scheduler, launch_seconds: float) -> None:
         self._played, self._api, self._cluster, self._scheduler = played, played.api, played.cluster, scheduler

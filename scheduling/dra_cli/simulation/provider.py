@@ -43,7 +43,7 @@ Arrival = NodeClaim | Node | CSINode | ResourceSlice | ResourceClaim | Pod
 
 
 class Provider:
-    """Brings NodeClaims up at a moment `now` (RFC 3339); nothing of it is applied to the cluster here.
+    """A simulated provider that brings NodeClaims up at `now` (RFC 3339). It applies nothing to the cluster.
 
     `slices` are those that were published before.
     """

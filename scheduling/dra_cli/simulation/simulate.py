@@ -58,7 +58,7 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
     """Return what the scheduler decides about the pending pods of this world, and which nodes it plans for the rest.
 
     `features` and `profile` take the place of those in its settings. Evictions are carried out for so many `seconds`:
-    infinity until nothing changes any more, None not at all. The pending pods that are `passed_over` get no turn.
+    infinity until nothing changes any more, None not at all. The pending pods that are `passed_over` are skipped.
 
     Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
     """

@@ -1,6 +1,6 @@
 """Each step of the search as JSON lines, for those who want to see why it came out as it did.
 
-Every node is asked for every pod, where scheduling remembers what nodes said to an equal pod before. Nodes on which a
+Every node is asked for every pod, where scheduling remembers the nodes' verdicts on an equal pod. Nodes on which a
 search would see the same are searched once.
 """
 
@@ -22,13 +22,13 @@ from dra_scheduling.state.assignments import Assignment, Outcome
 from dra_scheduling.state.node_state import NodeState
 
 MOST_STEPS = 1_000
-"""Steps of one search that are written; of the others it is said how many there were."""
+"""Steps of one search that are written; the others are only counted."""
 MOST_LINES = 1_000_000
 """Lines of a trace, those of pods and decisions aside: some 200 MB."""
 
 
 class Trace:
-    """Writes one JSON object a line: events `pod`, `take`, `giveBack`, `ruleOut`, `node`, `decided`, `planned`."""
+    """A trace of one JSON object a line: events `pod`, `take`, `giveBack`, `ruleOut`, `node`, `decided`, `planned`."""
 
     __slots__ = ("_left_out", "_lines", "_most_lines", "_stream", "most_steps")
 
@@ -40,7 +40,7 @@ class Trace:
         self._left_out = 0
 
     def before(self, cluster: Cluster, pod: Pod, _time: float) -> None:
-        """Write what every node says to the pod as the cluster is now, with the search for devices there."""
+        """Write every node's verdict on the pod as the cluster is now, with the search for devices there."""
         name = str(pod.key)
         pod_class = class_of(cluster, pod)
         if isinstance(pod_class, Refusal):
@@ -70,7 +70,7 @@ class Trace:
         self._write(event="decided", pod=str(outcome.pod.key), node=node, **left_out)
 
     def planning(self, cluster: Cluster, pods: Sequence[Pod], now: str) -> None:
-        """Write nothing: what is planned is told once it is."""
+        """Write nothing: `planned` writes the result."""
 
     def planned(self, nominations: Sequence[Nomination]) -> None:
         """Write which pods have a node to come."""

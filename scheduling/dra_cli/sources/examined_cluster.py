@@ -1,4 +1,4 @@
-"""The cluster under examination, as the port of requests that the operator's rules take."""
+"""A live cluster behind the operator's port of requests, for `dra doctor` and `dra uninstall`."""
 
 import asyncio
 from collections.abc import Callable
@@ -11,7 +11,7 @@ from dra_kube.errors import MissingError, error_of
 
 
 class ExaminedCluster:
-    """Implements `dra_kube.api.Api`. All methods raise `ApiError`, or `UnusableInputError` where no answer comes."""
+    """A live cluster as a `dra_kube.api.Api`. Methods raise `ApiError`, or `UnusableInputError` without an answer."""
 
     def __init__(self, live: LiveCluster) -> None:
         self.live = live

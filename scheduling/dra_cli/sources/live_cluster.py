@@ -31,7 +31,7 @@ REQUEST_SECONDS = (10, 70)
 WATCH_SECONDS = 60
 PAUSE_SECONDS = 1.0
 CHUNK_BYTES = 1 << 16
-PATIENCE = 30
+MOST_FAILURES = 30
 """After so many failures in a row a watch is given up."""
 
 Change = tuple[type[KubernetesObject], ObjectKey, KubernetesObject | None]
@@ -51,8 +51,8 @@ class ListRefusedError(UnusableInputError):
     """The server has answered a list or a watch with `status`."""
 
     def __init__(self, kind: ApiKind, status: int, body: object) -> None:
-        said = body.get("message") if isinstance(body, dict) else " ".join(str(body).split())[:200]
-        super().__init__(InputProblem("cluster", kind.plural, "-", f"expected a list: {said or f'HTTP {status}'}"))
+        reason = body.get("message") if isinstance(body, dict) else " ".join(str(body).split())[:200]
+        super().__init__(InputProblem("cluster", kind.plural, "-", f"expected a list: {reason or f'HTTP {status}'}"))
         self.status = status
 
 
@@ -243,7 +243,7 @@ class LiveCluster:
             except Exception as error:  # noqa: BLE001  raised again by the thread that reads
                 failures = failures + 1 if time.monotonic() - began < WATCH_SECONDS / 2 else 1
                 is_denied = isinstance(error, ListRefusedError) and HTTPStatus.UNAUTHORIZED <= error.status <= NOT_FOUND
-                if is_denied or failures >= PATIENCE or not isinstance(error, UnusableInputError):
+                if is_denied or failures >= MOST_FAILURES or not isinstance(error, UnusableInputError):
                     arrived.put(error)
                     return
             ended.wait(began + PAUSE_SECONDS - time.monotonic())

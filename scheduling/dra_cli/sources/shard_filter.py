@@ -16,8 +16,8 @@ Kind = type[KubernetesObject]
 SHOWN_SHARDS = 5
 
 
-class ShardSight:
-    """Unlike the operator it drops nothing to save memory, so it need not fetch anything later."""
+class ShardFilter:
+    """The filter of one shard. Unlike the operator's it drops nothing to save memory, and never fetches again."""
 
     def __init__(self, shard: Shard, scheduler_names: frozenset[str]) -> None:
         self.scope = ShardScope(shard, scheduler_names)
@@ -50,7 +50,7 @@ def shards_among(nodes: Iterable[Node], label: str) -> list[str]:
 
 
 def shards_note(shards: Sequence[str], label: str, remedy: str) -> str:
-    """Return that an answer ignores these shards."""
+    """Return the note that an answer ignores these shards."""
     return (
         f"The label {label} divides the nodes into the shards {in_short(shards, SHOWN_SHARDS)}, but they are shown "
         f"as one cluster. For the shares and decisions of a shard, {remedy}."
@@ -58,7 +58,7 @@ def shards_note(shards: Sequence[str], label: str, remedy: str) -> str:
 
 
 def mention_shards(shards: Sequence[str], label: str, remedy: str) -> None:
-    """Say that on standard error, if there are several."""
+    """Print that note on standard error, if there are several shards."""
     if len(shards) > 1:
         sys.stderr.write(f"note: {shards_note(shards, label, remedy)}\n")
 

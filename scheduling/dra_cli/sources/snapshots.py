@@ -16,7 +16,7 @@ from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_controllers import Workload
 from dra_cli.manifests.load import SUFFIXES, load
 from dra_cli.sources.scheduler_flags import given_settings
-from dra_cli.sources.shard_filter import ShardSight, mention_empty_shard, mention_shards, shards_among
+from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
@@ -72,7 +72,7 @@ class Snapshot:
         self.scheduler_names = self.settings.scheduler_names
         self.shard_label: str = vars(arguments).get("shard_label", SHARD_LABEL)
         shard = vars(arguments).get("shard")
-        self.shard = ShardSight(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
+        self.shard = ShardFilter(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
         """With `--shard`, the objects are those that its scheduler sees."""
         self.reads_nodes = True
 
@@ -196,27 +196,11 @@ def snapshots(
         snapshot.is_partial |= live.is_partial
         if scope is not ReadScope.PERMITTED or live.is_partial:
             _insist(live, kinds, everywhere=scope is ReadScope.ALL or arguments.all_namespaces)
-        _mention_gaps(live)
+        mention_gaps(live)
         snapshot.now = arguments.now or time_now()
         for change in changes:
             snapshot.change(*change)
         yield snapshot
-
-
-def objects_of(arguments: argparse.Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
-    """Return the objects of the given files or else of the cluster, the time, and what cannot be used of files."""
-    snapshot = next(snapshots(arguments))
-    return snapshot.objects, snapshot.now, snapshot.problems
-
-
-def everything(live: "LiveCluster", *only: type[KubernetesObject]) -> list[KubernetesObject]:
-    """Return all that a cycle sees, or only these kinds, and tell on standard error what of it cannot be read.
-
-    Raises `UnusableInputError`.
-    """
-    objects = list(live.objects(*only))
-    _mention_gaps(live)
-    return objects
 
 
 def _insist(live: "LiveCluster", needed: Kinds, *, everywhere: bool) -> None:
@@ -226,8 +210,8 @@ def _insist(live: "LiveCluster", needed: Kinds, *, everywhere: bool) -> None:
             raise UnusableInputError(refusal)
 
 
-def _mention_gaps(live: "LiveCluster") -> None:
-    """Tell once what could not be read."""
+def mention_gaps(live: "LiveCluster") -> None:
+    """Report on standard error, once, what could not be read."""
     unseen = [kind.plural + kind.qualifier for kind, refusal in live.unseen.items() if refusal not in live.skipped]
     for kinds in [", ".join(unseen)] if len(unseen) > MOST_LINES else unseen:
         sys.stderr.write(f"passed over: {kinds}, which you may not list\n")

@@ -17,7 +17,7 @@ from kube_cel.quantity import Quantity
 
 
 def written_reason(pods: Iterable[Pod]) -> PodCondition | None:
-    """Return why the first of these pods waits that has been told why."""
+    """Return the first condition among these pods that says why one is not scheduled."""
     conditions = (one for pod in pods for one in pod.status.conditions)
     return next((one for one in conditions if one.type == "PodScheduled" and one.status == "False"), None)
 

@@ -1,4 +1,4 @@
-"""Control characters as visible text. Whoever may create an object must not write on the screen of who reads it."""
+"""Control characters as visible text. The author of an object must not control its reader's terminal."""
 
 import io
 import re
@@ -21,7 +21,7 @@ def escaped_json(text: str) -> str:
 
 
 class EscapingStream(io.TextIOBase):
-    """Stands for standard error. Each write is one line, so a line break is kept only at its end."""
+    """A stream that escapes standard error. Each write is one line, so a line break is kept only at its end."""
 
     def __init__(self, stream: TextIO) -> None:
         self.unescaped = stream

@@ -34,7 +34,7 @@ def bare_name(text: str, kind: str) -> str:
 
 
 class Named(NamedTuple):
-    """What the user has named: `NAME`, `TYPE/NAME` or `NAMESPACE/NAME`. Without a name, everything is meant."""
+    """A name that the user has typed: `NAME`, `TYPE/NAME` or `NAMESPACE/NAME`. Without a name, everything is meant."""
 
     text: str | None
 

@@ -1,12 +1,20 @@
-"""The names that somebody may have meant by one that is not there."""
+"""Names that match no object: the similar ones that may have been meant, and the error that lists the known ones."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from difflib import get_close_matches
 
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.ids import ObjectKey
 
 MOST = 3
 SIMILARITY = 0.7
+
+
+def not_found(command: str, subject: str, expected: str, known: Sequence[str], most: int) -> UnusableInputError:
+    """Return the error for a name that matches nothing, with the first of the `known` names."""
+    message = f"expected {expected}: {in_short(known, most) or 'there is none'}"
+    return UnusableInputError(InputProblem(command, subject, "-", message))
 
 
 def near_keys(wanted: ObjectKey, keys: Collection[ObjectKey]) -> list[ObjectKey]:

@@ -70,7 +70,7 @@ def show(blocks: Sequence[Block], stream: TextIO, *, is_wide: bool = False) -> N
 
 
 class RunningOutput:
-    """Writes one result after the other, as `kubectl get -w` does: rows continue the table that stands above them."""
+    """The output of a watch. As with `kubectl get -w`, new rows continue the table above them."""
 
     def __init__(self, wanted: str | None, stream: TextIO) -> None:
         self._form, self._stream = chosen_format(wanted, stream), stream

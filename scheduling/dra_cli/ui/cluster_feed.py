@@ -1,14 +1,15 @@
-"""Carries the changes of a live cluster, and what is amiss with it, to the site."""
+"""Carries the changes of a live cluster, and what is wrong with it, to the site."""
 
 import sys
 import threading
 
-from dra_cli.sources.lasting_watches import EnduringCluster
 from dra_cli.sources.live_cluster import PAUSE_SECONDS, Change
+from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_cli.terminal.problems import UnusableInputError
-from dra_cli.ui.site_keeper import SiteKeeper
+from dra_cli.ui.site_thread import SiteThread
 from dra_cli.ui.source_notices import cluster_notices
 from dra_cli.ui.web_site import PageNotice
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.model.kinds import KIND_OF
 
 STOPPED = PageNotice(
@@ -17,15 +18,16 @@ STOPPED = PageNotice(
 
 
 class ClusterFeed:
-    """Lists the cluster once, as soon as it answers, and then follows its watches until the cluster is closed."""
+    """The feed of a site: lists the cluster as soon as it answers, then follows its watches until it is closed."""
 
-    def __init__(self, live: EnduringCluster, keeper: SiteKeeper) -> None:
+    @old_arguments(keeper="thread")
+    def __init__(self, live: ReconnectingCluster, thread: SiteThread) -> None:
         self._live = live
-        self._keeper = keeper
+        self._thread = thread
         self._is_listed = False
         self._has_stopped = False
         self._printed: set[str] = set()
-        live.noticed = self._tell
+        live.noticed = self._update_notices
 
     def start(self) -> None:
         """Begin, in threads that end with the process."""
@@ -43,24 +45,24 @@ class ClusterFeed:
                 self._live.note(None, error)
                 self._live.closed.wait(2 * PAUSE_SECONDS)
             except Exception as error:  # noqa: BLE001  pages that are out of date must say so
-                self._keeper.report(error)
+                self._thread.report(error)
                 self._has_stopped = True
-                self._tell()
+                self._update_notices()
                 return
 
     def _take(self, changes: list[Change]) -> None:
         if not self._is_listed:
-            snapshot = self._keeper.site.snapshot
+            snapshot = self._thread.site.snapshot
             snapshot.unseen = frozenset(kind.model for kind in self._live.unseen)
             snapshot.is_partial = self._live.is_partial
             self._is_listed = True
             self._live.note(None, None)
             threading.Thread(target=self._live.listen, daemon=True).start()
-        self._tell()
-        self._keeper.apply(changes)
+        self._update_notices()
+        self._thread.apply(changes)
 
-    def _tell(self) -> None:
-        self._keeper.tell(self._notices)
+    def _update_notices(self) -> None:
+        self._thread.show_notices(self._notices)
 
     def _notices(self) -> list[PageNotice]:
         notices = [STOPPED] if self._has_stopped else cluster_notices(self._live, is_loaded=self._is_listed)

@@ -14,7 +14,7 @@ COLOURS = 8
 
 @dataclass(frozen=True)
 class QueueMark:
-    """`colour` is a class of the style sheet."""
+    """The colour and letters of a queue. `colour` is a class of the style sheet."""
 
     colour: str
     letters: str

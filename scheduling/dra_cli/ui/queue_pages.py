@@ -62,7 +62,7 @@ class JobLine(NamedTuple):
 
 
 def queues_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
-    """Return the tree, who borrows from whom, the line, and the device hours."""
+    """Return the tree, who borrows from whom, the waiting jobs, and the device hours."""
     return Rendering("queues.html", _queue_values(snapshot, request) | {"queue": None})
 
 
@@ -164,7 +164,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
     return {
         "tree": request.paged(_tree(snapshot, request, waiting), parameter="tree"),
         "loans": request.paged(loans, SHORT_ROWS, "loans"),
-        "line": _line(snapshot, request, waiting),
+        "line": _waiting_jobs(snapshot, request, waiting),
         "is_cut": bool(waiting) and bounded_places(snapshot).forecast.is_cut,
         "hours": request.paged(hours, SHORT_ROWS, "hours"),
         "most_hours": hours[0].hours if hours else 0,
@@ -216,8 +216,8 @@ def _scale(some: Sequence[QueueAmounts], snapshot: Snapshot) -> int:
     return max((*amounts, *(one.limit for one in some if one.limit <= total)))
 
 
-def _line(snapshot: Snapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
-    """Return the fronts of all queues first. Of a line that is partly hidden, only groups know their place."""
+def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
+    """Return the fronts of all queues first. Where jobs are hidden, only groups know their position."""
     places = bounded_places(snapshot).places if waiting else {}
     placed = ((places.get(one.key, LinePlace()), one) for one in waiting)
     order = sorted(placed, key=lambda one: (one[0].position or INFINITE, one[1].queue, one[1].since, one[1].key))

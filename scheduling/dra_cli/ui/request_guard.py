@@ -20,7 +20,7 @@ _HOST = re.compile(r"(?:\[(?P<six>[0-9a-f:.]+)\]|(?P<name>[0-9a-z_.-]+))(?::[0-9
 
 
 class RequestGuard:
-    """Knows the token. It is the first step of every path: a cookie would go to all ports of the machine."""
+    """The check of host, origin and token. The token is the first step of a path: cookies go to all ports."""
 
     def __init__(self, exposed_as: str | None = None) -> None:
         """With `exposed_as`, that name and every IP address may stand in `Host`; none of them can be rebound."""

@@ -18,14 +18,14 @@ from aiohttp import web
 from aiohttp.http_exceptions import HttpProcessingError
 
 from dra_cli.commands.command import DONE
-from dra_cli.sources.lasting_watches import EnduringCluster
+from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_cli.ui.cluster_feed import ClusterFeed
 from dra_cli.ui.page_contract import PageRequest
-from dra_cli.ui.page_urls import PageUrls
 from dra_cli.ui.request_guard import LOOPBACK, RequestGuard
-from dra_cli.ui.site_keeper import SiteKeeper
+from dra_cli.ui.routes import PageUrls
+from dra_cli.ui.site_thread import SiteThread
 from dra_cli.ui.source_notices import file_notices
 from dra_cli.ui.web_server import WebServer
 from dra_cli.ui.web_site import WebSite
@@ -41,18 +41,18 @@ def run_ui(arguments: argparse.Namespace) -> int:
         name = _name_of(listener, arguments.address)
         guard = RequestGuard(name if arguments.address else None)
         if arguments.paths:
-            keeper = _of_files(arguments, guard.root)
+            thread = _of_files(arguments, guard.root)
         else:
-            live = EnduringCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
+            live = ReconnectingCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
             stack.callback(live.close)
             snapshot = Snapshot(arguments, "cluster", live.namespace)
-            keeper = SiteKeeper(WebSite(snapshot, guard.root, live.context or live.server, is_live=True))
-            ClusterFeed(live, keeper).start()
+            thread = SiteThread(WebSite(snapshot, guard.root, live.context or live.server, is_live=True))
+            ClusterFeed(live, thread).start()
         gc.set_threshold(YOUNG_OBJECTS)
         gc.enable()
         first = PageUrls(guard.root, PageRequest(""))("overview", namespace=arguments.namespace)
         url = f"http://{f'[{name}]' if ':' in name else name}:{listener.getsockname()[1]}{first}"
-        asyncio.run(_serve(keeper, guard, listener, url, arguments))
+        asyncio.run(_serve(thread, guard, listener, url, arguments))
     return DONE
 
 
@@ -71,7 +71,7 @@ def _name_of(listener: socket.socket, address: str | None) -> str:
     return socket.gethostname() if is_everywhere else address or LOOPBACK
 
 
-def _of_files(arguments: argparse.Namespace, root: str) -> SiteKeeper:
+def _of_files(arguments: argparse.Namespace, root: str) -> SiteThread:
     snapshot = next(snapshots(arguments))
     if snapshot.problems and not snapshot.objects:
         raise UnusableInputError(*snapshot.problems)
@@ -81,15 +81,15 @@ def _of_files(arguments: argparse.Namespace, root: str) -> SiteKeeper:
         names[0] = "example"
     site = WebSite(snapshot, root, ", ".join(names))
     site.notices = file_notices(snapshot)
-    keeper = SiteKeeper(site)
-    keeper.apply(())
-    return keeper
+    thread = SiteThread(site)
+    thread.apply(())
+    return thread
 
 
 async def _serve(
-    keeper: SiteKeeper, guard: RequestGuard, listener: socket.socket, url: str, arguments: argparse.Namespace
+    thread: SiteThread, guard: RequestGuard, listener: socket.socket, url: str, arguments: argparse.Namespace
 ) -> None:
-    server = WebServer(keeper, guard)
+    server = WebServer(thread, guard)
     logging.getLogger("aiohttp.server").addFilter(_is_our_fault)
     runner = web.ServerRunner(
         web.Server(server.handle, access_log=None, handler_cancellation=True), shutdown_timeout=0.2

@@ -44,7 +44,7 @@ def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     words, only = list(dict.fromkeys(request.search.casefold().split()))[:MOST_WORDS], request.query.get("kind", "")
     results: list[SearchSection] = []
 
-    def look(
+    def search(
         route: str, title: str, every: Iterable[T], text: Callable[[T], str], hit: Callable[[T], SearchHit]
     ) -> None:
         if not words or only not in {"", route}:
@@ -65,14 +65,14 @@ def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
 
     cluster = snapshot.cluster
     pods, claims = snapshot.by_key(Pod), snapshot.by_key(ResourceClaim)
-    look("queue", "Queues", snapshot.by_key(Queue), _name, lambda key: SearchHit((key.name,), key.name))
-    look("job", "Jobs", job_summaries(snapshot).by_key.values(), job_text, _job)
-    look("pod", "Pods", pods, _whole_name, lambda key: _pod(pods[key]))
-    look("node", "Nodes", snapshot.by_key(Node), _name, lambda key: SearchHit((key.name,), key.name))
+    search("queue", "Queues", snapshot.by_key(Queue), _name, lambda key: SearchHit((key.name,), key.name))
+    search("job", "Jobs", job_summaries(snapshot).by_key.values(), job_text, _job)
+    search("pod", "Pods", pods, _whole_name, lambda key: _pod(pods[key]))
+    search("node", "Nodes", snapshot.by_key(Node), _name, lambda key: SearchHit((key.name,), key.name))
     devices = (one for node in device_report(snapshot).nodes.values() for one in node.entries if one.device)
-    look("device", "Devices", devices, _device_text, _device)
-    look("claim", "ResourceClaims", claims, _whole_name, lambda key: _claim(claims[key]))
-    look("nodeclaim", "NodeClaims", cluster.inventory.claims.values(), lambda one: one.name.casefold(), _nodeclaim)
+    search("device", "Devices", devices, _device_text, _device)
+    search("claim", "ResourceClaims", claims, _whole_name, lambda key: _claim(claims[key]))
+    search("nodeclaim", "NodeClaims", cluster.inventory.claims.values(), lambda one: one.name.casefold(), _nodeclaim)
     return Rendering("search.html", {"results": results, "only": only})
 
 

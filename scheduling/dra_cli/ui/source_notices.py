@@ -4,8 +4,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from http import HTTPStatus
 
 from dra_cli.manifests.shipped_files import crd_files
-from dra_cli.sources.lasting_watches import EnduringCluster
 from dra_cli.sources.live_cluster import ListRefusedError
+from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -16,7 +16,7 @@ from dra_scheduling.model.pods import Pod
 MOST_DETAILS = 20
 
 
-def cluster_notices(live: EnduringCluster, *, is_loaded: bool) -> list[PageNotice]:
+def cluster_notices(live: ReconnectingCluster, *, is_loaded: bool) -> list[PageNotice]:
     """Return the notices for the state of the watches."""
     notices = list(_troubles(dict(live.troubles), is_loaded=is_loaded))
     if is_loaded:
@@ -50,15 +50,17 @@ def _troubles(troubles: dict[ApiKind | None, UnusableInputError], *, is_loaded: 
     silences = [error for error in troubles.values() if not isinstance(error, ListRefusedError)]
     if logins:
         text = f"Log in again, as you would for kubectl; dra ui then goes on by itself. {state}."
-        yield PageNotice("login", "error", "Your login has expired or was refused.", text, _said(logins[:1]))
+        yield PageNotice("login", "error", "Your login has expired or was refused.", text, _messages(logins[:1]))
     elif silences:
         title = "The connection to the cluster is lost." if is_loaded else "There is no connection to the cluster."
-        yield PageNotice("cluster", "error", title, f"{state}, and dra ui keeps trying.", _said(silences[:1]))
+        yield PageNotice("cluster", "error", title, f"{state}, and dra ui keeps trying.", _messages(silences[:1]))
     elif troubles:
         text = f"{state}, and dra ui keeps trying."
         if any(isinstance(one, ListRefusedError) and one.status == HTTPStatus.NOT_FOUND for one in troubles.values()):
             text += " dra doctor says what the cluster lacks."
-        yield PageNotice("refused", "error", "The cluster refuses a list or a watch.", text, _said(troubles.values()))
+        yield PageNotice(
+            "refused", "error", "The cluster refuses a list or a watch.", text, _messages(troubles.values())
+        )
 
 
 def _is_of_login(error: UnusableInputError) -> bool:
@@ -67,7 +69,7 @@ def _is_of_login(error: UnusableInputError) -> bool:
     return error.problems[0].object == "kubeconfig"
 
 
-def _hidden(live: EnduringCluster) -> Iterator[PageNotice]:
+def _hidden(live: ReconnectingCluster) -> Iterator[PageNotice]:
     unseen, narrowed = list(live.unseen), list(live.narrowed)
     details = [f"You may not list: {_plurals(unseen)}."] if unseen else []
     details += [f"Only in namespace {live.namespace}: {_plurals(narrowed)}."] if narrowed else []
@@ -97,7 +99,7 @@ def _plurals(kinds: Iterable[ApiKind]) -> str:
     return ", ".join(sorted(kind.plural + kind.qualifier for kind in kinds))
 
 
-def _said(errors: Iterable[UnusableInputError]) -> list[str]:
+def _messages(errors: Iterable[UnusableInputError]) -> list[str]:
     return _some(f"{one.object or one.file}: {one.message}" for error in errors for one in error.problems)
 
 

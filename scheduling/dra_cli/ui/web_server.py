@@ -11,15 +11,15 @@ from aiohttp import WSCloseCode, WSMsgType, web
 from aiohttp.http_exceptions import HttpProcessingError
 
 from dra_cli.ui.page_contract import PageError, PageRequest
-from dra_cli.ui.page_urls import request_for
 from dra_cli.ui.request_guard import SAFETY_HEADERS, RequestGuard
-from dra_cli.ui.routes import ROUTES
-from dra_cli.ui.site_keeper import SiteKeeper, WorkRank
+from dra_cli.ui.routes import ROUTES, request_for
+from dra_cli.ui.site_thread import SiteThread, WorkRank
 from dra_cli.ui.web_site import HtmlPage
+from dra_deprecated.old_members import old_arguments
 
 MOST_FORM_BYTES = 4 << 20
 """A form writes up to three bytes for one, so the page's own limit comes first."""
-PATIENCE_SECONDS = 3.0
+FIRST_LIST_SECONDS = 3.0
 """So long a request waits for the first list, before a page says that it is being read."""
 CLOCK_SECONDS = 10.0
 """So often a page is built though nothing has changed, for its ages."""
@@ -28,11 +28,12 @@ STATIC_TYPES = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg
 
 
 class WebServer:
-    """Answers the requests that the guard lets pass. It is made, and lives, in the event loop."""
+    """The HTTP server for the requests that the guard lets pass. It is made and used in the event loop."""
 
-    def __init__(self, keeper: SiteKeeper, guard: RequestGuard) -> None:
-        self._keeper = keeper
-        self._site = keeper.site
+    @old_arguments(keeper="thread")
+    def __init__(self, thread: SiteThread, guard: RequestGuard) -> None:
+        self._thread = thread
+        self._site = thread.site
         self._guard = guard
         self._change = asyncio.Event()
         self._sockets: set[web.WebSocketResponse] = set()
@@ -44,7 +45,7 @@ class WebServer:
             with suppress(RuntimeError):  # The loop has ended.
                 loop.call_soon_threadsafe(self._wake)
 
-        keeper.changed = changed
+        thread.changed = changed
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
         """Return the answer to any request."""
@@ -68,7 +69,7 @@ class WebServer:
         return await self._answer(asked)
 
     async def close(self) -> None:
-        """Tell the open pages that the view has ended."""
+        """Close the sockets of the open pages."""
         await asyncio.gather(*(socket.close(code=WSCloseCode.GOING_AWAY) for socket in self._sockets))
 
     async def _posted(self, request: web.BaseRequest, target: str) -> web.Response:
@@ -84,8 +85,8 @@ class WebServer:
         return _html(self._site.render(request_for(target, {}), problem.rendering))
 
     async def _answer(self, asked: PageRequest) -> web.Response:
-        await self._until(lambda: self._keeper.is_ready or self._has_failed(), PATIENCE_SECONDS)
-        if self._keeper.is_ready:
+        await self._until(lambda: self._thread.is_ready or self._has_failed(), FIRST_LIST_SECONDS)
+        if self._thread.is_ready:
             return _html(await self._page(asked, WorkRank.ASKED))
         title = "Waiting for the cluster" if self._has_failed() else "Reading the cluster"
         waiting = PageError(title, "This page appears as soon as the objects are read.", HTTPStatus.OK)
@@ -98,8 +99,8 @@ class WebServer:
         return any(notice.level == "error" for notice in self._site.notices)
 
     async def _page(self, asked: PageRequest, rank: WorkRank) -> HtmlPage:
-        page = await asyncio.wrap_future(self._keeper.page(asked, rank))
-        return page if isinstance(page, HtmlPage) else await asyncio.wrap_future(self._keeper.finish(asked, page))
+        page = await asyncio.wrap_future(self._thread.page(asked, rank))
+        return page if isinstance(page, HtmlPage) else await asyncio.wrap_future(self._thread.finish(asked, page))
 
     async def _keep_live(
         self, socket: web.WebSocketResponse, request: web.BaseRequest, asked: PageRequest
@@ -107,22 +108,24 @@ class WebServer:
         """Send the page anew each time that the browser names the version that it shows, and there is another."""
         await socket.prepare(request)
         self._sockets.add(socket)
-        wishes: asyncio.Queue[str] = asyncio.Queue(1)
-        sender = asyncio.create_task(self._send_pages(socket, asked, wishes))
+        versions: asyncio.Queue[str] = asyncio.Queue(1)
+        sender = asyncio.create_task(self._send_pages(socket, asked, versions))
         try:
             async for message in socket:
-                if message.type is WSMsgType.TEXT and wishes.empty():
-                    wishes.put_nowait(message.data)
+                if message.type is WSMsgType.TEXT and versions.empty():
+                    versions.put_nowait(message.data)
         finally:
             sender.cancel()
             self._sockets.discard(socket)
         return socket
 
-    async def _send_pages(self, socket: web.WebSocketResponse, asked: PageRequest, wishes: asyncio.Queue[str]) -> None:
+    async def _send_pages(
+        self, socket: web.WebSocketResponse, asked: PageRequest, versions: asyncio.Queue[str]
+    ) -> None:
         with suppress(ConnectionError):
             while True:
-                shown = await wishes.get()
-                await self._until(lambda: self._keeper.is_ready, None)
+                shown = await versions.get()
+                await self._until(lambda: self._thread.is_ready, None)
                 await self._until(lambda shown=shown: str(self._site.version) != shown, CLOCK_SECONDS)  # type: ignore[misc]
                 began = time.monotonic()
                 await socket.send_str(_sendable((await self._page(asked, WorkRank.REFRESH)).html))

@@ -15,15 +15,14 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.escaping import escaped
 from dra_cli.terminal.problems import UnusableInputError
 from dra_cli.ui.page_contract import Later, PageError, PageFunction, PageRequest, Rendering
-from dra_cli.ui.page_urls import PageUrls, request_for
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
-from dra_cli.ui.routes import ROUTES
+from dra_cli.ui.routes import ROUTES, PageUrls, request_for
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
 
 
 class PageNotice(NamedTuple):
-    """What stands above every page. `level` is error, warning or info; `details` are shown on demand."""
+    """A notice above every page. `level` is error, warning or info; `details` are shown on demand."""
 
     id: str
     level: str

@@ -57,7 +57,7 @@ def whatif_page(snapshot: Snapshot, request: PageRequest) -> Rendering | Later:
         return shown(WhatIfAnswer(problems=problems))
     flags = argparse.Namespace(**{name: one for name, one in vars(snapshot.arguments).items() if not callable(one)})
     question = WhatIfQuestion(
-        text=text, namespace=namespace, now=snapshot.now, arguments=flags, plays_line="line" in form
+        text=text, namespace=namespace, now=snapshot.now, arguments=flags, schedules_waiting="line" in form
     )
     return Later(lambda: shown(_RUNNER.answer(question, objects, seconds)))
 

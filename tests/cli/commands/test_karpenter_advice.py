@@ -10,8 +10,7 @@ import yaml
 from dra_builders.karpenter import CLASS, GPU, STUCK, their_claim, their_pool
 from dra_builders.worlds import daemon_set, manifests
 from dra_cases.command import dra
-from dra_cli.commands.doctor.karpenter_checks import GATE, of_gate, of_nodes, of_pools, of_program
-from dra_cli.commands.doctor.karpenter_settings import RunningKarpenter
+from dra_cli.commands.doctor.karpenter_checks import GATE, RunningKarpenter, of_gate, of_nodes, of_pools, of_program
 from dra_operator.settings import Settings
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.wire import read

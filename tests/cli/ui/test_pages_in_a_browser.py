@@ -17,8 +17,7 @@ from dra_browser.chromium import NARROW
 from dra_browser.served_view import ServedView
 from dra_builders import manifests
 from dra_cases.waiting_pods import waiting_pod
-from dra_cli.ui.page_urls import request_for
-from dra_cli.ui.routes import ROUTES
+from dra_cli.ui.routes import ROUTES, request_for
 from dra_controlplane.waiting import wait_until
 
 EXAMPLE = Path(dra_cli.ui.__file__).with_name("example.json.gz")

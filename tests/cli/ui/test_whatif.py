@@ -158,7 +158,7 @@ def test_a_long_line_is_played_only_on_request():
     site = cluster(node("a"), *others, *(pod(f"old-{number}", priority=5) for number in range(side)))
     text = text_of(pod("new", priority=1))
 
-    (ahead,), whole = all_answers(site, text), all_answers(site, text, plays_line=True)[-1]
+    (ahead,), whole = all_answers(site, text), all_answers(site, text, schedules_waiting=True)[-1]
 
     assert (ahead.depth, ahead.waiting, ahead.pods[0].prospect) == (WhatIfDepth.AHEAD, side, PodProspect.STARTS)
     assert (whole.depth, whole.pods[0].prospect) == (WhatIfDepth.COMPARED, PodProspect.WAITS)
@@ -308,7 +308,7 @@ def test_the_last_whole_answer_of_a_child_that_dies_is_kept():
 
 
 def test_a_newer_question_stops_one_that_takes_long(tmp_path):
-    runner, asked = WhatIfRunner(stuck(tmp_path), patience=0.05), question(cluster(), "")
+    runner, asked = WhatIfRunner(stuck(tmp_path), wait_seconds=0.05), question(cluster(), "")
 
     with ThreadPoolExecutor() as threads:
         both = [threads.submit(runner.answer, asked, [], NEVER) for _ in range(2)]
@@ -324,7 +324,7 @@ def test_a_newer_question_stops_one_that_takes_long(tmp_path):
 def test_only_a_few_questions_wait(tmp_path):
     gate = tmp_path / "gate"
     waits = f"import os, time\nwhile not os.path.exists({str(gate)!r}): time.sleep(0.01)\nprint('{{}}')"
-    runner, asked = WhatIfRunner([sys.executable, "-S", "-c", waits], patience=NEVER), question(cluster(), "")
+    runner, asked = WhatIfRunner([sys.executable, "-S", "-c", waits], wait_seconds=NEVER), question(cluster(), "")
 
     with ThreadPoolExecutor(MOST_ASKERS + 1) as threads:
         done = as_completed([threads.submit(runner.answer, asked, [], NEVER) for _ in range(MOST_ASKERS + 1)])

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.shorthand import Json, merged
-from dra_cli.commands.check.group_objects import cluster_of_jobs
+from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.basics.times import seconds_of, time_of

@@ -127,7 +127,7 @@ def figures_of(result: ReplayResult, policy: str = OURS) -> Figures:
         use=math.nan if result.gpus.while_waiting is None else 100 * result.gpus.while_waiting,
         waits=waits_by_size([one.row for one in result.jobs], [one.wait for one in result.jobs]),
         evictions=len(result.evictions),
-        in_vain=sum(one.is_in_vain for one in result.evictions),
+        in_vain=sum(one.is_wasted for one in result.evictions),
         interrupted=100 * result.interrupted / result.work,
         cpu_ms=1_000 * result.loop.cpu_seconds / len(result.jobs),
     )

@@ -66,7 +66,7 @@ class Morning:
         for minutes, step in sorted(steps, key=lambda one: -one[0]):
             self._played.run_for(seconds_of(NOON) - 60 * minutes - self._api.time)
             step()
-            self._played.turn()
+            self._played.advance()
             hours.sample(self._cluster.charges.in_use(), self._api.time)
         return [*self._api.objects.values(), with_uid(DeviceUsage(ObjectMeta(name="default"), hours.status()))]
 

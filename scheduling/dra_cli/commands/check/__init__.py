@@ -1,1 +1,1 @@
-"""What is wrong or suspicious in DRA objects, found without a cluster."""
+"""`dra check`: what is wrong or suspicious in manifests, found without a cluster. A file for each topic."""

@@ -7,6 +7,7 @@ import msgspec
 
 from dra_cli.terminal.output import Block, counted, paragraph
 from dra_cli.terminal.problems import InputProblem
+from dra_deprecated.old_members import old_arguments
 
 
 class Severity(StrEnum):
@@ -17,7 +18,7 @@ class Severity(StrEnum):
 
 
 class Remark(msgspec.Struct, frozen=True):
-    """A finding whose object is known to whoever asks: where in it, and what about it."""
+    """A finding without its object: a path in that object, and a message."""
 
     severity: Severity
     path: str
@@ -36,25 +37,20 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True, order=True):
     @staticmethod
     def of_problem(problem: InputProblem, severity: Severity = Severity.ERROR) -> "Finding":
         """Return the finding that a problem of the input is."""
-        return Finding(
-            file=problem.file,
-            object=problem.object,
-            path=problem.path,
-            severity=severity,
-            message=problem.message,
-        )
+        return Finding(**problem._asdict(), severity=severity)
 
 
 Remarks = Iterator[Remark]
 
 
-def findings_blocks(findings: Sequence[Finding], told: Collection[Finding] = ()) -> list[Block]:
-    """Return one line a finding, and how many there are; those that were `told` elsewhere are only counted."""
-    left = [item for item in findings if item not in told]
+@old_arguments(told="printed")
+def findings_blocks(findings: Sequence[Finding], printed: Collection[Finding] = ()) -> list[Block]:
+    """Return one line a finding, and how many there are; those that were `printed` elsewhere are only counted."""
+    left = [item for item in findings if item not in printed]
     lines = (f"{item.severity}: {item.file}: {item.object}: {item.path}: {item.message}" for item in left)
     errors = sum(item.severity is Severity.ERROR for item in findings)
     text = paragraph(lines)
-    unread = f" ({len(told)} for unusable input, listed on standard error)" if told else ""
+    unread = f" ({len(printed)} for unusable input, listed on standard error)" if printed else ""
     figures = f"{counted(errors, 'error')}{unread}, {counted(len(findings) - errors, 'warning')}"
     return [text, figures] if text else [figures]
 

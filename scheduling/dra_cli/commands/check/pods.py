@@ -19,7 +19,7 @@ from dra_scheduling.wire import KubernetesObject
 CONTAINERS = "$.spec.containers"
 
 
-class Surroundings(NamedTuple):
+class PodContext(NamedTuple):
     """What pods are held against: claims and templates, the sets of resources that nodes offer, and the classes."""
 
     claims: frozenset[ManifestSubject]
@@ -28,7 +28,7 @@ class Surroundings(NamedTuple):
     fractions: PlayedFractions
 
     @classmethod
-    def of(cls, world: World, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> "Surroundings":
+    def of(cls, world: World, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> "PodContext":
         """Return what the pods of the world find there; `to_be` is what nodes offer that could be made."""
         claims: tuple[KubernetesObject, ...] = (*world.of(ResourceClaim), *world.of(ResourceClaimTemplate))
         fractions = PlayedFractions(world.objects, world.settings.gpu, world.settings.scheduler_names)
@@ -37,7 +37,7 @@ class Surroundings(NamedTuple):
         )
 
 
-def pod_remarks(pod: Pod, around: Surroundings) -> Remarks:
+def pod_remarks(pod: Pod, around: PodContext) -> Remarks:
     """Yield what is wrong or suspicious in the devices that a pod asks for."""
     for number, entry in enumerate(pod.spec.resource_claims):
         for kind, field, name in (
@@ -73,7 +73,7 @@ def _fraction_remarks(pod: Pod, fractions: PlayedFractions) -> Remarks:
         yield error(ANNOTATIONS, problem)
 
 
-def _unserved(names: Iterable[str], around: Surroundings) -> Remarks:
+def _unserved(names: Iterable[str], around: PodContext) -> Remarks:
     """Yield the resources that neither a node nor a class serves; an input without nodes or classes says nothing."""
     offered = frozenset().union(*around.offers)
     for name in sorted(names):

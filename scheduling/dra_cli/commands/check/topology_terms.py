@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterator
 
 from dra_cli.commands.check.findings import Remarks, error, warning
-from dra_cli.commands.check.supply import Supply
+from dra_cli.commands.check.nodepools import NodeSupply
 from dra_cli.emulation.loaded_manifests import World
 from dra_scheduling.basics.requirements import FORMER_NAMES, HOSTNAME_LABEL, WELL_KNOWN_LABELS, merged
 from dra_scheduling.model.daemonsets import DaemonSet
@@ -14,11 +14,11 @@ from dra_scheduling.topology.pod_terms import AffinityTerm, SpreadTerm, TermKind
 
 
 class TopologyChecks:
-    """Holds the terms of pods against the node labels and the DaemonSets of an input."""
+    """The checks of pods' terms against the node labels and the DaemonSets of an input."""
 
     __slots__ = ("_daemons", "_empty_on", "_keys", "_namespaces")
 
-    def __init__(self, world: World, supply: Supply, namespaces: NamespaceLabels) -> None:
+    def __init__(self, world: World, supply: NodeSupply, namespaces: NamespaceLabels) -> None:
         self._keys = {key for node in world.of(Node) for key in node.metadata.labels} | set(_planned_keys(supply))
         self._empty_on = {
             key: node.name for node in world.of(Node) for key, value in node.metadata.labels.items() if not value
@@ -58,7 +58,7 @@ class TopologyChecks:
                     yield warning(here, f"also selects the pods of DaemonSet {name}, and so excludes all of its nodes")
 
 
-def _planned_keys(supply: Supply) -> Iterator[str]:
+def _planned_keys(supply: NodeSupply) -> Iterator[str]:
     """Yield the label keys that new nodes may have."""
     for types in supply.tables():
         yield from (HOSTNAME_LABEL, *WELL_KNOWN_LABELS, *FORMER_NAMES, *types.requirements.by_key)

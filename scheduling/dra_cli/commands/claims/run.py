@@ -9,9 +9,8 @@ from dra_cli.reports.claim_report import ClaimReport, claim_report
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named, means
+from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -58,9 +57,8 @@ def _selected(snapshot: Snapshot) -> list[ResourceClaim]:
     of_pods = {key for pod in pods for key in _claims_of(pod)}
     found = [claim for claim in claims if claim.key in of_pods or named.fits("ResourceClaim", *claim.key)]
     if not (found or pods):
-        known = in_short([str(claim.key) for claim in claims], SHOWN) or "there is none"
-        message = f"expected a claim that is there, or pod/NAME: {known}"
-        raise UnusableInputError(InputProblem("claims", f"ResourceClaim {arguments.name}", "-", message))
+        known = [str(claim.key) for claim in claims]
+        raise not_found("claims", f"ResourceClaim {arguments.name}", "a claim that is there, or pod/NAME", known, SHOWN)
     return found
 
 

@@ -10,8 +10,8 @@ from dra_cli.reports.device_report import device_report
 from dra_cli.reports.fault_rows import fault_records, faults_table
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
+from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -94,8 +94,7 @@ def _selected(snapshot: Snapshot) -> list[DeviceEntry]:
     if arguments.name:
         node, known = bare_name(arguments.name, "Node"), {*cluster.nodes, *(one.node for one in entries)} - {""}
         if node not in known:
-            message = f"expected a node: {in_short(sorted(known), SHOWN) or 'there is none'}"
-            raise UnusableInputError(InputProblem("devices", f"Node {node}", "-", message))
+            raise not_found("devices", f"Node {node}", "a node", sorted(known), SHOWN)
         entries = [one for one in entries if one.node == node]
     if arguments.selector.terms:
         names = {name for name, one in cluster.nodes.items() if arguments.selector.matches(one.node.metadata.labels)}

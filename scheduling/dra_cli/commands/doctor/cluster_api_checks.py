@@ -33,7 +33,7 @@ Offered = Sequence[tuple[InstanceType, InstanceOffering]]
 
 
 async def check_cluster_api(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
-    """Return what stands in the way of Machines; nothing for a cluster that does not use Cluster API."""
+    """Return what prevents Machines; nothing for a cluster that does not use Cluster API."""
     local = installation.local
     candidates = (*(one.settings for one in installation.of_role(Role.CLUSTER_API)), local)
     settings = next((one for one in candidates if Role.CLUSTER_API in one.roles), None)
@@ -96,10 +96,10 @@ async def _examine(
         except UnusablePatternError as error:
             found.append(Diagnosis(Health.ERROR, error.message, f"mend that, or the offerings of {users}"))
             continue
-        doubts = (*_doubts(pattern, version), *dict.fromkeys(_of_zones(pattern, offerings, home)))
+        warnings = (*_warnings(pattern, version), *dict.fromkeys(_of_zones(pattern, offerings, home)))
         who = f"MachineDeployment {pattern_name}"
-        found += [Diagnosis(Health.WARNING, f"{who} {what}", remedy) for what, remedy in doubts]
-        found += [] if doubts else [Diagnosis(Health.OK, f"{who} is the pattern for {users}")]
+        found += [Diagnosis(Health.WARNING, f"{who} {what}", remedy) for what, remedy in warnings]
+        found += [] if warnings else [Diagnosis(Health.OK, f"{who} is the pattern for {users}")]
     return found
 
 
@@ -118,7 +118,7 @@ async def _templates(management: ExaminedCluster, settings: Settings) -> tuple[l
     return found, templates
 
 
-def _doubts(pattern: MachinePattern, server_version: str) -> Iterator[tuple[str, str]]:
+def _warnings(pattern: MachinePattern, server_version: str) -> Iterator[tuple[str, str]]:
     if replicas := pattern.deployment["spec"].get("replicas"):
         yield f"has replicas: {replicas}, whose machines are not ours", "use a copy at zero replicas as the pattern"
     if AUTOSCALED in (pattern.deployment["metadata"].get("annotations") or {}):

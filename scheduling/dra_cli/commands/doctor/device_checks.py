@@ -2,9 +2,8 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from functools import reduce
 
-from dra_cli.commands.check.offer import OfferedDevices, programs_of
+from dra_cli.commands.check.offered_devices import OfferedDevices, selected
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.sources.examined_cluster import ExaminedCluster
@@ -44,8 +43,8 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
 
 
 def _selects(device_class: DeviceClass, offer: OfferedDevices) -> bool:
-    programs = programs_of(device_class.spec.selectors)
-    return programs is not None and reduce(offer.narrowed, programs, offer.everything).count > 0
+    found = selected(device_class.spec.selectors, offer, offer.everything)
+    return found is not None and found.count > 0
 
 
 def _of_driver(driver: str, slices: Sequence[ResourceSlice], devices: int, classes: Sequence[str]) -> Diagnosis:

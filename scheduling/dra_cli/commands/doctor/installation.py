@@ -8,6 +8,7 @@ import msgspec
 
 from dra_cli.manifests.shipped_files import PART_OF, PROJECT
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.settings import DEFAULT_NAMESPACE, PROGRAM_DEFAULTS, Role, Settings, unknown_variables
@@ -31,10 +32,12 @@ class OperatorDeployment(msgspec.Struct, frozen=True, kw_only=True):
         return f"Deployment {self.namespace}/{self.name}"
 
     @property
-    def look(self) -> str:
+    def debug_hint(self) -> str:
         """The commands that show why its pods do not work."""
         kubectl = f"kubectl -n {self.namespace}"
         return f"see `{kubectl} describe pods` and `{kubectl} logs deployment/{self.name}`"
+
+    look = OldAttribute("debug_hint")
 
 
 class Installation(msgspec.Struct, frozen=True, kw_only=True):
@@ -107,7 +110,7 @@ async def _read(cluster: ExaminedCluster, deployment: Json) -> OperatorDeploymen
 
 
 async def variables_of(cluster: ExaminedCluster, namespace: str, container: Json) -> dict[str, str]:
-    """Return the container's variables, as far as they stand in it or in ConfigMaps. Secrets are not read."""
+    """Return the container's variables, as far as they are in it or in ConfigMaps. Secrets are not read."""
 
     async def data(reference: Json) -> Mapping[str, str]:
         found = await cluster.find(f"/api/v1/namespaces/{namespace}/configmaps/{reference['name']}")

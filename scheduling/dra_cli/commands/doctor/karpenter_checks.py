@@ -1,11 +1,13 @@
-"""What would leave pods without nodes beside Karpenter: its settings, its NodePools, and ours."""
+"""Finds a running Karpenter, and what would leave pods without nodes beside it: its settings, its NodePools, ours."""
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+
+import msgspec
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
-from dra_cli.commands.doctor.installation import Installation
-from dra_cli.commands.doctor.karpenter_settings import IGNORE_DRA, RunningKarpenter, running_karpenter
+from dra_cli.commands.doctor.installation import Installation, is_ours, variables_of
+from dra_cli.commands.doctor.leader_checks import live_holder
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import some_of
 from dra_kube.api import Json
@@ -27,9 +29,57 @@ from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, INITIA
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.settings.table import NodeClaimsMode
 
+KARPENTER_LEASE = "karpenter-leader-election"
+IGNORE_DRA = "IGNORE_DRA_REQUESTS"
+FLAG = "ignore-dra-requests"
+# Go's ParseBool. Karpenter takes the default for a value that it cannot read.
+FALSE = frozenset({"0", "f", "F", "false", "False", "FALSE"})
 DELEGATE = "set DRA_NODECLAIMS=karpenter for all roles, and write InstanceTypes (the manual: Beside Karpenter)"
 FROM_NODE = "`dra instancetype from-node NODE | kubectl apply -f -`"
 GATE = Taint(key=DRIVERS_TAINT, effect="NoSchedule")
+
+
+class RunningKarpenter(msgspec.Struct, frozen=True):
+    """`sign` shows that it runs, and `origin` says in words where `ignores_claims` comes from."""
+
+    sign: str
+    ignores_claims: bool = True
+    origin: str = f"its settings cannot be seen, {IGNORE_DRA} is true by default"
+
+    @classmethod
+    def of(cls, sign: str, variables: Mapping[str, str], words: Sequence[str]) -> "RunningKarpenter":
+        """Return the Karpenter with these variables and arguments; the last flag wins over the variable."""
+        for word in reversed(words):
+            name, _, value = word.lstrip("-").partition("=")
+            if word.startswith("-") and name == FLAG:
+                return cls(sign, value != "false", f"it has the flag {word}")
+        if value := variables.get(IGNORE_DRA, ""):
+            return cls(sign, value not in FALSE, f"it has {IGNORE_DRA}={value}")
+        return cls(sign, ignores_claims=True, origin=f"{IGNORE_DRA} is true by default")
+
+
+async def running_karpenter(cluster: ExaminedCluster) -> RunningKarpenter | None:
+    """Return Karpenter by its chart's Deployment, or by its Lease where it runs elsewhere."""
+    for one in await cluster.items("/apis/apps/v1/deployments"):
+        meta = one["metadata"]
+        names = {meta["name"], (meta.get("labels") or {}).get("app.kubernetes.io/name")}
+        if "karpenter" in names and one["spec"].get("replicas", 1) and not is_ours(one):
+            return await _of_deployment(cluster, one)
+    path = "/apis/coordination.k8s.io/v1/leases"
+    for one in await cluster.items(path, fieldSelector=f"metadata.name={KARPENTER_LEASE}"):
+        if await live_holder(cluster, one["metadata"]["namespace"], KARPENTER_LEASE):
+            return RunningKarpenter(f"Lease {one['metadata']['namespace']}/{KARPENTER_LEASE}")
+    return None
+
+
+async def _of_deployment(cluster: ExaminedCluster, deployment: Json) -> RunningKarpenter:
+    meta, containers = deployment["metadata"], deployment["spec"]["template"]["spec"]["containers"]
+    container = next((one for one in containers if one["name"] == "controller"), containers[0])
+    return RunningKarpenter.of(
+        f"Deployment {meta['namespace']}/{meta['name']}",
+        await variables_of(cluster, meta["namespace"], container),
+        (*container.get("command", ()), *container.get("args", ())),
+    )
 
 
 async def check_karpenter(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -81,8 +131,10 @@ def of_pools(state: Cluster, mode: NodeClaimsMode) -> Iterator[Diagnosis]:
     pools = sorted(karpenter_pools(state), key=lambda one: one.name)
     for pool in pools:
         if not pool.is_ready:
-            said = pool.condition("Ready")
-            why = f": {said.message or said.reason}" if said is not None and not said.is_true else ""
+            condition = pool.condition("Ready")
+            why = (
+                f": {condition.message or condition.reason}" if condition is not None and not condition.is_true else ""
+            )
             remedy = f"see `kubectl describe nodepool {pool.name}`, and its node class"
             yield Diagnosis(Health.WARNING, f"NodePool {pool.name} is not Ready, and makes no nodes{why}", remedy)
         used = {name: amount.nano for name, amount in pool.status.resources.items()}
@@ -151,15 +203,15 @@ def _is_driver(daemon: Json) -> bool:
 def of_nodes(state: Cluster, settings: Settings, now: float, *, gates: bool) -> Iterator[Diagnosis]:
     """Yield the nodes that Karpenter does not call initialized, and so never removes."""
     served, stuck = list[str](), list[str]()
-    patience = settings.gate_timeout_seconds or Deadlines().gate
+    timeout = settings.gate_timeout_seconds or Deadlines().gate
     for name, claim in sorted(state.inventory.claims.items()):
-        node, said = state.node_of(claim), claim.condition(INITIALIZED)
-        if is_own(claim) or node is None or said is None or said.is_true or claim.metadata.is_deleting:
+        node, condition = state.node_of(claim), claim.condition(INITIALIZED)
+        if is_own(claim) or node is None or condition is None or condition.is_true or claim.metadata.is_deleting:
             continue
         if awaited_resources(claim, node.node) and not node.node.is_being_set_up:
             served.append(name)
-        elif now > seconds_of(node.node.metadata.creation_timestamp) + patience:
-            stuck.append(f"{name} ({said.message or said.reason})")
+        elif now > seconds_of(node.node.metadata.creation_timestamp) + timeout:
+            stuck.append(f"{name} ({condition.message or condition.reason})")
     if served:
         message = f"Karpenter waits for a resource that DRA serves, and does not replace NodeClaim {some_of(served)}"
         end = "; once it is empty, it can be removed" if gates else ", nor remove it when it is empty"

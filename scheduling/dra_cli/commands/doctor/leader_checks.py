@@ -81,7 +81,7 @@ async def _of_role(cluster: ExaminedCluster, installation: Installation, role: R
     message = f"{name} has no live leader (Lease {namespace}/{lease_name(name)}), so {WITHOUT[role]}"
     message += f" in shard {shard}" if shard else ""
     if deployments:
-        return Diagnosis(Health.ERROR, message, deployments[0].look)
+        return Diagnosis(Health.ERROR, message, deployments[0].debug_hint)
     # A cluster without NodePools does without this role.
     status = Health.WARNING if role is Role.NODECLAIMS else Health.ERROR
     return Diagnosis(status, message, "install the role (`dra install`, or the chart), or run `dra-operator`")

@@ -39,7 +39,7 @@ def _of_deployment(one: OperatorDeployment) -> Iterator[Diagnosis]:
     message = f"{one} has {one.ready} of {one.wanted} replicas ready, with image {one.image}"
     if one.ready < one.wanted:
         # Whether anybody does its work is for the check of the leaders to say.
-        yield Diagnosis(Health.WARNING, message, one.look)
+        yield Diagnosis(Health.WARNING, message, one.debug_hint)
     elif not one.wanted:
         yield Diagnosis(
             Health.WARNING, message, f"run `kubectl -n {one.namespace} scale deployment/{one.name} --replicas=2`"

@@ -10,6 +10,7 @@ from http import HTTPStatus
 import msgspec
 
 from dra_cli.commands.doctor.cluster_api_checks import check_cluster_api
+from dra_cli.commands.doctor.competitor_checks import check_rivals
 from dra_cli.commands.doctor.crd_checks import check_crds
 from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
@@ -19,7 +20,6 @@ from dra_cli.commands.doctor.karpenter_checks import check_karpenter
 from dra_cli.commands.doctor.leader_checks import check_leaders
 from dra_cli.commands.doctor.operator_checks import check_operator
 from dra_cli.commands.doctor.rights_checks import check_rights
-from dra_cli.commands.doctor.rival_checks import check_rivals
 from dra_cli.commands.doctor.server_checks import check_gates, check_version
 from dra_cli.commands.doctor.shard_checks import check_shards
 from dra_cli.sources.examined_cluster import ExaminedCluster
@@ -70,7 +70,7 @@ async def _examine(cluster: ExaminedCluster, namespace: str | None, *, is_expect
 
 
 async def _result(check: Check, cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
-    """Return what a check finds, or why it cannot tell: the others go on."""
+    """Return what a check finds, or why it could not run: the others continue."""
     try:
         return await check(cluster, installation)
     except ApiError as error:

@@ -22,7 +22,7 @@ async def check_version(cluster: ExaminedCluster, _: Installation) -> list[Diagn
 
 
 async def check_gates(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
-    """Return where the server's gates, which only its metrics tell, differ from the scheduler's."""
+    """Return where the server's gates, which only its metrics show, differ from the scheduler's."""
     server = {name: state == "1" for name, state in GATE.findall(await cluster.text("/metrics"))}
     if not server:
         remedy = "compare --feature-gates of kube-apiserver with DRA_FEATURE_GATES"

@@ -76,9 +76,9 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     blocks: list[Block] = [f"{title}: {summary}", Table(headers=("PODS", "STATE"), rows=rows)]
     if not pending:
         return _single(title, item, blocks)
-    told = (pod for pod in pending if written_reason([pod]))
-    telling = next(told, pending[0]) if snapshot.is_partial else most_telling(kept_findings(snapshot), pending)
-    explanation, more = _explained(snapshot, cluster, telling)
+    reported = (pod for pod in pending if written_reason([pod]))
+    chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(kept_findings(snapshot), pending)
+    explanation, more = _explained(snapshot, cluster, chosen)
     return _single(title, {**item, **explanation}, [*blocks, *more])
 
 

@@ -1,6 +1,6 @@
 """An explanation as tables."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from dra_cli.reports.explain.domain_rows import domains_table
 from dra_cli.reports.explain.explain_pod import Explanation, NearestMiss
@@ -10,10 +10,10 @@ from dra_cli.reports.explain.job_rows import job_blocks
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, Served, group_title
 from dra_cli.reports.explain.request_cells import COUNT_HEADERS, count_cells
 from dra_cli.reports.explain.score_rows import score_blocks
-from dra_cli.reports.host_tables import supply_blocks
+from dra_cli.reports.host_tables import reasons_text, supply_blocks
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Table, paragraph
-from dra_scheduling.basics.reasons import FoldedReason, one_line
+from dra_scheduling.basics.reasons import one_line
 from dra_scheduling.basics.resources import amount_text
 
 MOST_SHOWN = 20
@@ -21,7 +21,7 @@ MOST_SHOWN = 20
 
 
 def explanation_blocks(explanation: Explanation) -> list[Block]:
-    """Return what stands against the pod as such, what the nodes say, and who brings a new one."""
+    """Return the pod's own refusals, the verdicts of the nodes, and who brings a new one."""
     blocks = _verdicts(explanation)
     return blocks if explanation.source is None else [*blocks, str(explanation.source)]
 
@@ -36,13 +36,13 @@ def _verdicts(explanation: Explanation) -> list[Block]:
         return [title, *job, holds_table(explanation.holds), volumes_table(explanation.volumes), paragraph(lines)]
     shown = explanation.nodes[:MOST_SHOWN]
     fits = "would take the pod without its gang" if explanation.job and explanation.job.gang else "takes the pod"
-    said = tuple((_called(group), _text(group.reasons) or fits) for group in shown)
+    verdicts = tuple((_called(group), reasons_text(group.reasons) or fits) for group in shown)
     blocks: list[Block] = [
         title,
         *job,
         held_table(explanation.devices),
         volumes_table(explanation.volumes),
-        Table(headers=("NODES", "REASON"), rows=said),
+        Table(headers=("NODES", "REASON"), rows=verdicts),
         holds_table(explanation.holds),
         domains_table(explanation.domains),
         Table(
@@ -87,12 +87,8 @@ def _server(each: Served) -> str:
 
 
 def _miss_lines(miss: NearestMiss) -> Iterator[str]:
-    yield f"Nearest miss: {miss.node}, {_text(miss.reasons)}"
+    yield f"Nearest miss: {miss.node}, {reasons_text(miss.reasons)}"
     if not miss.changes:
         yield "No single change is known that would make it take the pod"
     for change in miss.changes:
         yield f"It would take the pod if {change}"
-
-
-def _text(reasons: Sequence[FoldedReason]) -> str:
-    return "; ".join(reason.message for reason in reasons)

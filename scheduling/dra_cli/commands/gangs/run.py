@@ -24,8 +24,8 @@ from dra_cli.reports.queue_positions import SHOWN_IN_LINE, not_shown, place_colu
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
+from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table, chosen_format
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
@@ -40,7 +40,7 @@ UNDECIDED = f"{PENDING}: the scheduler has not decided yet. dra simulate shows w
 
 
 class _Listed(NamedTuple):
-    """A job with its place in line. Only one without a PodGroup is known by its `first_pod`."""
+    """A job with its position in the queue. Only one without a PodGroup is known by its `first_pod`."""
 
     state: GangState
     place: LinePlace | None
@@ -67,8 +67,7 @@ def _listing(snapshot: Snapshot) -> Listing:
             if named.fits(key.kind, key.namespace, key.name) or named.fits(kind, key.namespace, owner):
                 found[str(key)] = one
     if arguments.name and not found:
-        message = f"expected a group or its owner: {in_short(known, SHOWN) or 'there is none'}"
-        raise UnusableInputError(InputProblem("gangs", f"PodGroup {arguments.name}", "-", message))
+        raise not_found("gangs", f"PodGroup {arguments.name}", "a group or its owner", known, SHOWN)
 
     def blocks_of(names: Sequence[str]) -> list[Block]:
         gangs = [found[name] for name in names if not found[name].first_pod]

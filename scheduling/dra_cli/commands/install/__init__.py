@@ -1,1 +1,1 @@
-"""`dra install` and `dra uninstall`: what kubectl is to apply or to delete."""
+"""`dra install`: the manifests that kubectl is to apply."""

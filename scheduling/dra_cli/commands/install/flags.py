@@ -64,7 +64,7 @@ def _setting(text: str) -> tuple[str, str]:
 
 
 def _shard(text: str) -> str:
-    from dra_cli.commands.install.shard_objects import RESERVED_SHARDS  # noqa: PLC0415
+    from dra_cli.commands.install.run import RESERVED_SHARDS  # noqa: PLC0415
     from dra_scheduling.model.shards import SHARD_NAME  # noqa: PLC0415  help and completion do not wait for the model
 
     if not re.fullmatch(SHARD_NAME, text) or text in RESERVED_SHARDS:

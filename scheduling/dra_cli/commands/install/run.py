@@ -1,15 +1,15 @@
-"""Prints the shipped manifests, with the image, namespace and settings that the user has chosen."""
+"""Prints the shipped manifests, with the image, namespace, settings and shards that the user has chosen."""
 
 import argparse
 import re
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
+from copy import deepcopy
 from pathlib import Path
 
 import yaml
 
 from dra_cli.commands.install.fraction_policies import FRACTIONS, POLICY_NAME, set_scheduler_names
-from dra_cli.commands.install.shard_objects import with_shards
 from dra_cli.manifests.shipped_files import OPERATOR, crd_files, samples
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
@@ -17,8 +17,12 @@ from dra_operator.api.permissions import needed
 from dra_operator.api_resources import BY_KIND
 from dra_operator.settings import DEFAULT_NAMESPACE, Settings, unknown_variables
 from dra_scheduling import __version__
+from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError
 
+SCHEDULER, COMPONENT = "dra-scheduler", "app.kubernetes.io/component"
+RESERVED_SHARDS = (DEFAULT_SHARD, "bootstrap")
+"""The installation has Deployments for these already."""
 OF_ONE_POD = frozenset(
     {"DRA_ROLES", "DRA_LEADER_ELECT", "DRA_HTTP_ADDRESS", "DRA_NAMESPACE", "DRA_IDENTITY", "DRA_KUBECONFIG"}
     | {"DRA_CONTEXT", "DRA_RECORD"}
@@ -108,3 +112,39 @@ def _refuse_unusable(shipped: Mapping[str, str], settings: Mapping[str, str]) ->
 
 def _print(texts: Iterable[str]) -> None:
     sys.stdout.write("".join(f"---\n{text.removeprefix('---').strip()}\n" for text in texts))
+
+
+def with_shards(objects: Sequence[Json], names: Sequence[str]) -> list[Json]:
+    """Return the objects with a scheduler for each of these shards. The one that is there gets the default shard."""
+    found: list[Json] = []
+    for one in objects:
+        found.append(one)
+        if not names or one["metadata"]["name"] != SCHEDULER:
+            continue
+        if one["kind"] == "Role":
+            one["rules"][0]["verbs"].append("list")
+            one["rules"][-1]["resourceNames"] += [f"{SCHEDULER}-{name}" for name in (DEFAULT_SHARD, *names)]
+        elif one["kind"] in {"Deployment", "PodDisruptionBudget"}:
+            found += [_of_shard(one, name) for name in names]
+            _set_shard(one, DEFAULT_SHARD)
+    return found
+
+
+def _of_shard(original: Json, name: str) -> Json:
+    value = deepcopy(original)
+    value["metadata"]["name"] = f"{SCHEDULER}-{name}"
+    _set_component(value, f"scheduler-{name}")
+    _set_shard(value, name)
+    return value
+
+
+def _set_component(part: object, component: str) -> None:
+    if isinstance(part, dict) and COMPONENT in part:
+        part[COMPONENT] = component
+    for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
+        _set_component(inner, component)
+
+
+def _set_shard(value: Json, name: str) -> None:
+    if value["kind"] == "Deployment":
+        value["spec"]["template"]["spec"]["containers"][0]["env"].append({"name": "DRA_SHARD", "value": name})

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from dra_cli.commands.instancetype.folded_devices import folded_devices
 from dra_cli.commands.instancetype.varying_attributes import varying_attributes
 from dra_cli.reports.running_machines import DriverItem, RunningMachine, smallest_devices
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, REGION_LABEL, ZONE_LABEL
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, MOST_CHARACTERS
@@ -46,8 +47,8 @@ USUAL_PRICE = Quantity.from_int(1)
 MOST_NAMED = 8
 
 
-class TypeWishes(NamedTuple):
-    """What nodes cannot tell: the object's name, the price, and patterns of more labels to keep."""
+class TypeOptions(NamedTuple):
+    """What the user adds to the nodes: the object's name, the price, and patterns of more labels to keep."""
 
     name: str = ""
     price: Quantity | None = None
@@ -55,24 +56,25 @@ class TypeWishes(NamedTuple):
 
 
 class DerivedType(NamedTuple):
-    """An InstanceType, and sentences for whoever is to use it."""
+    """An InstanceType, and sentences for its user."""
 
     value: InstanceType
     notes: tuple[str, ...]
 
 
-def derived_type(machines: Sequence[RunningMachine], csi_nodes: Sequence[CSINode], wishes: TypeWishes) -> DerivedType:
+@old_arguments(wishes="options")
+def derived_type(machines: Sequence[RunningMachine], csi_nodes: Sequence[CSINode], options: TypeOptions) -> DerivedType:
     """Return the type of machines that have no `type_differences`. Of amounts that differ it has the least."""
     label = next(filter(None, (one.labels.get(INSTANCE_TYPE_LABEL) for one in machines)), "")
-    name = wishes.name or _object_name(label or machines[0].name)
-    labels, left_out = _labels(machines, (*HARDWARE_LABELS, *wishes.labels))
+    name = options.name or _object_name(label or machines[0].name)
+    labels, left_out = _labels(machines, (*HARDWARE_LABELS, *options.labels))
     labels |= {INSTANCE_TYPE_LABEL: label} if label not in {"", name} else {}
     capacity = {key: one for key, one in _least([it.capacity for it in machines]).items() if not one.is_zero()}
     allocatable = _least([one.allocatable for one in machines])
     overhead = {key: whole - allocatable.get(key, NOTHING) for key, whole in capacity.items()}
     varying = varying_attributes(machines)
     devices = {key: _without(one, key.driver, varying) for key, one in smallest_devices(machines).items()}
-    price = USUAL_PRICE if wishes.price is None else wishes.price
+    price = USUAL_PRICE if options.price is None else options.price
     features = [set(one.node.status.declared_features) for one in machines]
     spec = InstanceTypeSpec(
         offerings=tuple(InstanceOffering(zone, price, kind) for zone, kind in sorted(set(map(_offering, machines)))),
@@ -85,10 +87,10 @@ def derived_type(machines: Sequence[RunningMachine], csi_nodes: Sequence[CSINode
     )
     notes = (
         *_attribute_notes(devices, varying),
-        *_doubts(machines, devices, wishes, left_out),
+        *_caveats(machines, devices, options, left_out),
         *(
             f"--label {pattern} keeps nothing: it names no label that the nodes share and a type can have."
-            for pattern in wishes.labels
+            for pattern in options.labels
             if not any(fnmatchcase(key, pattern) for key in labels)
         ),
     )
@@ -151,14 +153,17 @@ def _attribute_notes(devices: Mapping[DriverItem, Device], varying: Mapping[str,
     return (f"{kind}: {', '.join(sorted(names))}" for kind, names in kinds.items() if names)
 
 
-def _doubts(
-    machines: Sequence[RunningMachine], devices: Mapping[DriverItem, Device], wishes: TypeWishes, labels: Sequence[str]
+def _caveats(
+    machines: Sequence[RunningMachine],
+    devices: Mapping[DriverItem, Device],
+    options: TypeOptions,
+    labels: Sequence[str],
 ) -> Iterator[str]:
     if not devices:
         yield "No DRA devices: if there should be some, their driver has not published, or -f lacks the slices."
     elif len(machines) == 1:
         yield "With one node, what is unique is guessed from names and values. Name more nodes to compare."
-    if wishes.price is None:
+    if options.price is None:
         yield f"Nodes do not tell their price: correct the {USUAL_PRICE} in each offering, or use --price."
     if not all(one.labels.get(ZONE_LABEL) for one in machines):
         yield f'A node without a zone is offered in the zone "{NO_ZONE}".'

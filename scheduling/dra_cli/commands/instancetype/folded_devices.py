@@ -35,7 +35,7 @@ def folded_devices(
     bound: Mapping[str, Sequence[Sequence[DriverItem]]],
 ) -> InstanceDevices:
     """Return the devices in few groups; `bound` has by attribute the sets of devices that agree on it."""
-    runs = _runs(list(devices), lambda keys: _alike([devices[key] for key in keys]))
+    runs = _runs(list(devices), lambda keys: _groupable([devices[key] for key in keys]))
     drivers = {key.driver for key in devices}
     sets = _runs(
         [key for key in counter_sets if key.driver in drivers],
@@ -53,15 +53,15 @@ def folded_devices(
     )
 
 
-def _runs(keys: Sequence[DriverItem], alike: Callable[[Sequence[DriverItem]], int]) -> list[_Run]:
-    """Return runs that hold each key once, in the order of the keys. `alike` says how many may begin a group."""
+def _runs(keys: Sequence[DriverItem], groupable: Callable[[Sequence[DriverItem]], int]) -> list[_Run]:
+    """Return runs that hold each key once, in the order of the keys. `groupable` says how many may begin a group."""
     order = {key: number for number, key in enumerate(keys)}
     possible = []
     for key in keys:
         for pattern in _patterns(key.name):
             numbered = (DriverItem(key.driver, at_index(pattern, index)) for index in range(LARGEST_GROUP))
             members = list(takewhile(order.__contains__, numbered))
-            possible.append(_Run(key.driver, pattern, members[: alike(members)]))
+            possible.append(_Run(key.driver, pattern, members[: groupable(members)]))
     left, runs = set(keys), []
     for run in sorted(possible, key=lambda one: -len(one.members)):
         members = list(takewhile(left.__contains__, run.members))
@@ -94,7 +94,7 @@ def _leading(values: Sequence[object]) -> int:
     return _true_at_first([one == values[0] for one in values])
 
 
-def _alike(devices: Sequence[Device]) -> int:
+def _groupable(devices: Sequence[Device]) -> int:
     """Return how many of the first devices differ only in what a group can give each of them."""
     count = _leading([(one.attributes.keys(), _shape(one)) for one in devices])
     drawn = zip(*(one.consumes_counters for one in devices[:count]), strict=True)

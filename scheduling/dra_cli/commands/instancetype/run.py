@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from dra_cli.commands.command import DONE
-from dra_cli.commands.instancetype.derived_type import TypeWishes, derived_type
+from dra_cli.commands.instancetype.derived_type import TypeOptions, derived_type
 from dra_cli.manifests.crd_schema import refused_by_schema
 from dra_cli.reports.running_machines import MOST_NAMED, RunningMachine, type_differences
 from dra_cli.sources.snapshots import Snapshot, snapshots
@@ -41,8 +41,8 @@ def run_from_node(arguments: argparse.Namespace) -> int:
     _refuse(tuple(_unsettled(machines, snapshot.source)) or tuple(_unequal(machines, snapshot.source)))
     names = [one.name for one in machines]
     csi_nodes = [one for one in snapshot.of(CSINode) if one.metadata.name in names]
-    wishes = TypeWishes(arguments.type_name or "", arguments.price, arguments.labels)
-    made, notes = derived_type(machines, csi_nodes, wishes)
+    options = TypeOptions(arguments.type_name or "", arguments.price, arguments.labels)
+    made, notes = derived_type(machines, csi_nodes, options)
     _refuse(tuple(_faults(made, snapshot)))
     notes = (f"From {'nodes' if names[1:] else 'node'} {in_short(names, MOST_NAMED)}.", *notes)
     if arguments.output == "json":

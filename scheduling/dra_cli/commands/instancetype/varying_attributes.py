@@ -20,7 +20,7 @@ IDENTIFIER = re.compile(
 def varying_attributes(machines: Sequence[RunningMachine]) -> dict[str, list[list[DriverItem]]]:
     """Return, by the full name of each such attribute, the sets of two or more devices that agree on every machine.
 
-    An attribute varies where any device has it differently on two machines. Of one machine, names and values tell.
+    An attribute varies where any device has it differently on two machines. Of one machine, names and values decide.
     """
     holders: dict[str, dict[DriverItem, None]] = {}
     for machine in machines:
@@ -47,8 +47,8 @@ def _is_identity(name: str, machine: RunningMachine, keys: Sequence[DriverItem])
 
 
 def _agreeing(rows: dict[DriverItem, tuple[frozenset[AttributeKey], ...]]) -> Iterator[list[DriverItem]]:
-    alike: dict[tuple[frozenset[AttributeKey], ...], list[DriverItem]] = {}
+    equal: dict[tuple[frozenset[AttributeKey], ...], list[DriverItem]] = {}
     for key, row in rows.items():
         if all(row):
-            alike.setdefault(row, []).append(key)
-    return (keys for keys in alike.values() if keys[1:])
+            equal.setdefault(row, []).append(key)
+    return (keys for keys in equal.values() if keys[1:])

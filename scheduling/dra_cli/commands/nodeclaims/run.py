@@ -14,10 +14,9 @@ from dra_cli.reports.nodeclaim_progress import (
 from dra_cli.reports.nominated_pods import Fate, fate_in_plain_values, fate_of, fate_rows
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
+from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table, paragraph
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import in_short
-from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, REGISTERED
@@ -27,7 +26,7 @@ MOST_PODS = 3
 
 
 def run_nodeclaims(arguments: argparse.Namespace) -> int:
-    """List NodeClaims, or tell all about one. Raises `UnusableInputError`."""
+    """List NodeClaims, or describe one. Raises `UnusableInputError`."""
     return run_listing(arguments, _listing)
 
 
@@ -40,20 +39,13 @@ def _listing(snapshot: Snapshot) -> Listing:
             if concerns(claim, arguments.namespace) and arguments.selector.matches(claim.metadata.labels)
         }
         return Listing(msgspec.to_builtins(found), lambda names: [_table([found[name] for name in names])])
-    claim = _called(bare_name(arguments.name, "NodeClaim"), cluster)
+    name, claims = bare_name(arguments.name, "NodeClaim"), cluster.inventory.claims
+    if (claim := claims.get(name)) is None:
+        raise not_found("nodeclaims", f"NodeClaim {name}", "a NodeClaim that is there", sorted(claims), len(claims))
     one = progress_of(snapshot, claim)
     fates = tuple(fate_of(cluster, claim, nominee, snapshot.now) for nominee in nominees_of(claim))
     plain = {**msgspec.to_builtins(one), "fits": [fate_in_plain_values(claim, fate) for fate in fates]}
     return Listing({one.node_claim: plain}, lambda _: _one_blocks(claim, one, fates), is_single=True)
-
-
-def _called(name: str, cluster: Cluster) -> NodeClaim:
-    claim = cluster.inventory.claims.get(name)
-    if claim is None:
-        names = ", ".join(sorted(cluster.inventory.claims)) or "there is none"
-        problem = InputProblem("nodeclaims", f"NodeClaim {name}", "-", f"expected a NodeClaim that is there: {names}")
-        raise UnusableInputError(problem)
-    return claim
 
 
 def _table(found: Sequence[NodeClaimProgress]) -> Table:
@@ -71,8 +63,8 @@ def _row(one: NodeClaimProgress) -> tuple[str, ...]:
 
 def _waits(one: NodeClaimProgress) -> str:
     # Before the node is registered no driver can have published.
-    is_told = one.phase == REGISTERED and len(one.missing_drivers) > 1
-    missing = f" (missing drivers: {', '.join(one.missing_drivers)})" if is_told else ""
+    is_shown = one.phase == REGISTERED and len(one.missing_drivers) > 1
+    missing = f" (missing drivers: {', '.join(one.missing_drivers)})" if is_shown else ""
     # Most nodes may be consolidated most of the time.
     notable = [text for text in one.disruption if text != CONSOLIDATABLE][:1]
     return "; ".join(filter(None, ("; ".join(one.waits_for) + missing, *notable)))

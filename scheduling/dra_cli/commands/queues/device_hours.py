@@ -10,9 +10,9 @@ from dra_cli.reports.device_usage import recorded_usage, summed_hours
 from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.csv_writing import write_csv
 from dra_cli.terminal.kind_words import bare_name
+from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.reasons import in_short
+from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.crds.queues import Queue
 
@@ -75,8 +75,7 @@ def _queue_filter(snapshot: Snapshot, status: DeviceUsageStatus) -> Callable[[st
     top, tree = arguments.name and bare_name(arguments.name, "Queue"), snapshot.cluster.queues
     known = {*tree.objects, *(one.queue for one in status.entries)}
     if top and top not in known:
-        message = f"expected a Queue that exists or has device hours: {in_short(sorted(known), 10) or 'there is none'}"
-        raise UnusableInputError(InputProblem("queues", f"Queue {top}", "-", message))
+        raise not_found("queues", f"Queue {top}", "a Queue that exists or has device hours", sorted(known), 10)
     labelled = {name for name, one in tree.objects.items() if arguments.selector.matches(one.metadata.labels)}
     return lambda queue: (
         (not top or top in tree.attached.get(queue, (queue,))) and (not arguments.selector.terms or queue in labelled)

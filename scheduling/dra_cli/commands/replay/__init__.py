@@ -1,1 +1,1 @@
-"""`dra replay`: plays a recording of the operator again."""
+"""`dra replay`: plays a recording of the operator again. Tables of jobs are in `simulate/job_replay`."""

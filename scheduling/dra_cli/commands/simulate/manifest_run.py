@@ -1,4 +1,4 @@
-"""`dra simulate`: from its flags to the simulation, and what of that is written where."""
+"""`dra simulate` without `--jobs`: schedules the pods of the manifests, and prints the result."""
 
 import argparse
 import sys

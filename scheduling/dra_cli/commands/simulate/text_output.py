@@ -1,4 +1,4 @@
-"""Simulations and stories as tables for people."""
+"""A simulation as tables for people."""
 
 from collections import defaultdict
 

@@ -33,7 +33,7 @@ class _Gpu(NamedTuple):
 
 
 class GpuFailures:
-    """Raises `UnusableInputError` if GPUs are to fail although the scheduler would ignore their taints."""
+    """The failures of a replay. Raises `UnusableInputError` if the scheduler would ignore their taints."""
 
     def __init__(self, api: SimulatedApi, jobs: PlayedJobs, supply: GpuSupply, options: ReplayOptions) -> None:
         self._api, self._jobs, self._supply, self._options = api, jobs, supply, options

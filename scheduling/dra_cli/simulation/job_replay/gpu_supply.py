@@ -26,7 +26,7 @@ class GpuSupply:
         )
 
     def capacity(self) -> Capacity:
-        """Return the capacity of all nodes. Whoever keeps it has to touch the nodes that change."""
+        """Return the capacity of all nodes. A caller that keeps it has to touch the nodes that change."""
         return Capacity(self.measure, self._cluster.nodes, self._cluster.pools, self._cluster.classes)
 
     def on_node(self, state: NodeState) -> int:

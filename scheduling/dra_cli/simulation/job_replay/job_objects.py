@@ -51,7 +51,7 @@ def around_names(text: str, index: int) -> tuple[str, ...]:
 
 
 class JobObjects:
-    """Makes the objects of jobs, at the time of the API."""
+    """A factory for the objects of jobs, at the time of the API."""
 
     def __init__(self, api: SimulatedApi, shapes: JobShapes) -> None:
         self._api, self._shapes = api, shapes

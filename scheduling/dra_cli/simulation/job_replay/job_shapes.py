@@ -34,7 +34,7 @@ class PodSize(NamedTuple):
 
 
 class JobShapes:
-    """Raises `UnusableInputError` for rows that name what the cluster does not have. `file` is that of the table."""
+    """The queue, class and pods of each row of `file`. Raises `UnusableInputError` for what the cluster lacks."""
 
     def __init__(self, cluster: Cluster, rows: Sequence[JobRow], options: ReplayOptions, file: str) -> None:
         self._cluster, self._options, self._file = cluster, options, file

@@ -13,7 +13,7 @@ class ReplayOptions(msgspec.Struct, frozen=True, kw_only=True):
     checkpoint_seconds: float = 3_600.0
     """A job saves its work at this interval from its start; 0 is never."""
     annotates_checkpoints: bool = False
-    """Whether jobs tell the scheduler of their checkpoints."""
+    """Whether jobs report their checkpoints to the scheduler."""
     launch_seconds: float = 180.0
     disruption_seconds: float = FOR_JOBS.disruption_interval_seconds
     """How often nodes to remove are looked for, where the settings do not say it."""

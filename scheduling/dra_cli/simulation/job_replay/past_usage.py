@@ -13,7 +13,7 @@ LEAST_SECONDS = 600.0
 
 
 class PastUsage:
-    """Does nothing in a cluster without a QueueUsage. One that is there starts empty: its past is not the table's."""
+    """The writer of the QueueUsage, if the cluster has one. It starts empty: its past is not the table's."""
 
     def __init__(self, api: SimulatedApi) -> None:
         self._api, self._meter, self._due = api, UsageMeter(api.time), inf

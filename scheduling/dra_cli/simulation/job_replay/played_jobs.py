@@ -24,7 +24,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.state.assignments import Assignment
 
-IN_VAIN_SECONDS = 600.0
+WASTED_SECONDS = 600.0
 MOST_EVICTIONS = 100
 """A job is given up after so many stops in a row without a new checkpoint, so that every replay ends."""
 
@@ -71,7 +71,7 @@ class _Job:
     evictions: int = 0
     fruitless: int = 0
     won: list[int] = field(default_factory=list)
-    """The evictions for it that may yet turn out to be in vain."""
+    """The evictions for it that may yet turn out to be wasted."""
 
 
 class PlayedJobs:
@@ -134,10 +134,10 @@ class PlayedJobs:
             self._arrived += 1
 
     def give_up(self) -> None:
-        """Record the jobs that still wait as unfinished, each with what the scheduler said last."""
+        """Record the jobs that still wait as unfinished, each with what the scheduler last reported."""
         for job in list(self._live.values()):
-            said = (self._played.outcomes.get(key) for key in job.pods)
-            messages = (one.message for one in said if one is not None and not isinstance(one, Assignment))
+            outcomes = (self._played.outcomes.get(key) for key in job.pods)
+            messages = (one.message for one in outcomes if one is not None and not isinstance(one, Assignment))
             self._record(job, None, *around_names(" ".join(next(messages, "it never had a turn").split()), job.index))
 
     def owns(self, pod: Pod) -> bool:
@@ -155,7 +155,7 @@ class PlayedJobs:
         self._end_outage(job)
         job.wait += now - job.since
         job.is_running, job.since, job.start = True, now, now if job.start is None else job.start
-        self._in_vain(job, lambda one: now - self.start - one.time > IN_VAIN_SECONDS)
+        self._mark_wasted(job, lambda one: now - self.start - one.time > WASTED_SECONDS)
         self._at(now + job.left, job, self._finish)
         self._plan_checkpoint(job)
 
@@ -168,8 +168,8 @@ class PlayedJobs:
             return
         was_running = job.is_running
         ran, lost = self._stop(job)
-        if was_running and ran <= IN_VAIN_SECONDS:
-            self._in_vain(job, lambda _: True)
+        if was_running and ran <= WASTED_SECONDS:
+            self._mark_wasted(job, lambda _: True)
         job.won.clear()
         winner = None if eviction.preemptor is None else self._by_pod.get(eviction.preemptor)
         if winner is not None:
@@ -318,7 +318,7 @@ class PlayedJobs:
 
     def _record(self, job: _Job, end: float | None, *cause: str) -> None:
         if end is None:
-            self._in_vain(job, lambda _: True)
+            self._mark_wasted(job, lambda _: True)
         del self._live[job.index]
         self.outcomes[job.index] = JobOutcome(
             row=job.row,
@@ -334,10 +334,10 @@ class PlayedJobs:
             cause=cause,
         )
 
-    def _in_vain(self, job: _Job, is_so: Callable[[JobEviction], bool]) -> None:
+    def _mark_wasted(self, job: _Job, is_so: Callable[[JobEviction], bool]) -> None:
         for number in job.won:
             if is_so(self.evictions[number]):
-                self.evictions[number] = replace(self.evictions[number], is_in_vain=True)
+                self.evictions[number] = replace(self.evictions[number], is_wasted=True)
 
     def _set_waiting(self, job: _Job, step: int) -> None:
         if (step > 0) == (job.index in self.waiting):

@@ -32,12 +32,12 @@ from dra_scheduling.wire import KubernetesObject
 
 FIRST_DAY = seconds_of("2001-01-01T00:00:00Z")
 """Where a table without dates begins, unless the objects are younger."""
-PATIENCE_SECONDS = 7_200.0
+STALL_SECONDS = 7_200.0
 """The replay ends when jobs have waited so long in a cluster where none runs and none is to come."""
 
 
 class TimedScheduler(Scheduler):
-    """Adds up the CPU time inside `observe` and `decide`."""
+    """A scheduler that adds up the CPU time inside `observe` and `decide`."""
 
     cpu_seconds = 0.0
     calls = 0
@@ -53,11 +53,8 @@ class TimedScheduler(Scheduler):
         """Return what is to be written next."""
         began, self._is_deciding = process_time(), True
         decisions = super().decide(now, steps)
-        self.cpu_seconds, self.calls, self._is_deciding = (
-            self.cpu_seconds + process_time() - began,
-            self.calls + 1,
-            False,
-        )
+        self.cpu_seconds += process_time() - began
+        self.calls, self._is_deciding = self.calls + 1, False
         return decisions
 
 
@@ -92,8 +89,8 @@ class JobReplay:
         self._meter = UseMeter(self.api, self._jobs, supply, options)
         self._failures = GpuFailures(self.api, self._jobs, supply, options)
         self._usage = PastUsage(self.api)
-        self._patience = PATIENCE_SECONDS + 2 * options.launch_seconds
-        self._patience += options.mend_seconds if options.failure_rate else 0.0
+        self._longest_stall = STALL_SECONDS + 2 * options.launch_seconds
+        self._longest_stall += options.mend_seconds if options.failure_rate else 0.0
 
     def _scheduler_of(self, settings: SchedulerSettings, reporter: CycleReporter) -> Scheduler:
         self.scheduler = TimedScheduler(settings, reporter=reporter)
@@ -121,7 +118,7 @@ class JobReplay:
             nodes.advance()
             failures.advance()
             self._usage.advance()
-            following = min(played.turn()[0], jobs.next_time(), nodes.next_time(), failures.next_time())
+            following = min(played.advance()[0], jobs.next_time(), nodes.next_time(), failures.next_time())
             if following <= self.time:
                 continue
             played.choices.clear()
@@ -134,7 +131,7 @@ class JobReplay:
             self.api.time = min(following, self._usage.next_time()) if jobs.waiting else following
 
     def _is_over(self, following: float) -> bool:
-        return not self._jobs.waiting or following > self._jobs.changed + self._patience
+        return not self._jobs.waiting or following > self._jobs.changed + self._longest_stall
 
     def _result(self) -> ReplayResult:
         jobs, rows = self._jobs, self.rows

@@ -6,6 +6,7 @@ from math import ceil, inf
 import msgspec
 
 from dra_cli.simulation.job_tables.rows import JobRow
+from dra_deprecated.old_members import OldAttribute, OldKeywords
 
 SIZES = (("no GPU", 0), ("1 to 4", 4), ("5 to 8", 8), ("9 to 31", 31), ("32 and more", inf))
 """The name of each class of jobs, and the most GPUs in it."""
@@ -35,8 +36,8 @@ class JobOutcome(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return self.row.gpus
 
 
-class JobEviction(msgspec.Struct, frozen=True, kw_only=True, gc=False):
-    """A job was stopped. `job` and `winner` are places in `ReplayResult.jobs`."""
+class JobEviction(msgspec.Struct, metaclass=OldKeywords, frozen=True, kw_only=True, gc=False):
+    """The eviction of a job. `job` and `winner` are places in `ReplayResult.jobs`."""
 
     time: float
     job: int
@@ -47,12 +48,13 @@ class JobEviction(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """The work since its last checkpoint."""
     interrupted: float
     """The work since its last start, which is lost without checkpoints."""
-    is_in_vain: bool = False
+    is_wasted: bool = False
     """Whether the winner did not start within ten minutes, or was itself evicted within ten minutes of its start."""
+    is_in_vain = OldAttribute("is_wasted")
 
 
 class GpuFailure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
-    """A GPU failed. `job` is the place in `ReplayResult.jobs` of the job that this stopped, if it stopped one."""
+    """The failure of a GPU. `job` is the index in `ReplayResult.jobs` of the job that it stopped, if any."""
 
     time: float
     device: str

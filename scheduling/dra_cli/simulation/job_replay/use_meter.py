@@ -37,7 +37,7 @@ class _Sample(NamedTuple):
 
 
 class UseMeter:
-    """Keeps one sample for each moment at which a figure changes. Times are from the first arrival."""
+    """The figures of a replay, sampled whenever one changes. Times are from the first arrival."""
 
     def __init__(self, api: SimulatedApi, jobs: PlayedJobs, supply: GpuSupply, options: ReplayOptions) -> None:
         self._api, self._cluster, self._jobs, self._supply, self._options = api, api.cluster, jobs, supply, options

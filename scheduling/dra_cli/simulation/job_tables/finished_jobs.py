@@ -7,8 +7,7 @@ import msgspec
 
 from dra_cli.manifests.input_limits import MOST_JOBS
 from dra_cli.manifests.load import EXPECTED_TIME, Loaded
-from dra_cli.simulation.job_tables.row_limits import MOST_PROBLEMS, broken_limit
-from dra_cli.simulation.job_tables.rows import JobRow, JobTable
+from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobRow, JobTable, broken_limit
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.pod_requests import pod_requests

@@ -12,8 +12,7 @@ from dra_cli.manifests.load import load, load_text
 from dra_cli.manifests.syntax_errors import BrokenTextError
 from dra_cli.simulation.job_tables.finished_jobs import finished_jobs
 from dra_cli.simulation.job_tables.number_cells import DECIMALS
-from dra_cli.simulation.job_tables.row_limits import DAY
-from dra_cli.simulation.job_tables.rows import JobTable
+from dra_cli.simulation.job_tables.rows import DAY, JobTable
 from dra_cli.simulation.job_tables.sheet import JobSheet
 from dra_cli.simulation.job_tables.sheet_jobs import sheet_jobs
 from dra_cli.terminal.problems import InputProblem, UnusableInputError

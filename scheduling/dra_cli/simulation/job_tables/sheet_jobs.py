@@ -10,8 +10,7 @@ from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobFi
 from dra_cli.simulation.job_tables.date_cells import DateReader, is_date
 from dra_cli.simulation.job_tables.duration_cells import seconds_in
 from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
-from dra_cli.simulation.job_tables.row_limits import MOST_PROBLEMS, broken_limit
-from dra_cli.simulation.job_tables.rows import JobRow, JobTable
+from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobRow, JobTable, broken_limit
 from dra_cli.simulation.job_tables.sheet import JobSheet, SheetRow
 from dra_cli.simulation.job_tables.slurm_tres import TresAmounts, tres_amounts
 from dra_cli.terminal.output import counted

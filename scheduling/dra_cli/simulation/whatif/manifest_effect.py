@@ -35,7 +35,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated
 
 MOST_TRIES = 50_000
-"""Waiting pods times nodes. Above this, playing the line takes many times as long as the manifest alone."""
+"""Waiting pods times nodes. Above this, scheduling them takes many times as long as the manifest alone."""
 SHOWN = 5
 
 
@@ -55,7 +55,7 @@ def answers(question: WhatIfQuestion, loaded: Loaded) -> Iterator[WhatIfAnswer]:
             waiting.append(pod)
     if own and waiting:
         yield _Played(world, own, waiting).answer(WhatIfDepth.AHEAD, len(waiting))
-        if len(waiting) * len(world.of(Node)) > MOST_TRIES and not question.plays_line:
+        if len(waiting) * len(world.of(Node)) > MOST_TRIES and not question.schedules_waiting:
             return
     played = _Played(world, own)
     if not waiting and not played.simulation.evictions:

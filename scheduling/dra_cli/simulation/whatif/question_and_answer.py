@@ -7,6 +7,7 @@ import msgspec
 
 from dra_cli.terminal.output import Table
 from dra_cli.terminal.problems import InputProblem
+from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_scheduling.model.ids import ObjectKey
 
 PASTED = "manifest"
@@ -15,17 +16,18 @@ OUT_OF_MEMORY = 3
 """The exit code of a child process that has reached its limit."""
 
 
-class WhatIfQuestion(msgspec.Struct, frozen=True, kw_only=True):
+class WhatIfQuestion(msgspec.Struct, metaclass=OldKeywords, frozen=True, kw_only=True):
     """A manifest for a `namespace` at a time. `arguments` are the flags that stand for the scheduler's settings.
 
-    With `plays_line` the jobs that wait already get their turns even in a large cluster.
+    With `schedules_waiting` the jobs that wait already are scheduled even in a large cluster.
     """
 
     text: str
     namespace: str
     now: str
     arguments: argparse.Namespace
-    plays_line: bool = False
+    schedules_waiting: bool = False
+    plays_line = OldAttribute("schedules_waiting")
 
 
 class PodProspect(Enum):
@@ -44,9 +46,9 @@ class WhatIfDepth(Enum):
     """How much has been played."""
 
     AHEAD = "ahead"
-    """The pasted pods had their turns, and the jobs that wait already had none."""
+    """The pasted pods were scheduled ahead of the jobs that wait already, which were skipped."""
     IN_LINE = "in-line"
-    """All had their turns, as in `dra simulate`."""
+    """All were scheduled in queue order, as in `dra simulate`."""
     COMPARED = "compared"
     """It is also known what changes for the other jobs."""
 

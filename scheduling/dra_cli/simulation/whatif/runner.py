@@ -13,11 +13,12 @@ from typing import IO
 import msgspec
 
 from dra_cli.simulation.whatif.question_and_answer import OUT_OF_MEMORY, WhatIfAnswer, WhatIfQuestion
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.wire import KubernetesObject, write
 
 WORKER = (sys.executable, "-P", "-m", "dra_cli.simulation.whatif.worker")
 LEAST_SECONDS, OBJECTS_A_SECOND = 30, 500
-PATIENCE = 10.0
+WAIT_SECONDS = 10.0
 """A newer question waits so many seconds, and then stops the running one, whose asker has mostly left."""
 MOST_ASKERS = 4
 CHUNK, PAUSE = 100, 0.002
@@ -33,12 +34,13 @@ def budget_for(objects: int) -> int:
 
 
 class WhatIfRunner:
-    """Answers the questions of any thread. `command` starts the child process."""
+    """The runner of what-ifs, for any thread. `command` starts the child process."""
 
-    def __init__(self, command: Sequence[str] = WORKER, patience: float = PATIENCE) -> None:
-        self._command, self._patience = command, patience
+    @old_arguments(patience="wait_seconds")
+    def __init__(self, command: Sequence[str] = WORKER, wait_seconds: float = WAIT_SECONDS) -> None:
+        self._command, self._wait_seconds = command, wait_seconds
         self._askers = threading.Semaphore(MOST_ASKERS)
-        self._turn = threading.Lock()
+        self._slot = threading.Lock()
         self._running: _Child | None = None
 
     def answer(self, question: WhatIfQuestion, objects: Sequence[KubernetesObject], seconds: float) -> WhatIfAnswer:
@@ -47,7 +49,7 @@ class WhatIfRunner:
             return WhatIfAnswer(failure=BUSY)
         try:
             running = self._running
-            while not self._turn.acquire(timeout=self._patience):
+            while not self._slot.acquire(timeout=self._wait_seconds):
                 # One that has begun in the meantime gets its time, too.
                 if running is not None and running is self._running:
                     running.stop(REPLACED)
@@ -59,7 +61,7 @@ class WhatIfRunner:
                 return WhatIfAnswer(failure=f"The process for the simulation could not be started: {error.strerror}.")
             finally:
                 self._running = None
-                self._turn.release()
+                self._slot.release()
         finally:
             self._askers.release()
 

@@ -1,7 +1,7 @@
 """The devices of an input, asked by selectors."""
 
 from dra_builders.values import device, resource_slice
-from dra_cli.commands.check.offer import Failures, OfferedDevices
+from dra_cli.commands.check.offered_devices import Failures, OfferedDevices
 from kube_cel import compile_selector
 
 SLICES = [resource_slice(f"s{i}", [device("gpu", attributes={"numa": i})], node=f"n{i}") for i in range(3)]

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from dra_builders.running_nodes import GPUS, NICS, ROOT, running_node
 from dra_cases.command import as_list, dra
-from dra_cli.commands.instancetype.derived_type import TypeWishes, derived_type
+from dra_cli.commands.instancetype.derived_type import TypeOptions, derived_type
 from dra_cli.commands.instancetype.folded_devices import folded_devices
 from dra_cli.reports.running_machines import DriverItem, RunningMachine
 from dra_operating.supply import node_pool
@@ -79,7 +79,7 @@ def type_of(nodes):
     slices, values = NodeSlices(), [[read(one) for one in objects] for objects in nodes]
     for one in (one for objects in values for one in objects if isinstance(one, ResourceSlice)):
         slices.apply(one)
-    return write(derived_type([RunningMachine(objects[0], slices) for objects in values], (), TypeWishes()).value)
+    return write(derived_type([RunningMachine(objects[0], slices) for objects in values], (), TypeOptions()).value)
 
 
 def is_served(objects, *flags):

@@ -91,11 +91,11 @@ def test_an_evicted_gang_goes_on_from_its_last_checkpoint(replay, checkpoint, lo
     )
 
 
-@pytest.mark.parametrize(("third", "in_vain"), [(1300, [True, False]), (2000, [False, False])])
-def test_an_eviction_is_in_vain_if_its_winner_is_evicted_at_once(replay, third, in_vain):
+@pytest.mark.parametrize(("third", "wasted"), [(1300, [True, False]), (2000, [False, False])])
+def test_an_eviction_is_wasted_if_its_winner_is_evicted_at_once(replay, third, wasted):
     jobs = table("a,0,9000,8,0", "b,1000,3000,8,10", f"c,{third},60,8,20", more="priority")
 
-    assert [one["inVain"] for one in replay(jobs, nodes(1))["evictions"]] == in_vain
+    assert [one["inVain"] for one in replay(jobs, nodes(1))["evictions"]] == wasted
 
 
 @pytest.mark.parametrize(("flags", "victim"), [((), 1), (("--annotate-checkpoints",), 0)])

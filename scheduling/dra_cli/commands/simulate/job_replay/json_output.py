@@ -88,7 +88,7 @@ def _eviction(one: JobEviction) -> Json:
         "gpus": one.gpus,
         "lostGPUHours": _rounded(one.lost / HOUR),
         "interruptedGPUHours": _rounded(one.interrupted / HOUR),
-        "inVain": one.is_in_vain,
+        "inVain": one.is_wasted,
     }
 
 

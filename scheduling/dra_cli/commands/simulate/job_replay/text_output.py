@@ -40,7 +40,7 @@ def span_text(seconds: float) -> str:
 def _figures(result: ReplayResult) -> Iterator[tuple[str, str]]:
     """Yield each figure by name. One that is empty in all runs is not shown."""
     gpus, nodes, waits, jobs = result.gpus, result.nodes, result.waits, result.jobs
-    timed_out, in_vain = sum(one.is_timed_out for one in jobs), sum(one.is_in_vain for one in result.evictions)
+    timed_out, wasted = sum(one.is_timed_out for one in jobs), sum(one.is_wasted for one in result.evictions)
     changes = nodes.launched or nodes.removed
     yield "jobs finished", f"{waits.jobs:,} of {len(jobs):,}"
     yield "ended by their time limit", f"{timed_out:,}" if timed_out else ""
@@ -53,7 +53,7 @@ def _figures(result: ReplayResult) -> Iterator[tuple[str, str]]:
     yield "stranded GPU hours", _hours(gpus.stranded, gpus.present)
     yield "mean wait", span_text(waits.mean)
     yield "longest wait", span_text(waits.longest)
-    yield "evictions", f"{len(result.evictions):,}" + (f" ({in_vain:,} in vain)" if result.evictions else "")
+    yield "evictions", f"{len(result.evictions):,}" + (f" ({wasted:,} in vain)" if result.evictions else "")
     yield "lost GPU hours", _hours(result.lost, result.work)
     yield "interrupted GPU hours", _hours(result.interrupted, result.work)
     yield from ((name, text if result.failures else "") for name, text in _failure_figures(result))

@@ -10,8 +10,8 @@ from typing import Self
 import msgspec
 
 from dra_cli.commands.check.findings import Remarks, error, warning
+from dra_cli.commands.check.nodepools import NodeSupply, PoolTypes
 from dra_cli.commands.check.pods import CONTAINERS
-from dra_cli.commands.check.supply import Supply, Types
 from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.emulation.loaded_manifests import World
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
@@ -77,7 +77,7 @@ class Fitting:
 
     __slots__ = ("_devices", "_features", "_knows_devices", "_nodes", "_served", "_supply")
 
-    def __init__(self, world: World, index: ClassIndex, features: Features, supply: Supply) -> None:
+    def __init__(self, world: World, index: ClassIndex, features: Features, supply: NodeSupply) -> None:
         self._features = features
         self._devices = ClaimDevices(PoolIndex(features), Ledger(), index)
         slices = world.of(ResourceSlice)
@@ -125,7 +125,7 @@ class Fitting:
         checks = pod_class.resource_checks if self._knows_devices else pod_class.room_checks
         return _proven_refusal(checks, NodeHost(pod_class, self._devices, SearchBudget()).visit(state))
 
-    def _on_types(self, pod_class: PodClass, types: Types) -> Refusal | None:
+    def _on_types(self, pod_class: PodClass, types: PoolTypes) -> Refusal | None:
         devices, cluster = self._devices, self._supply.cluster
         allocator = TemplateAllocator(
             Published(devices.pools, frozenset()), devices.ledger, cluster.inventory.bindings()
@@ -158,12 +158,12 @@ def _against(of_nodes: Iterable[Refusal | None], of_types: Iterable[tuple[str, R
         if refusal is None:
             return ""
         refusals.append(refusal)
-    said = []
+    of_pools = []
     for pool, refusal in of_types:
         if refusal is None:
             return ""
-        said.append((RefusalSource(NODE_POOL, pool) if pool else RefusalSource("instance types"), refusal))
-    nodes, types = fold(refusals), [one for refusal in merge(said) for one in fold([refusal])]
+        of_pools.append((RefusalSource(NODE_POOL, pool) if pool else RefusalSource("instance types"), refusal))
+    nodes, types = fold(refusals), [one for refusal in merge(of_pools) for one in fold([refusal])]
     texts = [one_line(nodes, len(refusals))] if refusals else []
     return without_repeated_hints("; ".join((*texts, *(one.message for one in types))), (*nodes, *types))
 

@@ -18,6 +18,7 @@ from dra_cli.sources.snapshots import time_now
 from dra_cli.ui.page_contract import PageError, PageRequest
 from dra_cli.ui.routes import ROUTES
 from dra_cli.ui.web_site import HtmlPage, PageNotice, WebSite
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.model.pods import Pod
 
 T = TypeVar("T")
@@ -31,8 +32,8 @@ class WorkRank(IntEnum):
     REFRESH = 1
 
 
-class SiteKeeper:
-    """Applies changes to a site and builds its pages, one at a time. Any thread may call it.
+class SiteThread:
+    """The thread that applies changes to a site and builds its pages, one at a time. Any thread may call it.
 
     `changed` is called after each change; `is_ready` says whether there is anything to show.
     """
@@ -62,7 +63,9 @@ class SiteKeeper:
         """Return once the snapshot has these changes; after the first ones, once the main pages are quick."""
         self._submit(partial(self._apply, changes), WorkRank.ASKED).result()
 
-    def tell(self, notices: Callable[[], Sequence[PageNotice]]) -> None:
+    tell = OldAttribute("show_notices")
+
+    def show_notices(self, notices: Callable[[], Sequence[PageNotice]]) -> None:
         """Put these notices above every page."""
         with self._lock:
             if (found := notices()) == self.site.notices:
@@ -129,5 +132,5 @@ def _settle(future: "Future[T]", work: Callable[[], T]) -> None:
     if future.set_running_or_notify_cancel():
         try:
             future.set_result(work())
-        except Exception as error:  # noqa: BLE001  raised again by whoever waits
+        except Exception as error:  # noqa: BLE001  raised again by the caller that waits
             future.set_exception(error)

@@ -40,7 +40,7 @@ def cluster_of_jobs(world: World, *also: type[KubernetesObject]) -> Cluster:
 
 
 class GroupChecks:
-    """What is missing from the input may exist in the cluster, so that is only a warning."""
+    """The checks of groups. An object that the input lacks may exist in the cluster, so that is only a warning."""
 
     def __init__(self, world: World) -> None:
         self._cluster = cluster_of_jobs(world)

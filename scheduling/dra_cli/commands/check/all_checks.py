@@ -1,26 +1,23 @@
-"""All checks over a world, each finding with its file and object."""
+"""All checks over the input, each finding with its file and object."""
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 
-from dra_cli.commands.check.classes import class_remarks
+from dra_cli.commands.check.device_classes import class_remarks, uncharged_remarks
+from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule_remarks
 from dra_cli.commands.check.empty_cluster import EmptyCluster
-from dra_cli.commands.check.faulty_devices import fault_remarks
 from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity
-from dra_cli.commands.check.fitting import Fitting
-from dra_cli.commands.check.group_objects import GroupChecks
+from dra_cli.commands.check.instance_type_drift import ProducedNodes
 from dra_cli.commands.check.job_metadata import metadata_remarks, priority_class_remarks
-from dra_cli.commands.check.offer import OfferedDevices
-from dra_cli.commands.check.pods import CONTAINERS, Surroundings, pod_remarks
-from dra_cli.commands.check.pools import pool_remarks
-from dra_cli.commands.check.produced_nodes import ProducedNodes
-from dra_cli.commands.check.queue_objects import QueueChecks
-from dra_cli.commands.check.requests import Input, claim_remarks
-from dra_cli.commands.check.slices import slice_remarks
-from dra_cli.commands.check.storage_objects import StorageChecks
-from dra_cli.commands.check.supply import Supply
-from dra_cli.commands.check.taintrules import devices_of, rule_remarks
+from dra_cli.commands.check.nodepools import NodeSupply
+from dra_cli.commands.check.offered_devices import OfferedDevices
+from dra_cli.commands.check.podgroups import GroupChecks
+from dra_cli.commands.check.pods import CONTAINERS, PodContext, pod_remarks
+from dra_cli.commands.check.queues import QueueChecks
+from dra_cli.commands.check.resource_claims import ClaimContext, claim_remarks
+from dra_cli.commands.check.resource_slices import pool_remarks, slice_remarks
+from dra_cli.commands.check.storage import StorageChecks
 from dra_cli.commands.check.topology_terms import TopologyChecks
-from dra_cli.commands.check.uncharged import uncharged_remarks
+from dra_cli.commands.check.unservable_claims import Fitting
 from dra_cli.emulation.loaded_manifests import ManifestSubject, World, subject_of
 from dra_cli.emulation.workload_controllers import Workload
 from dra_cli.manifests.api_validation.request_fields import claim_faults
@@ -90,14 +87,14 @@ class _Checks:
         for device_class in world.of(DeviceClass):
             self._index.apply(device_class)
         slices = world.of(ResourceSlice)
-        self._supply = Supply(world, features)
+        self._supply = NodeSupply(world, features)
         self._produced = ProducedNodes(world, features)
         promised = (resource_slice for _, one in sorted(self._supply.expanded.items()) for resource_slice in one.slices)
-        self._given = Input(self._index.classes, OfferedDevices((*slices, *promised), features))
+        self._given = ClaimContext(self._index.classes, OfferedDevices((*slices, *promised), features))
         self._fitting = Fitting(world, self._index, features, self._supply)
         self._of_pools = pool_remarks(slices, features)
         self._published = devices_of(slices)
-        self._around = Surroundings.of(world, self._index, self._supply.cluster.inventory.offers)
+        self._around = PodContext.of(world, self._index, self._supply.cluster.inventory.offers)
         self._replicas = _by_template(world.of(Pod))
         self._empty = EmptyCluster(world, features)
         self._unlisted = unlisted_classes(self._empty.cluster.charges.device_views(), self._index)

@@ -1,4 +1,4 @@
-"""Whole pools: slices that are missing, that disagree, that repeat names, or that draw from what is not there."""
+"""ResourceSlices: amounts that make no sense, and pools whose slices are missing, disagree or repeat names."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
@@ -7,13 +7,43 @@ from typing import NamedTuple
 from dra_cli.commands.check.findings import Remark, Remarks, error, warning
 from dra_scheduling.basics.features import PARTITIONABLE_DEVICES, Features
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
+from dra_scheduling.devices.consumable_capacity import portion
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import Device, ResourceSlice
+from kube_cel.quantity import Quantity
 
 Found = Mapping[str, tuple[Remark, ...]]
 
 
-class At(NamedTuple):
+def slice_remarks(value: ResourceSlice) -> Remarks:
+    """Yield what is wrong in one slice, whatever else its pool has."""
+    spec = value.spec
+    for number, defined in enumerate(spec.shared_counters):
+        for name, counter in defined.counters.items():
+            yield from _negative(counter.value, f'$.spec.sharedCounters[{number}].counters["{name}"].value')
+    for number, device in enumerate(spec.devices):
+        yield from _device_remarks(device, spec.driver, f"$.spec.devices[{number}]")
+
+
+def _device_remarks(device: Device, driver: str, path: str) -> Remarks:
+    for name, capacity in device.capacity.items():
+        here = f'{path}.capacity["{name}"]'
+        yield from _negative(capacity.value, f"{here}.value")
+        if capacity.request_policy is not None and capacity.request_policy.valid_range is not None:
+            yield from _negative(capacity.request_policy.valid_range.min, f"{here}.requestPolicy.validRange.min")
+    for number, consumption in enumerate(device.consumes_counters):
+        for name, counter in consumption.counters.items():
+            yield from _negative(counter.value, f'{path}.consumesCounters[{number}].counters["{name}"].value')
+    if device.allow_multiple_allocations and portion(device, driver, ()) is None:
+        yield error(f"{path}.capacity", "expected room for a request that names no amounts, and there is none")
+
+
+def _negative(value: Quantity, path: str) -> Remarks:
+    if value.nano < 0:
+        yield error(path, f"expected no negative amount, got {value}")
+
+
+class SliceRemark(NamedTuple):
     """A remark about the slice of that name."""
 
     name: str
@@ -36,14 +66,14 @@ def pool_remarks(slices: Iterable[ResourceSlice], features: Features) -> Found:
         shown = list(_emptiness(mates))
         if problem is not None:
             grade = warning if problem.reason == INCOMPLETE else error
-            whole = At(mates[0].metadata.name, grade("$.spec.pool", _closed(key, problem.text)))
+            whole = SliceRemark(mates[0].metadata.name, grade("$.spec.pool", _closed(key, problem.text)))
             shown = [*places, *shown] if (places := list(_places(mates, features))) else [whole]
         for at in shown:
             found[at.name].append(at.remark)
     return {name: tuple(remarks) for name, remarks in found.items()}
 
 
-def _places(mates: list[ResourceSlice], features: Features) -> Iterator[At]:
+def _places(mates: list[ResourceSlice], features: Features) -> Iterator[SliceRemark]:
     """Yield the fields to mend in a pool that the allocator refuses."""
     yield from _disagreements(mates)
     yield from _repetitions(mates)
@@ -51,17 +81,19 @@ def _places(mates: list[ResourceSlice], features: Features) -> Iterator[At]:
         yield from _undefined_counters(mates)
 
 
-def _disagreements(mates: list[ResourceSlice]) -> Iterator[At]:
+def _disagreements(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
     first, *others = mates
     wanted = first.spec.pool.resource_slice_count
     for other in others:
         count = other.spec.pool.resource_slice_count
         if count != wanted:
             problem = f"its slices disagree, {count} here and {wanted} in ResourceSlice {first.metadata.name}"
-            yield At(other.metadata.name, error("$.spec.pool.resourceSliceCount", _closed(_key(other), problem)))
+            yield SliceRemark(
+                other.metadata.name, error("$.spec.pool.resourceSliceCount", _closed(_key(other), problem))
+            )
 
 
-def _repetitions(mates: list[ResourceSlice]) -> Iterator[At]:
+def _repetitions(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
     devices: dict[str, str] = {}
     sets: dict[str, str] = {}
     for mate in mates:
@@ -74,10 +106,10 @@ def _repetitions(mates: list[ResourceSlice]) -> Iterator[At]:
                 home = seen.setdefault(item, name)
                 if home != name or item in items[:number]:
                     problem = f"it has two {what} called {item}, the first in ResourceSlice {home}"
-                    yield At(name, error(f"$.spec.{path}[{number}].name", _closed(_key(mate), problem)))
+                    yield SliceRemark(name, error(f"$.spec.{path}[{number}].name", _closed(_key(mate), problem)))
 
 
-def _undefined_counters(mates: list[ResourceSlice]) -> Iterator[At]:
+def _undefined_counters(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
     if len(mates) != mates[0].spec.pool.resource_slice_count:
         # The slice that defines them may not be there yet.
         return
@@ -85,7 +117,7 @@ def _undefined_counters(mates: list[ResourceSlice]) -> Iterator[At]:
     for mate in mates:
         for number, device in enumerate(mate.spec.devices):
             for remark in _undefined_in(device, defined, f"$.spec.devices[{number}].consumesCounters", _key(mate)):
-                yield At(mate.metadata.name, remark)
+                yield SliceRemark(mate.metadata.name, remark)
 
 
 def _undefined_in(device: Device, defined: Mapping[str, frozenset[str]], path: str, key: PoolKey) -> Remarks:
@@ -100,11 +132,11 @@ def _undefined_in(device: Device, defined: Mapping[str, frozenset[str]], path: s
             yield error(f'{here}.counters["{counter}"]', _closed(key, problem))
 
 
-def _emptiness(mates: list[ResourceSlice]) -> Iterator[At]:
+def _emptiness(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
     spec = mates[0].spec
     if not any(mate.spec.devices for mate in mates):
         message = f"pool {spec.driver}/{spec.pool.name} has no devices in its newest generation"
-        yield At(mates[0].metadata.name, warning("$.spec.devices", message))
+        yield SliceRemark(mates[0].metadata.name, warning("$.spec.devices", message))
 
 
 def _key(value: ResourceSlice) -> PoolKey:

@@ -120,8 +120,10 @@ def _of_device(key: DriverItem, promised: Device, there: Device, by_index: Mappi
         has = attributes.get(qualified(name, key.driver))
         if has != wanted:
             field = "attributesByIndex" if name in by_index else "attributes"
-            said = "without it" if has is None else f"with {attribute_text(has)} instead of {attribute_text(wanted)}"
-            yield f'{field}["{name}"]', f"has {key} {said}"
+            difference = (
+                "without it" if has is None else f"with {attribute_text(has)} instead of {attribute_text(wanted)}"
+            )
+            yield f'{field}["{name}"]', f"has {key} {difference}"
     capacity = {qualified(name, key.driver): one.value for name, one in there.capacity.items()}
     for name, one in promised.capacity.items():
         amount = capacity.get(qualified(name, key.driver), NOTHING)

@@ -1,4 +1,4 @@
-"""A live cluster for a program that runs for days: its watches never give up, and it tells what is amiss."""
+"""A live cluster for a program that runs for days: its watches never give up, and it reports what is wrong."""
 
 import queue
 import threading
@@ -21,15 +21,15 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import ApiKind
 from dra_scheduling.wire import KubernetesObject
 
-LOOK_SECONDS = 5.0
+PROBE_SECONDS = 5.0
 """So often a kind that is refused or not defined is asked for again, and the server whether it is there."""
 BUSY_TRIES = 5
 """So often a server may say "later" unnoticed, as it does while it fills its caches."""
 REFUSED_LOGIN = InputProblem("cluster", "kubeconfig", "-", "expected a login that the server accepts: Unauthorized")
 
 
-class EnduringCluster(LiveCluster):
-    """Follows a cluster through lost connections and expired logins; each watch goes on where it stopped.
+class ReconnectingCluster(LiveCluster):
+    """A cluster that is followed through lost connections and expired logins; each watch resumes where it stopped.
 
     `troubles` has the last error of each kind that is not watched now, and under None that of a server that is silent.
     `absent` has the kinds that the cluster does not define, with the namespace to list them in once it does.
@@ -45,7 +45,7 @@ class EnduringCluster(LiveCluster):
         self.unreadable: dict[tuple[ApiKind, ObjectKey], InputProblem] = {}
         self.noticed: Callable[[], None] = lambda: None
         self.closed = threading.Event()
-        self._turn = threading.Lock()
+        self._retry_lock = threading.Lock()
         self._is_down = False
 
     def close(self) -> None:
@@ -63,9 +63,9 @@ class EnduringCluster(LiveCluster):
 
     def listen(self) -> None:
         """Ask for a sign of life until `close`: on a line that has gone dead, a watch only seems quiet."""
-        while not self.closed.wait(LOOK_SECONDS):
+        while not self.closed.wait(PROBE_SECONDS):
             try:
-                status = self._send("GET", "/version", timeout=LOOK_SECONDS).status_code
+                status = self._send("GET", "/version", timeout=PROBE_SECONDS).status_code
             except UnusableInputError as error:
                 self.note(None, error)
             else:
@@ -107,7 +107,7 @@ class EnduringCluster(LiveCluster):
             except UnusableInputError as error:
                 # One broken watch is everyday life: a proxy or a balancer has ended it.
                 failures = (
-                    failures + 1 if listed.kind in self.troubles or time.monotonic() < began + LOOK_SECONDS else 1
+                    failures + 1 if listed.kind in self.troubles or time.monotonic() < began + PROBE_SECONDS else 1
                 )
                 is_busy = isinstance(error, ListRefusedError) and error.status == HTTPStatus.TOO_MANY_REQUESTS
                 if not is_busy or failures > BUSY_TRIES:
@@ -131,7 +131,7 @@ class EnduringCluster(LiveCluster):
     ) -> ListedCollection:
         """Wait a while, and return the collection of an absent kind if the server has it by then."""
         kind = listed.kind
-        if self.closed.wait(LOOK_SECONDS) or self._is_down or not self._is_defined(kind):
+        if self.closed.wait(PROBE_SECONDS) or self._is_down or not self._is_defined(kind):
             return listed
         try:
             ((listed, changes),) = self._widest(kind, self.absent[kind], partial=True)
@@ -146,7 +146,7 @@ class EnduringCluster(LiveCluster):
         try:
             answers = [self.request("GET", f"/apis/{version}")[1] for version in kind.api_versions]
         except UnusableInputError:
-            # The watches of the other kinds tell of it.
+            # The watches of the other kinds report it.
             return False
         resources = (one for answer in answers if isinstance(answer, dict) for one in answer.get("resources") or ())
         return any(one.get("name") == kind.plural for one in resources)
@@ -166,9 +166,9 @@ class EnduringCluster(LiveCluster):
             return 0.0
         self.note(listed.kind, error)
         if status not in {None, HTTPStatus.UNAUTHORIZED}:
-            return LOOK_SECONDS if status in {HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND} else PAUSE_SECONDS
+            return PROBE_SECONDS if status in {HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND} else PAUSE_SECONDS
         # All watches fail alike, and each try may run a login plugin: one tries a second, and all follow its success.
         self._is_down = True
-        with self._turn:
+        with self._retry_lock:
             self.closed.wait(PAUSE_SECONDS if self._is_down else 0.0)
         return 0.0

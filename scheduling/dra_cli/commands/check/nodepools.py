@@ -21,10 +21,10 @@ from dra_scheduling.provisioning.hosts.refusals import values_text
 from dra_scheduling.provisioning.nodepool_limits import Limits
 
 TEMPLATE = "$.spec.template.spec"
-MOST_TOLD = 3
+MOST_SHOWN = 3
 
 
-class Types(NamedTuple):
+class PoolTypes(NamedTuple):
     """The types that nodes of a NodePool may have; without a name it is no pool's."""
 
     pool: str
@@ -32,7 +32,7 @@ class Types(NamedTuple):
     table: MachineTable
 
 
-class Supply:
+class NodeSupply:
     """The NodePools, InstanceTypes and DaemonSets of an input, with its classes and no NodeClaim."""
 
     __slots__ = ("cluster", "expanded")
@@ -52,14 +52,14 @@ class Supply:
             if template is not None:
                 yield template
 
-    def tables(self) -> Iterator[Types]:
+    def tables(self) -> Iterator[PoolTypes]:
         """Yield the types that nodes may have, by NodePool; without any NodePool those of the input are one table."""
         inventory = self.cluster.inventory
         for template in self.templates():
-            yield Types(template.name, template.requirements, inventory.table(template))
+            yield PoolTypes(template.name, template.requirements, inventory.table(template))
         if not inventory.pools and self.expanded:
             machines = (machine_of(name, one, one.candidate) for name, one in sorted(self.expanded.items()))
-            yield Types("", Requirements.of_new_node(), MachineTable(machines))
+            yield PoolTypes("", Requirements.of_new_node(), MachineTable(machines))
 
     def type_remarks(self, value: InstanceType) -> Remarks:
         """Yield what is wrong or suspicious in an InstanceType."""
@@ -125,5 +125,5 @@ class Supply:
                 return
             else:
                 against.append(f"{template.name} takes none of its available offerings")
-        said = "; ".join(against[:MOST_TOLD]) or "none is of its node class"
-        yield warning("$.spec.requirements", f"no NodePool of the input can use it: {said}")
+        reasons = "; ".join(against[:MOST_SHOWN]) or "none is of its node class"
+        yield warning("$.spec.requirements", f"no NodePool of the input can use it: {reasons}")

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from dra_cli.commands.check.findings import Remarks, error, warning
-from dra_cli.commands.check.offer import Among, OfferedDevices, match_remarks, selected
+from dra_cli.commands.check.offered_devices import NamedSelection, OfferedDevices, match_remarks, selected
 from dra_cli.manifests.api_validation.request_fields import Wish, wishes
 from dra_scheduling.model.claims import (
     ALL_DEVICES,
@@ -16,41 +16,43 @@ from dra_scheduling.model.claims import (
 from dra_scheduling.model.slices import DeviceClass
 
 
-class Input(NamedTuple):
-    """What a claim is held against."""
+class ClaimContext(NamedTuple):
+    """The classes and devices of the input, against which a claim is checked."""
 
     classes: Mapping[str, DeviceClass]
     offer: OfferedDevices
 
 
-def claim_remarks(spec: ResourceClaimSpec, path: str, given: Input) -> Remarks:
+def claim_remarks(spec: ResourceClaimSpec, path: str, given: ClaimContext) -> Remarks:
     """Yield what is wrong or suspicious in the spec of a claim or template; `path` leads to the spec."""
     asked, here = spec.devices, f"{path}.devices"
-    for wish, place in wishes(asked, here):
-        yield from _wish_remarks(wish, place, given)
+    for request, place in wishes(asked, here):
+        yield from _request_remarks(request, place, given)
     yield from _count_remarks(asked, here)
 
 
-def _wish_remarks(wish: Wish, path: str, given: Input) -> Remarks:
-    device_class = given.classes.get(wish.device_class_name)
+def _request_remarks(request: Wish, path: str, given: ClaimContext) -> Remarks:
+    device_class = given.classes.get(request.device_class_name)
     if device_class is None:
-        wanted = f"expected a DeviceClass of the input, got {wish.device_class_name or 'none'}"
+        wanted = f"expected a DeviceClass of the input, got {request.device_class_name or 'none'}"
         # Applications rarely bring the classes along; where there are some, a missing one is most likely a typo.
         yield (error if given.classes else warning)(f"{path}.deviceClassName", wanted)
         return
     of_class = selected(device_class.spec.selectors, given.offer, given.offer.everything)
     if of_class is None:
         return
-    yield from match_remarks(wish.selectors, f"{path}.selectors", given.offer, Among(of_class, "of its class"))
-    left = selected(wish.selectors, given.offer, of_class)
-    if left is not None and 0 < left.count < wish.count <= MAX_DEVICES_PER_CLAIM:
-        yield warning(f"{path}.count", f"wants {wish.count} devices, and the input has {left.count} that match")
+    yield from match_remarks(
+        request.selectors, f"{path}.selectors", given.offer, NamedSelection(of_class, "of its class")
+    )
+    left = selected(request.selectors, given.offer, of_class)
+    if left is not None and 0 < left.count < request.count <= MAX_DEVICES_PER_CLAIM:
+        yield warning(f"{path}.count", f"wants {request.count} devices, and the input has {left.count} that match")
 
 
 def _count_remarks(asked: DeviceClaim, path: str) -> Remarks:
     if not asked.requests:
-        told = "expected at least one request: without any, the claim is allocated no device"
-        yield warning(f"{path}.requests", told)
+        message = "expected at least one request: without any, the claim is allocated no device"
+        yield warning(f"{path}.requests", message)
     wanted = sum(_at_least(request) for request in asked.requests)
     if wanted > MAX_DEVICES_PER_CLAIM:
         yield error(f"{path}.requests", f"expected at most {MAX_DEVICES_PER_CLAIM} devices in a claim, got {wanted}")
@@ -58,5 +60,5 @@ def _count_remarks(asked: DeviceClaim, path: str) -> Remarks:
 
 def _at_least(request: DeviceRequest) -> int:
     """Return how many devices the request takes at least; of alternatives, the smallest."""
-    wishes = (request.exactly,) if request.exactly is not None else request.first_available
-    return min(1 if wish.allocation_mode == ALL_DEVICES else max(wish.count, 1) for wish in wishes)
+    alternatives = (request.exactly,) if request.exactly is not None else request.first_available
+    return min(1 if one.allocation_mode == ALL_DEVICES else max(one.count, 1) for one in alternatives)

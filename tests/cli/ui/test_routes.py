@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from dra_cases.waiting_pods import waiting_pod
 from dra_cases.web_sites import site_of_objects
 from dra_cli.ui.page_contract import PageRequest
-from dra_cli.ui.page_urls import PageUrls, request_for
+from dra_cli.ui.routes import PageUrls, request_for
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import read
 

@@ -1,15 +1,41 @@
-"""Findings about ways to get devices that no queue is charged for."""
+"""DeviceClasses: selectors, the extended resource name, and devices that no queue is charged for."""
 
 from collections.abc import Container, Mapping
 
 from dra_cli.commands.check.findings import Remarks, warning
+from dra_cli.commands.check.offered_devices import NamedSelection, OfferedDevices, match_remarks
+from dra_cli.manifests.api_validation.request_fields import EXTENDED_NAME, extended_name_problem
 from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.queues.queue_warnings import listing_advice
 
 PATH = "$.spec.extendedResourceName"
+SELECTORS = "$.spec.selectors"
+
+
+def class_remarks(device_class: DeviceClass, index: ClassIndex, offer: OfferedDevices) -> Remarks:
+    """Yield what is suspicious in a class."""
+    selectors = device_class.spec.selectors
+    yield from match_remarks(selectors, SELECTORS, offer, NamedSelection(offer.everything, "of the input"))
+    yield from _name_remarks(device_class, index)
+
+
+def _name_remarks(device_class: DeviceClass, index: ClassIndex) -> Remarks:
+    name, own = device_class.spec.extended_resource_name, device_class.metadata.name
+    if not name or extended_name_problem(name):
+        return
+    first, *others = index.candidates(name)
+    if first.metadata.name != own:
+        rule = "it is newer or, at the same age, comes first by name"
+        reach = f"pods reach the devices of this class as {implicit_name(own)} only"
+        yield warning(EXTENDED_NAME, f"{name} is served by DeviceClass {first.metadata.name} ({rule}); {reach}")
+    elif others:
+        names = ", ".join(other.metadata.name for other in others)
+        yield warning(EXTENDED_NAME, f"{name} is claimed by {names}, too; this class serves it")
 
 
 def uncharged_remarks(

@@ -5,7 +5,7 @@ import re
 from dra_cli.commands.doctor.crd_checks import DEFINITIONS
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation, is_ours
-from dra_cli.commands.doctor.karpenter_settings import running_karpenter
+from dra_cli.commands.doctor.karpenter_checks import running_karpenter
 from dra_cli.commands.doctor.leader_checks import live_holder
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import some_of

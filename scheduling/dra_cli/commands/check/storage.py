@@ -20,7 +20,7 @@ CLASS_NAME = "$.spec.storageClassName"
 
 
 class StorageChecks:
-    """Holds each storage object of an input against the others, which `book` has."""
+    """The checks of each storage object of an input against the others, which `book` has."""
 
     __slots__ = ("_book", "_files", "_limited_drivers", "_namespaces", "_static_classes", "_types")
 

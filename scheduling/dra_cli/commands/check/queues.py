@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from dra_cli.commands.check.findings import Remarks, error, warning
-from dra_cli.commands.check.group_objects import cluster_of_jobs
+from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import World
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster

@@ -1,7 +1,7 @@
 """The devices of an input, asked by selectors."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from functools import lru_cache
+from functools import lru_cache, reduce
 from typing import NamedTuple
 
 import msgspec
@@ -15,15 +15,15 @@ from dra_scheduling.model.slices import DeviceSelector, ResourceSlice
 from kube_cel import CompileError, Program, compile_selector
 
 
-class Choice(msgspec.Struct, frozen=True, eq=False):
-    """Some devices of the input: one mask a slice, and how many they are. A choice is equal to itself alone."""
+class DeviceSelection(msgspec.Struct, frozen=True, eq=False):
+    """Some devices of the input: one mask a slice, and how many they are. It is equal to itself alone."""
 
     masks: tuple[int, ...]
     count: int
 
     @classmethod
-    def of(cls, masks: Iterable[int]) -> "Choice":
-        """Return the choice of these devices."""
+    def of(cls, masks: Iterable[int]) -> "DeviceSelection":
+        """Return the selection of these devices."""
         chosen = tuple(masks)
         return cls(chosen, sum(mask.bit_count() for mask in chosen))
 
@@ -35,10 +35,10 @@ class Failures(NamedTuple):
     first: str
 
 
-class Among(NamedTuple):
+class NamedSelection(NamedTuple):
     """What selectors choose from, and how messages call it: `of the input`."""
 
-    choice: Choice
+    choice: DeviceSelection
     whose: str
 
 
@@ -53,29 +53,23 @@ class OfferedDevices:
     def __init__(self, slices: Iterable[ResourceSlice], features: Features = DEFAULT_FEATURES) -> None:
         indexed = [IndexedSlice(value, features) for value in slices]
         newest: dict[PoolKey, int] = {}
-        for indexed_slice in indexed:
-            newest[indexed_slice.key] = max(
-                newest.get(indexed_slice.key, 0), indexed_slice.content.spec.pool.generation
-            )
-        self._slices = tuple(
-            indexed_slice
-            for indexed_slice in indexed
-            if indexed_slice.content.spec.pool.generation == newest[indexed_slice.key]
-        )
-        self.everything = Choice.of(indexed_slice.everything for indexed_slice in self._slices)
-        self._narrowed: dict[tuple[Choice, Program], Choice] = {}
-        self._failures: dict[tuple[Choice, Program], Failures] = {}
+        for one in indexed:
+            newest[one.key] = max(newest.get(one.key, 0), one.content.spec.pool.generation)
+        self._slices = tuple(one for one in indexed if one.content.spec.pool.generation == newest[one.key])
+        self.everything = DeviceSelection.of(indexed_slice.everything for indexed_slice in self._slices)
+        self._narrowed: dict[tuple[DeviceSelection, Program], DeviceSelection] = {}
+        self._failures: dict[tuple[DeviceSelection, Program], Failures] = {}
 
-    def narrowed(self, choice: Choice, program: Program) -> Choice:
+    def narrowed(self, choice: DeviceSelection, program: Program) -> DeviceSelection:
         """Return the devices that the program selects among these."""
         found = self._narrowed.get((choice, program))
         if found is None:
             pairs = zip(self._slices, choice.masks, strict=True)
-            found = Choice.of(indexed_slice.evaluate(program, mask)[0] for indexed_slice, mask in pairs)
+            found = DeviceSelection.of(indexed_slice.evaluate(program, mask)[0] for indexed_slice, mask in pairs)
             self._narrowed[choice, program] = found
         return found
 
-    def failures(self, choice: Choice, program: Program) -> Failures:
+    def failures(self, choice: DeviceSelection, program: Program) -> Failures:
         """Return how the program fails on some of these devices."""
         found = self._failures.get((choice, program))
         if found is None:
@@ -83,7 +77,7 @@ class OfferedDevices:
             found = self._failures[choice, program] = Failures(len(texts), texts[0] if texts else "")
         return found
 
-    def _failing(self, choice: Choice, program: Program) -> Iterator[str]:
+    def _failing(self, choice: DeviceSelection, program: Program) -> Iterator[str]:
         for indexed_slice, mask in zip(self._slices, choice.masks, strict=True):
             for number in members(indexed_slice.evaluate(program, mask)[1]):
                 yield indexed_slice.error_text(program, number)
@@ -96,7 +90,9 @@ def programs_of(selectors: Sequence[DeviceSelector]) -> tuple[Program, ...] | No
     return programs if len(programs) == len(compiled) else None
 
 
-def match_remarks(selectors: Sequence[DeviceSelector], path: str, offer: OfferedDevices, among: Among) -> Remarks:
+def match_remarks(
+    selectors: Sequence[DeviceSelector], path: str, offer: OfferedDevices, among: NamedSelection
+) -> Remarks:
     """Yield a warning for the selector that leaves no device of those that are there."""
     programs = programs_of(selectors)
     if programs is None or not among.choice.count:
@@ -114,15 +110,12 @@ def match_remarks(selectors: Sequence[DeviceSelector], path: str, offer: Offered
         left, whose = narrowed, "that the selectors before it leave"
 
 
-def selected(selectors: Sequence[DeviceSelector], offer: OfferedDevices, among: Choice) -> Choice | None:
+def selected(
+    selectors: Sequence[DeviceSelector], offer: OfferedDevices, among: DeviceSelection
+) -> DeviceSelection | None:
     """Return the devices that all selectors select; None if one of them does not compile."""
     programs = programs_of(selectors)
-    if programs is None:
-        return None
-    left = among
-    for program in programs:
-        left = offer.narrowed(left, program)
-    return left
+    return None if programs is None else reduce(offer.narrowed, programs, among)
 
 
 def _expression(selector: DeviceSelector) -> str:
