@@ -4,7 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from dra_oracle.answers import CODE_OF_A_TREE, ROOT, Answer, answers, asked_of, differences, random_questions
+from dra_checkout import ROOT
+from dra_checkout.other_commits import CODE_OF_A_TREE
+from dra_oracle.answers import Answer, answers, asked_of, differences, random_questions
 from dra_oracle.clusters import ONE_IN, random_cluster
 
 PENDING = ROOT / "tests" / "cases" / "every-node-says-why-not.yaml"

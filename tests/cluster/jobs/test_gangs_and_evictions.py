@@ -17,6 +17,7 @@ from dra_binder.steps import LAST_DECISION
 from dra_builders import manifests
 from dra_builders.large_promises import large_promise
 from dra_cases.web_sites import site_of_objects
+from dra_checkout.other_commits import unpacked
 from dra_cli.emulation.disruption_controller import status_of
 from dra_cli.reports.eviction_history import Eviction, recent_evictions
 from dra_cluster import admission
@@ -31,7 +32,6 @@ from dra_cluster.witness import leftovers, phase_of
 from dra_cluster.world import World, consumers, devices
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.waiting import wait_until
-from dra_oracle.answers import unpacked
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.eviction_events import EVENT_SELECTOR, EvictionEvent

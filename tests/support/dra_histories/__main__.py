@@ -4,12 +4,12 @@ Exit status 0 if all invariants hold, 1 if not.
 """
 
 import argparse
-import os
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
+from dra_checkout.other_commits import environment, unpacked
 from dra_histories.campaign import run
 from dra_histories.failures import judged, shrunk, story
 from dra_histories.plans import random_plan
@@ -24,13 +24,11 @@ def replay(seed: int) -> int:
 
 def against(commit: str, words: list[str]) -> int:
     """Run this tree's histories and checker on the scheduler of another commit."""
-    from dra_oracle.answers import CODE_OF_A_TREE, unpacked  # noqa: PLC0415  it needs this tree's scheduler
-
     with tempfile.TemporaryDirectory() as name:
         unpacked(commit, Path(name))
-        path = os.pathsep.join([*(str(Path(name, one)) for one in CODE_OF_A_TREE), str(Path(__file__).parents[1])])
+        variables = environment(Path(name), Path(__file__).parents[1])
         command = [sys.executable, "-m", "dra_histories", *words, "--against", ""]
-        return subprocess.run(command, env=os.environ | {"PYTHONPATH": path}, cwd=name, check=False).returncode
+        return subprocess.run(command, env=variables, cwd=name, check=False).returncode
 
 
 def main(words: list[str]) -> int:

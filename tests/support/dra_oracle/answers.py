@@ -5,29 +5,26 @@ Exit status 0 if all answers are the same, 1 if some differ.
 
 import argparse
 import difflib
-import io
 import json
-import os
 import subprocess
 import sys
-import tarfile
 import tempfile
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 import msgspec
 
+from dra_checkout import ROOT
+from dra_checkout.other_commits import environment, unpacked
 from dra_oracle.clusters import ONE_IN, random_cluster, written
 
-ROOT = Path(__file__).parents[3]
 SAMPLES = ROOT / "manifests" / "samples"
 KINDS = {".yaml", ".yml", ".json"}
-CODE_OF_A_TREE = ("scheduling", "binder", "operator")
-# Whatever the modules of a commit are called, its command line is there: one process of it answers all questions.
+# Every commit has its command line under this name. One process of it answers all questions.
 WORKER = """
 import gc, io, json, sys
 from contextlib import redirect_stderr, redirect_stdout
-from dra_cli.__main__ import main
+from dra_simulator.__main__ import main
 
 def ask(words):
     out, err = io.StringIO(), io.StringIO()
@@ -102,11 +99,10 @@ def asked_of(*paths: Path) -> Iterator[list[str]]:
 
 def answers(tree: Path, asked: Sequence[list[str]]) -> dict[str, Answer]:
     """What the command line in a tree answers, by the command; it tells the story of pending pods, too."""
-    path = os.pathsep.join(str(tree / folder) for folder in CODE_OF_A_TREE)
     ended = subprocess.run(
         [sys.executable, "-c", WORKER],
         input="".join(f"{json.dumps(words)}\n" for words in asked),
-        env={**os.environ, "PYTHONPATH": path, "PYTHONHASHSEED": "0"},
+        env=environment(tree) | {"PYTHONHASHSEED": "0"},
         cwd=tree,
         stdout=subprocess.PIPE,
         text=True,
@@ -125,13 +121,6 @@ def differences(before: dict[str, Answer], after: dict[str, Answer]) -> dict[str
         if old != new:
             found[words] = list(difflib.unified_diff(old.lines(), new.lines(), "before", "after", lineterm="", n=2))
     return found
-
-
-def unpacked(commit: str, folder: Path) -> None:
-    """Puts the files of a commit into a folder."""
-    packed = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=True).stdout
-    with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
-        archive.extractall(folder, filter="data")
 
 
 def main(argv: Sequence[str] | None = None) -> int:

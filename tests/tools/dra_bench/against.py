@@ -1,12 +1,10 @@
 """`make bench BENCH="--against COMMIT"`: another commit beside this one, measured in turn.
 
-This tree's benchmark measures both, so that the same is timed. A commit that lacks what it imports is measured by its
-own benchmark; measures are found again by their names.
+This tree's benchmark measures both, so that the same is timed. A section that fails on the other commit is measured by
+that commit's own benchmark; measures are found again by their names.
 Kubernetes' allocator, which the usual page shows beside ours, is left out: it is the same for both.
 """
 
-import os
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -19,7 +17,7 @@ import msgspec
 
 from dra_bench.machine import ROOT
 from dra_bench.report import Say, Table
-from dra_oracle.answers import unpacked
+from dra_checkout.other_commits import environment, unpacked
 
 RUNS = 5
 DEARER_BY = 0.10
@@ -29,10 +27,9 @@ NOT_COMPARED = frozenset({"wall", "target", "theirs", "podsPerSecond", "buildSec
 """By the clock, or not ours."""
 SIZES = frozenset({"nodes", "pods", "world", "fleet", "types", "pod", "kind", "scheduler", "at_once", "atOnce"})
 """What tells rows of a section apart."""
-CODE = ("scheduling", "binder", "operator", *(f"tests/{one}" for one in ("controlplane", "cases", "cluster", "bench")))
-TOOLS = ("tests/oracle", "tests/operator", "tests/binder", "tests/demo", "tests/support", "tests/tools")
-LENT = "lent"
-"""The folder in the other commit for the benchmark of this tree, and the harness by which it drives the loop."""
+EARLY_TOOLS = ("controlplane", "cases", "cluster", "bench", "oracle", "operator", "binder", "demo")
+"""The folders of tests in which early commits have their tools."""
+TOOLS = tuple(f"tests/{one}" for one in (*EARLY_TOOLS, "support", "tools"))
 WORKER = """
 import contextlib, sys
 from dra_bench import upstream
@@ -73,26 +70,25 @@ def compare(commit: str, sections: Sequence[str], say: Say) -> list[Change]:
             unpacked(commit, other)
         except subprocess.CalledProcessError as error:
             raise RuntimeError(f"there is no commit {commit}: {error.stderr.decode().strip()}") from error
-        _lend_benchmark(other, say)
         return [change for section in sections for change in _section(section, other, say)]
-
-
-def _lend_benchmark(other: Path, say: Say) -> None:
-    for package in ("tests/tools/dra_bench", "tests/support/dra_loop"):
-        shutil.copytree(ROOT / package, other / LENT / Path(package).name)
-    if _python(other, "import dra_bench.__main__").returncode:
-        shutil.rmtree(other / LENT)
-        say("that commit is measured by its own benchmark, which may time other calls")
 
 
 def _section(section: str, other: Path, say: Say) -> Iterator[Change]:
     before: list[Figures] = []
     after: list[Figures] = []
+    benchmark = ROOT
     for number in range(1, RUNS + 1):
         say(f"{section}: run {number} of {RUNS}")
         # Whatever else the machine does in between falls on both alike.
-        before.append(figures(section, _measured(section, other)))
-        after.append(figures(section, _measured(section, ROOT)))
+        try:
+            before.append(_measured(section, other, benchmark))
+        except RuntimeError as error:
+            if before:
+                raise
+            say(f"{error}\nthat commit is measured by its own benchmark, which may time other calls")
+            benchmark = other
+            before.append(_measured(section, other, benchmark))
+        after.append(_measured(section, ROOT, ROOT))
     yield from changes(before, after)
 
 
@@ -126,23 +122,18 @@ def _floats(value: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, f
             yield from _floats(one, f"{prefix}{key}.")
 
 
-def _python(tree: Path, program: str, *arguments: str) -> subprocess.CompletedProcess[bytes]:
-    path = os.pathsep.join(str(tree / folder) for folder in (LENT, *CODE, *TOOLS))
-    return subprocess.run(
-        [sys.executable, "-c", program, *arguments],
-        env={**os.environ, "PYTHONPATH": path},
-        cwd=tree,
+def _measured(section: str, product: Path, benchmark: Path) -> Figures:
+    """Return the figures of the product of one tree, by the benchmark of that tree or of another."""
+    ended = subprocess.run(
+        [sys.executable, "-c", WORKER, "--only", section, "-o", "json", "--no-page"],
+        env=environment(product, *(benchmark / folder for folder in TOOLS)),
+        cwd=product,
         capture_output=True,
         check=False,
     )
-
-
-def _measured(section: str, tree: Path) -> Sequence[Mapping[str, Any]]:
-    ended = _python(tree, WORKER, "--only", section, "-o", "json", "--no-page")
     if ended.returncode:
-        raise RuntimeError(f"{section} of {tree} failed: {ended.stderr.decode().strip().rpartition(chr(10))[2]}")
-    rows: Sequence[Mapping[str, Any]] = msgspec.json.decode(ended.stdout)[section]
-    return rows
+        raise RuntimeError(f"{section} of {product} failed: {ended.stderr.decode().strip().rpartition(chr(10))[2]}")
+    return figures(section, msgspec.json.decode(ended.stdout)[section])
 
 
 def table(found: Sequence[Change], commit: str) -> Table:
