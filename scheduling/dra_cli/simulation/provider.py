@@ -9,12 +9,12 @@ from dra_cli.emulation.claim_controller import ClaimMaker
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.emulation.workload_controllers import DAEMON_TOLERATIONS, pinned
 from dra_cli.manifests.identity import uid_of, with_uid
+from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, Expanded
 from dra_scheduling.inventory.capacity_reservations import machines_in_use
 from dra_scheduling.inventory.daemonset_overhead import takes_devices
-from dra_scheduling.inventory.machine import in_base_units
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.conditions import Condition, with_condition

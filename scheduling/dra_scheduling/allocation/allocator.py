@@ -38,7 +38,7 @@ def allocate(
     """Return devices for every claim on this node, the first choice in the order of requests, pools and devices.
 
     Pools with `close_attributes` give preferred devices instead. The ledger is read and left as it is. `budget` bounds
-    the steps of the search; a reporter is told each of them.
+    the steps of the search; a reporter hears of each of them.
     """
     query = ClaimQuery(claims)
     board = SearchSpace(pools.on_node(node), ledger)
@@ -71,7 +71,7 @@ def survey(
 def _survey(
     query: ClaimQuery, reached: tuple[PoolOnNode, ...], ledger: Ledger, budget: int, is_late: IsLate
 ) -> tuple[Answer, NodeDevices | None]:
-    """Return the answer, and in terms of which sight it is to be understood, if of any."""
+    """Return the answer, and in terms of which view of the node it is to be understood, if of any."""
     if not query.learn(reached, is_late):
         return Exhausted(refusal=not_in_time([asks[0] for asks in query.asks]), steps=0, is_late=True), None
     node_devices = query.node_devices(reached, ledger, once=True)
@@ -141,7 +141,7 @@ def _of_node(query: ClaimQuery, answer: Given, node: NodePlace, pools: PoolIndex
 
 
 def _kept_on(board: SearchSpace, pools: tuple[PoolOnNode, ...], node_devices: NodeDevices) -> int:
-    """Return the devices of the board that count."""
+    """Return the devices of the search space that count."""
     if len(pools) == 1:
         return node_devices.kept[0]
     kept_of, mask = dict(zip(pools, node_devices.kept, strict=True)), 0
@@ -161,7 +161,7 @@ def _without_steps(answer: Answer) -> Answer:
 
 
 def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: SearchSpace, node: str) -> Allocated:
-    """Return what is to be written down where these devices of the board were picked."""
+    """Return what is to be written down where these devices of the search space were picked."""
     return Allocated(
         allocations=_allocations(query, found.choice, picks, board, node),
         steps=found.steps,

@@ -20,7 +20,7 @@ Needs = Mapping[int, int]
 
 
 class DeviceChooser:
-    """Compares choices on one node.
+    """A chooser of close devices on one node.
 
     Nobody has any part of the `unused` devices. `tiers` are disjoint sets of devices, each to be taken before the next
     one and before all other devices.

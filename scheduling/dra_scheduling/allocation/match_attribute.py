@@ -39,7 +39,7 @@ Need = Callable[[FlatRequest, int], int]
 
 
 class AttributeConflict(msgspec.Struct, frozen=True):
-    """These requests (by index) cannot be served together, whatever the others get.
+    """A proof that these requests (by index) cannot be served together, whatever the others get.
 
     Where the proof is a sum, `need` is what it adds up and `limit` what there is: it then holds for every choice of
     alternatives that need more than the limit, too.

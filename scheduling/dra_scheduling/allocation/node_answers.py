@@ -14,7 +14,7 @@ NO_JOURNAL = Journal()
 
 
 class NodeAnswers:
-    """Answers by the name of the node; those that ended without knowing are not kept."""
+    """A cache of answers by the name of the node. Those that ended without knowing are not kept."""
 
     __slots__ = ("_chosen", "_cursor", "_impossible", "_journal", "_takes", "_tried")
 

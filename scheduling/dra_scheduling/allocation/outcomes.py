@@ -10,7 +10,7 @@ from dra_scheduling.model.claims import AllocationResult
 
 @final
 class Chosen(msgspec.Struct, frozen=True, kw_only=True):
-    """Devices can be had: the alternative and the devices (as bits) of every request, claim after claim.
+    """A successful answer: the alternative and the devices (as bits) of every request, claim after claim.
 
     `free_left` is the number of devices that the claims could also have had and that stay free: the smaller, the fuller
     the node. `score` is what the alternatives are worth, the higher the better. `steps` is the number of devices that
@@ -39,7 +39,7 @@ class Allocated(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Impossible(msgspec.Struct, frozen=True, kw_only=True):
-    """The node cannot serve the claims; the refusal is the proof."""
+    """The answer that the node cannot serve the claims; the refusal is the proof."""
 
     refusal: Refusal
     steps: int

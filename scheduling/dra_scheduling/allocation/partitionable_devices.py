@@ -11,7 +11,7 @@ from dra_scheduling.devices.ledger import CounterKey
 
 
 class CounterConsumers(msgspec.Struct, frozen=True, kw_only=True):
-    """Devices that draw the same: `amounts` by the number of the counter on the board."""
+    """Devices that draw the same: `amounts` by the number of the counter in the search space."""
 
     devices: int
     amounts: tuple[tuple[int, int], ...]
@@ -70,7 +70,7 @@ def sheet_of(board: SearchSpace) -> CounterSheet:
 
 
 class CounterRule:
-    """Devices draw from counters as they are taken, a shareable one only once; none is overdrawn."""
+    """The constraint that no counter is overdrawn. A shareable device draws only once."""
 
     __slots__ = ("_blocked", "_drawers", "_history", "_left", "_shareable", "_users", "_uses", "distinctions")
 
@@ -137,7 +137,7 @@ class CounterRule:
 
 
 class Overdraft(msgspec.Struct, frozen=True, kw_only=True):
-    """These demands (by index) draw at least `wanted` from counters of one name, of which `left` is there.
+    """A proof that these demands (by index) draw at least `wanted` from counters of one name, which have `left`.
 
     Or, without a name: they want `wanted` devices, and the counters leave room for `left`. `counters` are the counters
     that were added up, by number.

@@ -2,7 +2,7 @@
 
 Every failed combination tells which requests stood in each other's way. No combination with those alternatives of those
 requests is tried again, and where that leaves a request nothing, the request itself becomes part of the proof: what was
-learned of two requests that quarrel is never learned again for each choice of a third one.
+learned of two requests that conflict is never learned again for each choice of a third one.
 
 Three requests have two, three and two alternatives. Combinations are numbers, the preferred one first:
 
@@ -18,7 +18,7 @@ next combination keeps the choice of the first request:
 
 That fails as well, since alternative 1 of the last request cannot be had with alternative 0 of the second one either.
 So alternative 0 of the second request is impossible whatever the others are, and it is left out from now on, also
-once it is the first request's turn to change:
+once it is the first request that has to change:
 
 >>> order.next({1: frozenset({0}), 2: frozenset({1})})
 (0, 1, 0)
@@ -28,21 +28,21 @@ once it is the first request's turn to change:
 Of twelve combinations three were searched; the fourth is the first that is left.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 import msgspec
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestFrame, frame_of
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.match_attribute import AttributeConflict, Need
 from dra_scheduling.allocation.outcomes import Answer, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.partitionable_devices import sheet_of
-from dra_scheduling.allocation.refusals import gave_up, not_in_time
+from dra_scheduling.allocation.refusals import gave_up, not_in_time, subject_of, too_few
 from dra_scheduling.allocation.search_budget import IsLate, never
-from dra_scheduling.allocation.solver.alternatives_tried import AlternativesTried
 from dra_scheduling.allocation.solver.attempt import AttemptState, BudgetSpent, FailedAttempt, attempt
 from dra_scheduling.allocation.solver.backtracking import Found
-from dra_scheduling.allocation.solver.device_masks import candidates_of
+from dra_scheduling.allocation.solver.device_masks import candidates_of, wanted_of
 from dra_scheduling.allocation.solver.relaxation import Relaxation
 from dra_scheduling.allocation.solver.reporter import NamedSteps, Reporter
 from dra_scheduling.allocation.solver.search_space import SearchSpace
@@ -65,6 +65,68 @@ ATTEMPT_COST = 50
 """What it costs to try another combination, in steps of a search: the budget is as much smaller."""
 CLASHES_PER_STEP = 10
 """How many known clashes may be looked at for one step of the budget."""
+SHOWN = 8
+"""As many as a request may have alternatives."""
+
+
+class AlternativesTried:
+    """The refusals of combinations, and the alternatives that each of them has ruled out."""
+
+    __slots__ = ("_asks", "_board", "_candidates", "_named", "_refusals", "_ruled_out")
+
+    def __init__(
+        self,
+        asks: Sequence[Sequence[FlatRequest]],
+        candidates: Callable[[int, int], int | Refusal],
+        board: SearchSpace,
+    ) -> None:
+        self._asks = asks
+        self._candidates = candidates
+        self._board = board
+        self._refusals: list[Refusal] = []
+        self._named: set[tuple[int, str]] = set()
+        self._ruled_out: set[tuple[int, int]] = set()
+
+    def note(self, asks: Sequence[FlatRequest], refusal: Refusal) -> None:
+        """Take in a refusal of these requests, which are called by their alternatives or by their own names."""
+        self._refusals.append(refusal)
+        self._named.update((ask.place, ask.alternative.name) for ask in asks)
+
+    def rule_out(self, positions: Mapping[int, frozenset[int]]) -> None:
+        """Take in the alternatives that a refusal holds for, by place, named or not."""
+        self._ruled_out.update((place, position) for place, every in positions.items() for position in every)
+
+    def refusal(self) -> Refusal:
+        """Return what stood against the preferred combination, and in brackets what stood against others.
+
+        That some combinations are too large for a claim says less than what stood against those that are not.
+        """
+        refusals = list(dict.fromkeys(self._refusals))
+        first, *others = [refusal for refusal in refusals if refusal.reason != TOO_MANY_DEVICES] or refusals
+        messages = dict.fromkeys((*(other.message for other in others), *self._unnamed()))
+        messages.pop(first.message, None)
+        more = tuple(messages)
+        if len(more) > SHOWN:
+            more = (*more[:SHOWN], f"and {len(more) - SHOWN} more")
+        return msgspec.structs.replace(first, details=(*first.details, *more)) if more else first
+
+    def _unnamed(self) -> Iterator[str]:
+        """Yield what stood against alternatives that no refusal names, request after request."""
+        for place in sorted({place for place, _ in self._ruled_out}):
+            for position, ask in enumerate(self._asks[place]):
+                names = {(place, ask.alternative.name), (place, ask.request.name)}
+                if (place, position) in self._ruled_out and not names & self._named:
+                    alone = self._alone(place, position)
+                    yield f"{subject_of([ask])}: fails for the same reason" if alone is None else alone.message
+            yield from (refusal.message for refusal in self._asks[place][0].request.left_out)
+
+    def _alone(self, place: int, position: int) -> Refusal | None:
+        """Return what keeps the node from serving the alternative even if nothing else was asked for."""
+        ask, mask = self._asks[place][position], self._candidates(place, position)
+        if isinstance(mask, Refusal):
+            return mask
+        wanted = wanted_of(ask, mask)
+        return too_few([ask], wanted, mask.bit_count(), self._board) if mask.bit_count() < wanted else None
 
 
 def choose(

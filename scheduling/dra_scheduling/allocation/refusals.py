@@ -5,7 +5,6 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
-import msgspec
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
@@ -31,6 +30,7 @@ NO_CHOICE = "NoCombination"
 OUT_OF_BUDGET = "OutOfBudget"
 
 ANY_DEVICE_CHANGE = ClusterEvent.DEVICES | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.NODE
+SLICES_OR_CLASSES = ClusterEvent.SLICES | ClusterEvent.CLASSES
 SHOWN = 2
 SHOWN_SELECTOR = 120
 NOTHING_PUBLISHED = "the node has published no ResourceSlices"
@@ -41,13 +41,8 @@ REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
 
 def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
     """No device in reach is selected."""
-    return Refusal(
-        reason=NO_MATCH,
-        message=f"{subject_of([ask])}: no device matches",
-        asides=asides_of([ask]),
-        wake=ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.NODE,
-        details=details_of(ask.alternative.criteria, board),
-    )
+    details = details_of(ask.alternative.criteria, board)
+    return _refusal([ask], NO_MATCH, "no device matches", wake=SLICES_OR_CLASSES | ClusterEvent.NODE, details=details)
 
 
 def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchSpace) -> Refusal:
@@ -60,132 +55,82 @@ def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchS
     lacking = [f"{devices(exhausted, 'matching')} out of shared counters"] if exhausted else []
     if full:
         lacking.append(f"{devices(full, 'matching')} without room for another share")
-    return Refusal(
-        reason=COUNTERS if exhausted and found + exhausted >= wanted else NOT_ENOUGH,
-        message=f"{subject_of(asks)}: {verb} {devices(wanted, 'matching', 'free')}{tail}",
-        asides=asides_of(asks),
-        wake=ANY_DEVICE_CHANGE,
-        found=found,
-        found_text="at most {found} free",
+    text = f"{verb} {devices(wanted, 'matching', 'free')}{tail}"
+    return _refusal(
+        asks,
+        COUNTERS if exhausted and found + exhausted >= wanted else NOT_ENOUGH,
+        text,
+        found=(found, "at most {found} free"),
         details=(*lacking, *details_of(criteria, board)),
     )
 
 
 def not_all_free(ask: FlatRequest, matching: int, free: int) -> Refusal:
     """A request for all devices meets devices that somebody has."""
-    return Refusal(
-        reason=NOT_ALL,
-        message=f"{subject_of([ask])}: wants all matching devices, and some of them are taken",
-        asides=asides_of([ask]),
-        wake=ANY_DEVICE_CHANGE,
-        found=free,
-        found_text=f"at most {{found}} of {matching} free",
-    )
+    text = "wants all matching devices, and some of them are taken"
+    return _refusal([ask], NOT_ALL, text, found=(free, f"at most {{found}} of {matching} free"))
 
 
 def not_all_supported(ask: FlatRequest, board: SearchSpace) -> Refusal:
     """A request for all devices meets devices that are never handed out."""
-    return Refusal(
-        reason=NOT_SUPPORTED,
-        message=f"{subject_of([ask])}: wants all matching devices, and some of them cannot be handed out",
-        asides=asides_of([ask]),
-        wake=ClusterEvent.SLICES | ClusterEvent.CLASSES,
-        details=details_of(ask.alternative.criteria, board),
+    text = "wants all matching devices, and some of them cannot be handed out"
+    return _refusal(
+        [ask], NOT_SUPPORTED, text, wake=SLICES_OR_CLASSES, details=details_of(ask.alternative.criteria, board)
     )
 
 
 def pool_not_usable(ask: FlatRequest, pools: Sequence[PoolOnNode]) -> Refusal:
     """A request for all devices cannot know all of them, because a pool that could serve it is not usable."""
-    return Refusal(
-        reason=POOL_BROKEN,
-        message=f"{subject_of([ask])}: wants all matching devices, and a pool that may hold some is not usable",
-        asides=asides_of([ask]),
-        wake=ClusterEvent.SLICES | ClusterEvent.CLASSES,
-        details=tuple(problem_of(pool) for pool in pools[:SHOWN]),
-    )
+    text = "wants all matching devices, and a pool that may hold some is not usable"
+    return _refusal([ask], POOL_BROKEN, text, wake=SLICES_OR_CLASSES, details=tuple(map(problem_of, pools[:SHOWN])))
 
 
 def constraint_not_met(asks: Sequence[FlatRequest], attribute: str, wanted: int, largest: int) -> Refusal:
     """No value of the attribute is shared by enough free devices."""
     verb = "needs" if len(asks) == 1 else "need"
-    return Refusal(
-        reason=CONSTRAINT,
-        message=f"{subject_of(asks)}: {verb} {devices(wanted, 'free')} with one {attribute}",
-        asides=asides_of(asks),
-        wake=ANY_DEVICE_CHANGE,
-        found=largest,
-        found_text="the largest free group has {found}",
-    )
+    text = f"{verb} {devices(wanted, 'free')} with one {attribute}"
+    return _refusal(asks, CONSTRAINT, text, found=(largest, "the largest free group has {found}"))
 
 
 def too_few_values(asks: Sequence[FlatRequest], attribute: str, wanted: int, found: int) -> Refusal:
     """The devices have fewer values of the attribute than the requests want devices with different ones."""
     verb = "needs" if len(asks) == 1 else "need"
-    return Refusal(
-        reason=CONSTRAINT,
-        message=f"{subject_of(asks)}: {verb} {devices(wanted, 'free')} with different {attribute}",
-        asides=asides_of(asks),
-        wake=ANY_DEVICE_CHANGE,
-        found=found,
-        found_text="the number of values is {found}",
-    )
+    text = f"{verb} {devices(wanted, 'free')} with different {attribute}"
+    return _refusal(asks, CONSTRAINT, text, found=(found, "the number of values is {found}"))
 
 
 def counters_short(asks: Sequence[FlatRequest], proof: Overdraft) -> Refusal:
     """The devices would draw more from shared counters than is left."""
     verb = "needs" if len(asks) == 1 else "need"
     if not proof.counter:
-        return Refusal(
-            reason=COUNTERS,
-            message=f"{subject_of(asks)}: {verb} {devices(proof.wanted, 'free')}, more than shared counters allow",
-            asides=asides_of(asks),
-            wake=ANY_DEVICE_CHANGE,
-            found=proof.left,
-            found_text="there is room for {found}",
-        )
+        text = f"{verb} {devices(proof.wanted, 'free')}, more than shared counters allow"
+        return _refusal(asks, COUNTERS, text, found=(proof.left, "there is room for {found}"))
     wanted = Quantity(proof.wanted, Family.BINARY)
-    return Refusal(
-        reason=COUNTERS,
-        message=f"{subject_of(asks)}: {verb} {wanted} of the shared counter {proof.counter} at least",
-        asides=asides_of(asks),
-        wake=ANY_DEVICE_CHANGE,
-        found=proof.left,
-        found_text=f"{Quantity(proof.left, Family.BINARY)} is left",
-    )
+    text = f"{verb} {wanted} of the shared counter {proof.counter} at least"
+    return _refusal(asks, COUNTERS, text, found=(proof.left, f"{Quantity(proof.left, Family.BINARY)} is left"))
 
 
 def capacity_short(asks: Sequence[FlatRequest], capacity: str) -> Refusal:
     """The requests take more of a capacity of shareable devices than is left."""
     verb = "takes" if len(asks) == 1 else "take"
-    return Refusal(
-        reason=NOT_ENOUGH,
-        message=f"{subject_of(asks)}: {verb} more of the capacity {capacity} than the devices have left",
-        asides=asides_of(asks),
-        wake=ANY_DEVICE_CHANGE,
-    )
+    return _refusal(asks, NOT_ENOUGH, f"{verb} more of the capacity {capacity} than the devices have left")
 
 
 def bundles_missing(asks: Sequence[FlatRequest], attribute: str, wanted: int, found: int) -> Refusal:
     """Several requests need a set of matching devices each, and there are not enough such sets."""
-    return Refusal(
-        reason=CONSTRAINT,
-        message=f"{subject_of(asks)}: need {wanted} sets of free devices with one {attribute} each",
-        asides=asides_of(asks),
-        wake=ANY_DEVICE_CHANGE,
-        found=found,
-        found_text="the free devices form at most {found}",
-    )
+    text = f"need {wanted} sets of free devices with one {attribute} each"
+    return _refusal(asks, CONSTRAINT, text, found=(found, "the free devices form at most {found}"))
 
 
 def attribute_missing(ask: FlatRequest, attribute: str, candidates: int, board: SearchSpace) -> Refusal:
     """None of the devices in question has the attribute that a constraint compares."""
     source = ask.alternative.source_of(attribute)
     errors = Counter(text for pool, part in board.parts(candidates) for text in pool.derivation_errors(source, part))
-    return Refusal(
-        reason=CONSTRAINT,
-        message=f"{subject_of([ask])}: no matching free device has attribute {attribute}, which a constraint compares",
-        asides=asides_of([ask]),
-        wake=ANY_DEVICE_CHANGE,
+    text = f"no matching free device has attribute {attribute}, which a constraint compares"
+    return _refusal(
+        [ask],
+        CONSTRAINT,
+        text,
         details=tuple(
             f"its expression failed on {devices(count)}: {text}" for text, count in errors.most_common(SHOWN)
         ),
@@ -196,8 +141,8 @@ def with_unread_lists(refusal: Refusal, count: int) -> Refusal:
     """The same, and that so many devices have a list of values that is not read while that feature is off."""
     if not count:
         return refusal
-    told = f"of {devices(count, 'matching', 'free')} a list of values is not read, feature {LIST_ATTRIBUTES} is off"
-    return msgspec.structs.replace(refusal, details=(*refusal.details, told))
+    detail = f"of {devices(count, 'matching', 'free')} a list of values is not read, feature {LIST_ATTRIBUTES} is off"
+    return replace(refusal, details=(*refusal.details, detail))
 
 
 def no_choice(asks: Sequence[FlatRequest]) -> Refusal:
@@ -230,16 +175,7 @@ def not_in_time(asks: Sequence[FlatRequest]) -> Refusal:
 
 def subject_of(asks: Sequence[FlatRequest]) -> str:
     """Return how messages call requests of one claim, or of several."""
-    first = asks[0]
-    title = first.claim.title
-    if len(asks) == 1:
-        return subject(title, first.alternative.name, f"{first.alternative.class_name}{''.join(asides_of(asks))}")
-    if any(ask.claim_index != first.claim_index for ask in asks):
-        return claims_of(asks)
-    if title.words:
-        owners = dict.fromkeys(title.words[ask.alternative.name][1] for ask in asks)
-        return f"{title.text} of {listed([*owners])}"
-    return f"{title.text} requests {quoted(ask.alternative.name for ask in asks)}"
+    return _subject(asks, asides_of(asks))
 
 
 def without_subject(message: str, *, has_one_request: bool = False) -> str:
@@ -300,6 +236,35 @@ def problem_of(pool: PoolOnNode) -> str:
     return f"pool {pool.key}: {problem.text}" if problem is not None else f"pool {pool.key}"
 
 
+def _refusal(
+    asks: Sequence[FlatRequest],
+    reason: str,
+    text: str,
+    found: tuple[int | None, str] = (None, ""),
+    wake: ClusterEvent = ANY_DEVICE_CHANGE,
+    details: tuple[str, ...] = (),
+) -> Refusal:
+    """Return a refusal that begins with the requests. `found` is the figure that differs by node, with its wording."""
+    asides = asides_of(asks)
+    message = f"{_subject(asks, asides)}: {text}"
+    return Refusal(
+        reason=reason, message=message, asides=asides, wake=wake, found=found[0], found_text=found[1], details=details
+    )
+
+
+def _subject(asks: Sequence[FlatRequest], asides: tuple[str, ...]) -> str:
+    first = asks[0]
+    title = first.claim.title
+    if len(asks) == 1:
+        return subject(title, first.alternative.name, f"{first.alternative.class_name}{''.join(asides)}")
+    if any(ask.claim_index != first.claim_index for ask in asks):
+        return claims_of(asks)
+    if title.words:
+        owners = dict.fromkeys(title.words[ask.alternative.name][1] for ask in asks)
+        return f"{title.text} of {listed([*owners])}"
+    return f"{title.text} requests {quoted(ask.alternative.name for ask in asks)}"
+
+
 def _exhausted(criteria: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
     """Return how many usable devices lack counters, and how many shareable ones lack room for what is asked for."""
     exhausted = full = 0
@@ -316,13 +281,13 @@ def _left_out(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     for pool, part in board.parts(verdict.matching & ~verdict.usable):
         for name, count in pool.needing(part).items():
             counts[name] = counts.get(name, 0) + count
-    told = [f"{devices(count, 'matching')} left out, feature {name} is off" for name, count in counts.items()]
+    lines = [f"{devices(count, 'matching')} left out, feature {name} is off" for name, count in counts.items()]
     if verdict.tainted:
         tainted = devices(verdict.tainted.bit_count(), "matching")
-        told.append(f"{tainted} left out for taints that are not tolerated: {listed(verdict.taints)}")
+        lines.append(f"{tainted} left out for taints that are not tolerated: {listed(verdict.taints)}")
     if verdict.lacking:
-        told.append(f"{devices(verdict.lacking.bit_count())} left out for lack of the capacity that is asked for")
-    return told
+        lines.append(f"{devices(verdict.lacking.bit_count())} left out for lack of the capacity that is asked for")
+    return lines
 
 
 def _failures(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:

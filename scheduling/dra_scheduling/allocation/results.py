@@ -1,4 +1,4 @@
-"""Allocations in the pod class that a claim's status takes."""
+"""Allocations in the form that a claim's status takes."""
 
 from collections.abc import Iterator, Sequence
 from functools import lru_cache

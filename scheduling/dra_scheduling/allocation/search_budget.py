@@ -18,7 +18,7 @@ def never() -> bool:
 
 
 class SearchBudget(msgspec.Struct, frozen=True, kw_only=True):
-    """`steps` for everything that is asked for one pod, of which one node or instance type gets at most `each`.
+    """The search steps for one pod, of which one node or instance type gets at most `each`.
 
     Results depend on the steps alone, unless `is_late` says that time is up.
     """

@@ -11,7 +11,7 @@ Sets of slots are masks: bit `i` stands for slot `i`. Plane `k` is the set of th
 
 
 class BitPlanes:
-    """Numbers of 0 or more; a slot that was never put has 0."""
+    """A table of numbers of 0 or more, by slot. A slot that was never put has 0."""
 
     __slots__ = ("_numbers", "_planes")
 

@@ -11,7 +11,7 @@ def _nothing() -> None:
 
 
 class Journal:
-    """Inverses of what is done while a statement is open; nothing is kept while none is, or while steps are undone.
+    """The undo log of a statement. Nothing is kept while none is open, or while steps are undone.
 
     Whatever changes by trial notes its inverse here, kept answers included, so that one rollback takes back all of it
     in the opposite order, at the cost of what was done.

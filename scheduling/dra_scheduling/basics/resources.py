@@ -1,6 +1,6 @@
 """Amounts of resources as whole numbers: what a pod wants, held against what a node has left."""
 
-from collections.abc import Collection, ItemsView, Mapping
+from collections.abc import Collection, ItemsView, Iterable, Mapping
 
 import msgspec
 
@@ -53,6 +53,11 @@ def base_units(nano: Mapping[str, int]) -> Resources:
     """Return amounts given in nano units as requests: rounded up as Kubernetes does, no zeros, ordered by name."""
     rounded = {name: _ceil(nano[name], NANO_PER_MILLI if name == CPU else NANO_PER_UNIT) for name in sorted(nano)}
     return Resources({name: amount for name, amount in rounded.items() if amount > 0})
+
+
+def in_base_units(amounts: Iterable[tuple[str, Quantity]]) -> dict[str, int]:
+    """Return amounts with cpu in thousandths and everything else in whole units, rounded down."""
+    return {name: one.nano // (NANO_PER_MILLI if name == CPU else NANO_PER_UNIT) for name, one in amounts}
 
 
 def amount_text(name: str, amount: int) -> str:

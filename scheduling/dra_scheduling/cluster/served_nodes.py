@@ -30,7 +30,7 @@ def awaited_resources(claim: NodeClaim, node: Node) -> list[str]:
 
 
 class ServedNodes:
-    """Keeps the nodes that are being set up as the API has them, and tells how scheduling is to see them."""
+    """The nodes that are being set up, as the API has them and as scheduling is to see them."""
 
     def __init__(self, inventory: Inventory, classes: ClassIndex, pools: PoolIndex) -> None:
         self._inventory, self._classes, self._pools = inventory, classes, pools

@@ -6,6 +6,7 @@ import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget, within
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
@@ -14,9 +15,9 @@ from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch, allocate
 from dra_scheduling.cycle.nodes.nomination_messages import tied_to_plan
 from dra_scheduling.cycle.pending.job_order import in_job_order
 from dra_scheduling.cycle.search_policy import POD_STEPS
-from dra_scheduling.extended_resources.gpu_accounting import received_gpu
+from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.crds.bindrequests import BindGang, BindRequest, BindRequestSpec
+from dra_scheduling.model.crds.bindrequests import BindGang, BindRequest, BindRequestSpec, ReceivedGPU
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import DeviceResource
@@ -38,6 +39,7 @@ REGULAR = "Regular"
 DEFAULT_BACKOFF_LIMIT = 3
 # A node's name may be longer than a label's value; the node is in the spec, the label only helps to find the object.
 LONGEST_LABEL_VALUE = 63
+WHOLE = "1.00"
 
 
 def by_steps() -> SearchBudget:
@@ -171,6 +173,16 @@ def _decide_nominated(
         return waiting(pod, Refusal(reason=WAITING_FOR_VICTIMS, message=message, wake=outcome.wake | RELEASED)), steps
     cluster.forget(pod.metadata.uid)
     return outcome, steps
+
+
+def received_gpu(pod: Pod, gpu: DeviceResource) -> ReceivedGPU | None:
+    """Return the whole GPUs of the pod's container requests, or None if it requests none.
+
+    What serves them makes no difference: a special claim stands for the same request and is never counted beside it.
+    """
+    requests = pod_requests(pod)
+    count = sum(requests.get(name) for name in {*gpu.resource_names, *map(implicit_name, gpu.device_classes)})
+    return ReceivedGPU(count=count, portion=WHOLE) if count else None
 
 
 keep_old_names(__name__)

@@ -32,6 +32,15 @@ def members(mask: int) -> Iterator[int]:
         mask ^= bit
 
 
+def mask_of(truths: Iterable[bool]) -> int:
+    """Return the places of the items that are true."""
+    mask = 0
+    for number, truth in enumerate(truths):
+        if truth:
+            mask |= 1 << number
+    return mask
+
+
 def mask_among(items: Sequence[str], wanted: Container[str]) -> int:
     """Return the places of the items that are wanted."""
     return sum(compress(_bits(len(items)), map(wanted.__contains__, items)))

@@ -78,7 +78,7 @@ def _rounded(policy: CapacityRequestPolicy, asked: int) -> int | None:
 
 
 class DeviceSize:
-    """Told apart by identity. `whole` is the room of such a device of which nothing is taken; nobody changes it."""
+    """The capacities of a device, as one object for all that have the same. `whole` is its room while unused."""
 
     __slots__ = ("device", "driver", "whole")
 

@@ -20,7 +20,7 @@ KEPT_SIGHTS = 32
 
 
 class DeviceMake:
-    """What a node's devices are, whoever has them. Told apart by identity."""
+    """The devices of a node, whoever has them, as one object for equivalent nodes."""
 
     __slots__ = ("__weakref__", "has_counters", "shared")
 
@@ -56,7 +56,7 @@ class DeviceState:
 
 
 class DeviceStates:
-    """Finds the states of nodes, for selectors that read no more than `reads`."""
+    """An index of the nodes' device states, for selectors that read no more than `reads`."""
 
     __slots__ = ("_by_node", "_ledger", "_makes", "_pools", "_states", "reads")
 

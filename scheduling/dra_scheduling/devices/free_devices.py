@@ -54,7 +54,7 @@ NO_PROFILE = AvailabilitySignature(())
 
 
 class FreeDevices(msgspec.Struct, frozen=True, kw_only=True):
-    """What is to be had of a pool in reach of a node.
+    """The devices of a pool that are free and in reach of a node.
 
     `free` are devices that nobody has for himself and whose counters suffice, shareable ones with or without room left.
     `rooms` holds what is left of each capacity of shareable devices, by bit number. `charged` are shared devices, which

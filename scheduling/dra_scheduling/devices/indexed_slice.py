@@ -15,6 +15,7 @@ from dra_scheduling.basics.features import (
     Features,
 )
 from dra_scheduling.basics.requirements import term_matches
+from dra_scheduling.devices.bits import mask_of
 from dra_scheduling.devices.cel_views import Views, device_view
 from dra_scheduling.devices.compatibility_groups import Memberships, memberships_of
 from dra_scheduling.devices.ledger import Charge
@@ -152,7 +153,7 @@ class IndexedSlice:
         self.placements = _placements(content, features)
         self.reach = _reach(self.placements)
         self.pinned = _pinned(spec.devices, self.placements)
-        self.shareable = _mask_of([device.allow_multiple_allocations for device in spec.devices])
+        self.shareable = mask_of([device.allow_multiple_allocations for device in spec.devices])
         self.has_conditions = features.has(BINDING_CONDITIONS) and any(
             device.binding_conditions or device.binding_failure_conditions for device in spec.devices
         )
@@ -311,13 +312,6 @@ def _pinned(devices: tuple[Device, ...], placements: Placements) -> int:
         placement = placements if isinstance(placements, DevicePlacement) else placements[number]
         if placement.node or device.binds_to_node:
             mask |= 1 << number
-    return mask
-
-
-def _mask_of(truths: Iterable[bool]) -> int:
-    mask = 0
-    for number, truth in enumerate(truths):
-        mask |= truth << number
     return mask
 
 

@@ -30,7 +30,7 @@ Masks = tuple[int, ...]
 
 
 class LayoutLevel:
-    """Disjoint `groups` of devices with one value. `known` are all devices of the drivers that publish any."""
+    """One level of closeness: `groups` of devices with one value. `known` are those of drivers that publish any."""
 
     __slots__ = ("groups", "known", "others")
 

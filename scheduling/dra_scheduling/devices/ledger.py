@@ -28,7 +28,7 @@ Charge = tuple[tuple[CounterKey, int], ...]
 
 
 class Source(NamedTuple):
-    """Who says that devices are held: the kind of object or plan, and its UID."""
+    """The object or plan according to which devices are held: its kind and its UID."""
 
     kind: str
     uid: str
@@ -43,7 +43,7 @@ class Share(NamedTuple):
 
 
 class Held(msgspec.Struct, frozen=True):
-    """What one source says: a holder, the devices it has for itself, and its shares of others."""
+    """The entry of one source: a holder, the devices that it has for itself, and its shares of others."""
 
     holder: Holder
     devices: tuple[DeviceID, ...] = ()
@@ -108,7 +108,7 @@ class Cooldown(Protocol):
 
 
 class NoCooldown:
-    """For whoever has no clock: a device that is free is as good as any other."""
+    """The cool-down for callers without a clock: every free device is as good as any other."""
 
     __slots__ = ()
 

@@ -11,7 +11,7 @@ Mark = dict[object, tuple[object, Callable[[], None]]]
 
 
 class OldNodePool:
-    """What `PoolOnNode` had as `NodePool`."""
+    """Deprecated members of `PoolOnNode`, from when it was `NodePool`."""
 
     __slots__ = ()
     sights = OldAttribute("slice_views")
@@ -33,7 +33,7 @@ class OldNodePool:
 
 
 class OldLedger:
-    """What `Ledger` had before there were statements. A mark costs as much as the ledger holds."""
+    """Deprecated methods of `Ledger`, from before statements. A mark costs as much as the ledger holds."""
 
     __slots__ = ("_marks",)
 

@@ -24,7 +24,7 @@ KEPT_MATCHES = 64
 
 
 class PoolShares:
-    """Measures the usable devices of a pool that only this node reaches; valid for one `version` of the pool."""
+    """The measure of a pool that only this node reaches; valid for one `version` of the pool."""
 
     __slots__ = (
         "_capacities",

@@ -82,7 +82,7 @@ class ClaimInterest:
 
 
 class PoolContent:
-    """Pools with one content give the same answers; contents are told apart by identity."""
+    """A token for what a search sees of a pool. Pools with the same token give the same answers."""
 
     __slots__ = ()
 

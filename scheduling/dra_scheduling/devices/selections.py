@@ -101,7 +101,7 @@ def _never() -> bool:
 
 
 class EvaluationBudget:
-    """Reads the clock now and then; once it `was_late`, nothing more is evaluated."""
+    """The time for evaluating CEL selectors. It reads the clock now and then, and ends once it `was_late`."""
 
     __slots__ = ("_is_late", "_left", "was_late")
 

@@ -19,9 +19,7 @@ class SliceTaints(NamedTuple):
     rule: str = ""
 
     def __str__(self) -> str:
-        key, value, effect = self.taint.key, self.taint.value, self.taint.effect
-        text = f"{key}={value}:{effect}" if value else f"{key}:{effect}"
-        return f"{text} of DeviceTaintRule {self.rule}" if self.rule else text
+        return f"{self.taint.text} of DeviceTaintRule {self.rule}" if self.rule else self.taint.text
 
 
 def blocking_taints(

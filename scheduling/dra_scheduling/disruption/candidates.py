@@ -83,7 +83,7 @@ class Ineligible(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class NodeActivity(msgspec.Struct, frozen=True, kw_only=True):
-    """When nodes changed last as somebody saw who is watching `since` (seconds since 1970, by name of the node)."""
+    """The last change of each node, by name, that a watcher has seen `since` a time (seconds since 1970)."""
 
     changed: Mapping[str, float] = {}
     since: float = 0.0

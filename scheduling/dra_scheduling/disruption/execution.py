@@ -36,13 +36,13 @@ WRITING_SECONDS = 60.0
 
 
 class Create(msgspec.Struct, frozen=True, kw_only=True):
-    """A NodeClaim is to be made that stands in for others."""
+    """The step that creates a NodeClaim in place of others."""
 
     claim: NodeClaim
 
 
 class MarkNodeClaim(msgspec.Struct, frozen=True, kw_only=True):
-    """The NodeClaim is to say that it goes; `notice` is for people."""
+    """The step that marks a NodeClaim for removal; `notice` is for people."""
 
     claim: NodeClaim
     record: DecisionRecord
@@ -50,21 +50,21 @@ class MarkNodeClaim(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Close(msgspec.Struct, frozen=True, kw_only=True):
-    """The node is to take no pods any more."""
+    """The step that closes a node to new pods."""
 
     node: str
     uid: str
 
 
 class Reopen(msgspec.Struct, frozen=True, kw_only=True):
-    """The node is to take pods again."""
+    """The step that opens a node to pods again."""
 
     node: str
     uid: str
 
 
 class AbandonDecision(msgspec.Struct, frozen=True, kw_only=True):
-    """The NodeClaim is not to go after all, nor be tried again before `retry_after` (RFC 3339, UTC)."""
+    """The step that keeps a NodeClaim after all. It is not tried again before `retry_after` (RFC 3339, UTC)."""
 
     claim: NodeClaim
     retry_after: str
@@ -72,7 +72,7 @@ class AbandonDecision(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Remove(msgspec.Struct, frozen=True, kw_only=True):
-    """The NodeClaim is to be deleted."""
+    """The step that deletes a NodeClaim."""
 
     claim: NodeClaim
     reason: str
@@ -80,7 +80,7 @@ class Remove(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Stay(msgspec.Struct, frozen=True, kw_only=True):
-    """Nothing is to be written but a `notice` for people: why the node of the NodeClaim does not go."""
+    """The step that only records a `notice` for people: why the NodeClaim's node is not removed."""
 
     claim: NodeClaim
     notice: str

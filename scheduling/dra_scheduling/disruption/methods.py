@@ -1,4 +1,8 @@
-"""The ways in which nodes are taken away, each a search for the next decision: empty, drifted, underutilized nodes."""
+"""Karpenter's methods of disruption, each a search for the next decision: empty, drifted and underutilized nodes.
+
+Underutilized nodes are ordered by how little their removal disturbs. A binary search finds the most of the first ones
+that one cheaper node, or none, can replace. Single nodes are simulated in slices, another one each time.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from typing import TypeVar
@@ -35,7 +39,7 @@ class Decision(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Allowance:
-    """How many nodes of each pool may still go; what is taken off for one node is gone for the next."""
+    """The nodes that each pool's budgets still allow to remove; what is taken for one is gone for the next."""
 
     __slots__ = ("_left", "_now", "_reason", "_tallies")
 
@@ -61,7 +65,7 @@ class Allowance:
 
 
 class Search(msgspec.Struct, frozen=True, kw_only=True):
-    """What all methods work on. `first` is where the search among single nodes begins, `most` how far it goes.
+    """The input of all methods. `first` is where the search among single nodes begins, `most` how far it goes.
 
     `tell` is told why single nodes that were looked at stay.
     """

@@ -17,7 +17,7 @@ from dra_scheduling.template_devices import Replanning
 
 
 class OldOutlook:
-    """What `DisruptionView` had as `Outlook`."""
+    """Deprecated methods of `DisruptionView`, from when it was `Outlook`."""
 
     __slots__ = ()
 

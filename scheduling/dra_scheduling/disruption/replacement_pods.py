@@ -27,7 +27,7 @@ class SuccessorsState(Value, frozen=True, kw_only=True):
 
 
 class Successors:
-    """Who is expected, as somebody knows who looks from time to time.
+    """The replacement pods that are expected, from periodic observations of the cluster.
 
     The room of such pods is nobody's: they are gone, and what comes in their place is not there. Owners make it at
     once, or never; so it is waited for a short time only.

@@ -26,7 +26,7 @@ from dra_scheduling.provisioning.result import Nomination
 
 
 class WhatIfOptions(msgspec.Struct, frozen=True, kw_only=True):
-    """`now` is RFC 3339 text in UTC, held against the retry times of instance types. `budget` is for each pod."""
+    """The options of a simulation. `now` (RFC 3339, UTC) is compared with retry times; `budget` is for each pod."""
 
     now: str = ""
     budget: SearchBudget = SearchBudget()

@@ -24,7 +24,7 @@ from dra_scheduling.template_devices import Replanning
 
 
 class DisruptionView(OldOutlook):
-    """Who is on each node, who uses each claim, and what is about to change anyway."""
+    """An index for simulations: the pods of each node, the users of each claim, and the changes under way."""
 
     __slots__ = (
         "_awaited_drivers",

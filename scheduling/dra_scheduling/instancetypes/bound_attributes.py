@@ -19,7 +19,7 @@ PCIE_ROOT = "resource.kubernetes.io/pcieRoot"
 
 
 class BoundAttribute(msgspec.Struct, frozen=True, kw_only=True):
-    """Devices that agree on an attribute, as template devices, and the value that a made-up driver publishes."""
+    """Devices that agree on an attribute, as template devices, and the value that a simulated driver publishes."""
 
     attribute: str
     devices: frozenset[DeviceID]

@@ -9,7 +9,7 @@ import msgspec
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.requirements import ZONE_LABEL, Requirement, Requirements
-from dra_scheduling.basics.resources import CPU, PODS, Resources
+from dra_scheduling.basics.resources import PODS, Resources, in_base_units
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.instancetypes.bound_attributes import BoundAttribute, bound_attributes
 from dra_scheduling.instancetypes.device_checks import check_amounts, check_devices, check_whole
@@ -28,7 +28,7 @@ from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode, CSINodeDriver, CSINodeSpec, VolumeNodeResources
 from dra_scheduling.template_devices import AttributeBindings, DeviceHostType, Scope, TemplateDevices
-from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Quantity
+from kube_cel.quantity import Quantity
 
 MOST_KEPT = 2048
 LONGEST_LAUNCH = 86_400
@@ -50,7 +50,7 @@ class ExpandedDevices(msgspec.Struct, frozen=True, kw_only=True, eq=False):
 
 
 class Expanded(msgspec.Struct, frozen=True, kw_only=True, eq=False):
-    """An InstanceType that is sound.
+    """A valid InstanceType, expanded into its devices and slices.
 
     `name` is what its nodes have as `node.kubernetes.io/instance-type`, `requirements` are what is known of all their
     labels, `labels` those of one value. `offerings` are all of them, cheapest first. `capacity` and `offered` (what is
@@ -223,10 +223,7 @@ def _offered(spec: InstanceTypeSpec, capacity: Mapping[str, Quantity], findings:
 
 def _whole(offered: Mapping[str, Quantity]) -> Resources:
     """Return base units, rounded down: what is not there in full cannot be handed out."""
-    units = {
-        name: amount.nano // (NANO_PER_MILLI if name == CPU else NANO_PER_UNIT)
-        for name, amount in sorted(offered.items())
-    }
+    units = in_base_units(sorted(offered.items()))
     return Resources({name: amount for name, amount in units.items() if amount > 0})
 
 

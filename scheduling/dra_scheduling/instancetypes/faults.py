@@ -6,7 +6,7 @@ from dra_deprecated.old_places import keep_old_names
 
 
 class InstanceTypeFault(msgspec.Struct, frozen=True, order=True):
-    """`path` is where in the object, `message` what is wrong there and what was expected."""
+    """A fault of an InstanceType: the `path` in the object, and a `message` with what was expected there."""
 
     path: str
     message: str

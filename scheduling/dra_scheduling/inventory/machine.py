@@ -1,19 +1,20 @@
 """Instance types, and nodes that exist, as planning sees them, and how they are made from InstanceTypes and nodes."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute, OldKeywords, without_old_keywords
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.requirements import Requirement, Requirements
-from dra_scheduling.basics.resources import CPU
+from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.instancetypes import Expanded, offering_requirements
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.template_devices import DeviceHostType
-from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Quantity
+from kube_cel.quantity import NANO_PER_UNIT
 
 
 class MachineOffering(msgspec.Struct, frozen=True, kw_only=True):
@@ -110,6 +111,4 @@ def machine_of_node(node: Node, free: Mapping[str, int], devices: DeviceHostType
     )
 
 
-def in_base_units(amounts: Iterable[tuple[str, Quantity]]) -> dict[str, int]:
-    """Return amounts with cpu in thousandths and everything else in whole units, rounded down."""
-    return {name: one.nano // (NANO_PER_MILLI if name == CPU else NANO_PER_UNIT) for name, one in amounts}
+keep_old_names(__name__)

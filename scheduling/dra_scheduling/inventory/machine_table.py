@@ -12,8 +12,7 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
-from dra_scheduling.devices.bits import members
-from dra_scheduling.inventory.daemonset_load import DaemonSetLoad
+from dra_scheduling.devices.bits import mask_of, members
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.inventory.machine import Machine
 from dra_scheduling.inventory.machine_room import MachineRoom
@@ -22,6 +21,85 @@ from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.template_devices import DeviceHostType
 
 MAX_KEPT_ANSWERS = 4096
+MAX_KEPT_LOADS = 1024
+
+Daemons = dict[ObjectKey, tuple[DaemonSetOverhead, int]]
+"""DaemonSets with machines, as bits."""
+Idle = tuple[tuple[ObjectKey, int], ...]
+"""DaemonSets with the machines on which they do not run, although they would elsewhere."""
+
+
+class DaemonSetLoad:
+    """The room and host ports that DaemonSets take of the machines, which depends on where a host can still be.
+
+    A DaemonSet of one zone takes nothing of hosts that are confined to another. As long as both are possible it counts.
+    """
+
+    __slots__ = ("_idle", "_machines", "_ports", "_rooms", "_unsettled", "least_room")
+
+    def __init__(self, machines: Sequence[Machine]) -> None:
+        self._machines = machines
+        self._unsettled = _by_key(one.unsettled for one in machines)
+        self._ports = _by_key([each for each in one.daemons if each.ports] for one in machines)
+        self.least_room = MachineRoom([one.allocatable for one in machines])
+        self._rooms: dict[Idle, MachineRoom] = {(): self.least_room}
+        self._idle: dict[Hashable, Idle] = {}
+
+    @property
+    def most_room(self) -> MachineRoom:
+        """What is left where none of the DaemonSets runs that do not run everywhere."""
+        return self._room_without(tuple((key, machines) for key, (_, machines) in self._unsettled.items()))
+
+    @property
+    def local_daemons(self) -> tuple[DaemonSetOverhead, ...]:
+        """The DaemonSets that do not run wherever their machines can be had."""
+        return tuple(daemon for daemon, _ in self._unsettled.values())
+
+    def room(self, requirements: Requirements) -> MachineRoom:
+        """Return what is left of the machines."""
+        return self._room_without(self._idle_under(requirements))
+
+    def holding_port(
+        self, wanted: Collection[HostPort], requirements: Requirements
+    ) -> Mapping[tuple[HostPort, ObjectKey], int]:
+        """Return the wanted ports that DaemonSets will have, and whose they are, each with the machines."""
+        idle = dict(self._idle_under(requirements)) if self._ports else {}
+        return {
+            (port, key): machines & ~idle.get(key, 0)
+            for key, (daemon, machines) in self._ports.items()
+            for port in wanted
+            if any(port.widened.clashes(other.widened) for other in daemon.ports)
+        }
+
+    def _idle_under(self, requirements: Requirements) -> Idle:
+        if not self._unsettled:
+            return ()
+        asked = frozenset(requirements.by_key.values()), requirements.open_keys
+        found = self._idle.get(asked)
+        if found is None:
+            found = tuple(self._find_idle(requirements))
+            if len(self._idle) >= MAX_KEPT_LOADS:
+                self._idle.clear()
+            self._idle[asked] = found
+        return found
+
+    def _find_idle(self, requirements: Requirements) -> Iterable[tuple[ObjectKey, int]]:
+        for key, (daemon, machines) in self._unsettled.items():
+            idle = 0
+            for number, machine in enumerate(self._machines):
+                if machines >> number & 1 and not machine.runs(daemon, requirements):
+                    idle |= 1 << number
+            if idle:
+                yield key, idle
+
+    def _room_without(self, idle: Idle) -> MachineRoom:
+        found = self._rooms.get(idle)
+        if found is None:
+            freed = [(machines, self._unsettled[key][0].requests) for key, machines in idle]
+            if len(self._rooms) >= MAX_KEPT_LOADS:
+                self._rooms = {(): self.least_room}
+            found = self._rooms[idle] = self.least_room.more_by(freed)
+        return found
 
 
 class MachineClass(msgspec.Struct, frozen=True, kw_only=True):
@@ -73,7 +151,7 @@ class MachineTable(OldMachineTable):
         self._candidates: dict[int, tuple[DeviceHostType, ...]] = {}
 
         self.machine_class = tuple(_classes_of(self.machines))
-        self.plain = _bits(not machine.has_devices for machine in self.machines)
+        self.plain = mask_of(not machine.has_devices for machine in self.machines)
 
     def __len__(self) -> int:
         """The number of machines."""
@@ -106,7 +184,7 @@ class MachineTable(OldMachineTable):
         if driver not in self._by_attach_limit:
             limits = [machine.volume_attach_limits.get(driver) for machine in self.machines]
             known = {limit for limit in limits if limit is not None}
-            self._by_attach_limit[driver] = {limit: _bits(one == limit for one in limits) for limit in known}
+            self._by_attach_limit[driver] = {limit: mask_of(one == limit for one in limits) for limit in known}
         return self._by_attach_limit[driver]
 
     def room(self, requirements: Requirements) -> MachineRoom:
@@ -174,7 +252,7 @@ class MachineTable(OldMachineTable):
         found = self._offered.get(key)
         if found is None:
             prices = [inf if (price := one.price_within(requirements)) is None else price for one in self.machines]
-            found = _bits(price < inf for price in prices), prices
+            found = mask_of(price < inf for price in prices), prices
             if len(self._offered) >= MAX_KEPT_ANSWERS:
                 self._offered.clear()
             self._offered[key] = found
@@ -281,5 +359,10 @@ def _key_of(requirements: Requirements) -> Hashable:
     return frozenset(requirements.by_key.values()), requirements.open_keys
 
 
-def _bits(verdicts: Iterable[bool]) -> int:
-    return sum(1 << number for number, verdict in enumerate(verdicts) if verdict)
+def _by_key(daemons: Iterable[Iterable[DaemonSetOverhead]]) -> Daemons:
+    found: Daemons = {}
+    for number, running in enumerate(daemons):
+        for daemon in running:
+            _, known = found.get(daemon.key, (daemon, 0))
+            found[daemon.key] = (daemon, known | 1 << number)
+    return found

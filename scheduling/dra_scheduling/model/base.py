@@ -2,6 +2,8 @@
 
 import msgspec
 
+from dra_scheduling.model.ids import ObjectKey
+
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 """kubectl's copy of the whole manifest: large, never read here, and with the environment of containers in it."""
 
@@ -52,3 +54,25 @@ class ObjectMeta(Value, frozen=True):
             if owner.controller:
                 return owner
         return None
+
+
+class NamespacedObject(Value, frozen=True):
+    """An object of a kind that lives in namespaces."""
+
+    metadata: ObjectMeta
+
+    @property
+    def key(self) -> ObjectKey:
+        """Namespace and name."""
+        return ObjectKey(self.metadata.namespace, self.metadata.name)
+
+
+class ClusterScopedObject(Value, frozen=True):
+    """An object of a kind without namespaces."""
+
+    metadata: ObjectMeta
+
+    @property
+    def name(self) -> str:
+        """The name, which is unique in the cluster."""
+        return self.metadata.name

@@ -2,8 +2,7 @@
 
 from msgspec.structs import replace
 
-from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
 from dra_scheduling.model.pods import Pod, PodSpec
 
 
@@ -20,16 +19,10 @@ class DaemonSetSpec(Value, frozen=True):
     template: PodTemplate = PodTemplate()
 
 
-class DaemonSet(Value, frozen=True):
+class DaemonSet(NamespacedObject, frozen=True):
     """A pod for every node that it may run on."""
 
-    metadata: ObjectMeta
     spec: DaemonSetSpec = DaemonSetSpec()
-
-    @property
-    def key(self) -> ObjectKey:
-        """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
 
     @property
     def pod(self) -> Pod:

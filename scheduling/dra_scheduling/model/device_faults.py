@@ -54,8 +54,7 @@ class DeviceFault(msgspec.Struct, frozen=True, kw_only=True):
         """The fault without the device, such as `taint gpu.nvidia.com/xid=79:NoSchedule`."""
         if (taint := self.taint) is None:
             return f"health {UNHEALTHY} ({self.detail})" if self.detail else f"health {UNHEALTHY}"
-        text = f"taint {taint.key}={taint.value}:{taint.effect}" if taint.value else f"taint {taint.key}:{taint.effect}"
-        text += f" of DeviceTaintRule {self.rule}" if self.rule else ""
+        text = f"taint {taint.text} of DeviceTaintRule {self.rule}" if self.rule else f"taint {taint.text}"
         return f"{text} (tolerated)" if self.is_tolerated else text
 
     def __str__(self) -> str:

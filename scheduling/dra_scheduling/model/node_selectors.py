@@ -65,6 +65,11 @@ class Taint(PromisedTaint, frozen=True):
 
     time_added: str = ""
 
+    @property
+    def text(self) -> str:
+        """The taint as kubectl writes it."""
+        return f"{self.key}={self.value}:{self.effect}" if self.value else f"{self.key}:{self.effect}"
+
 
 class Toleration(Value, frozen=True):
     """A pod's or a device request's toleration; an empty operator means Equal, an empty effect means all."""

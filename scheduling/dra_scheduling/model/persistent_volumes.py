@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, NamespacedObject, Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import LabelSelector, NodeSelector
 from dra_scheduling.model.pods import Pod
@@ -47,17 +47,11 @@ class VolumeStatus(Value, frozen=True):
     phase: str = "Pending"
 
 
-class PersistentVolumeClaim(Value, frozen=True):
+class PersistentVolumeClaim(NamespacedObject, frozen=True):
     """A request for storage."""
 
-    metadata: ObjectMeta
     spec: PersistentVolumeClaimSpec = PersistentVolumeClaimSpec()
     status: VolumeStatus = VolumeStatus()
-
-    @property
-    def key(self) -> ObjectKey:
-        """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
 
     @property
     def is_bound(self) -> bool:
@@ -130,17 +124,11 @@ class PersistentVolumeSpec(InTreeSources, frozen=True):
     csi: CSIPersistentVolumeSource | None = None
 
 
-class PersistentVolume(Value, frozen=True):
+class PersistentVolume(ClusterScopedObject, frozen=True):
     """A piece of storage."""
 
-    metadata: ObjectMeta
     spec: PersistentVolumeSpec = PersistentVolumeSpec()
     status: VolumeStatus = VolumeStatus()
-
-    @property
-    def name(self) -> str:
-        """The volume's name."""
-        return self.metadata.name
 
     @property
     def storage_class(self) -> str:

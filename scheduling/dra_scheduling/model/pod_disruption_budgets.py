@@ -4,8 +4,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
-from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.base import NamespacedObject, Value
 from dra_scheduling.model.node_selectors import LabelSelector
 
 ALWAYS_ALLOW = "AlwaysAllow"
@@ -33,14 +32,8 @@ class PodDisruptionBudgetStatus(Value, frozen=True):
     observed_generation: int = 0
 
 
-class PodDisruptionBudget(Value, frozen=True):
+class PodDisruptionBudget(NamespacedObject, frozen=True):
     """A budget of evictions."""
 
-    metadata: ObjectMeta
     spec: PodDisruptionBudgetSpec = PodDisruptionBudgetSpec()
     status: PodDisruptionBudgetStatus = PodDisruptionBudgetStatus()
-
-    @property
-    def key(self) -> ObjectKey:
-        """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)

@@ -2,8 +2,7 @@
 
 from msgspec import field
 
-from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
 from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from kube_cel.quantity import Quantity
@@ -83,19 +82,13 @@ class CSIDriver(Value, frozen=True):
     spec: CSIDriverSpec = CSIDriverSpec()
 
 
-class CSIStorageCapacity(Value, frozen=True):
+class CSIStorageCapacity(NamespacedObject, frozen=True):
     """The free storage of one class in one topology segment. Without `nodeTopology` no node can access it."""
 
-    metadata: ObjectMeta
     storage_class_name: str = ""
     node_topology: LabelSelector | None = None
     capacity: Quantity | None = None
     maximum_volume_size: Quantity | None = None
-
-    @property
-    def key(self) -> ObjectKey:
-        """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
 
     @property
     def largest_volume(self) -> int:

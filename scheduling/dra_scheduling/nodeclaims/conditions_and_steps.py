@@ -38,7 +38,7 @@ def is_own(claim: NodeClaim) -> bool:
 
 
 class Notice(msgspec.Struct, frozen=True, kw_only=True):
-    """An Event to tell of, best effort. With `is_for_pods` the pods that the NodeClaim was made for get it too."""
+    """An Event to record, best effort. With `is_for_pods` the pods that the NodeClaim was made for get it too."""
 
     reason: str
     message: str
@@ -47,7 +47,7 @@ class Notice(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Wait(msgspec.Struct, frozen=True, kw_only=True):
-    """Nothing is to be written before something changes, or (where `until` is set, RFC 3339) before that time.
+    """The step that writes nothing until something changes, or `until` a time (RFC 3339).
 
     `notices` are to be told once, however often it comes to this.
     """
@@ -57,7 +57,7 @@ class Wait(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ChangeNode(msgspec.Struct, frozen=True, kw_only=True):
-    """Labels, owner and taints that a node is to have; of taints that go, only key and effect count."""
+    """The step that sets a node's labels, owner and taints. Of removed taints only key and effect count."""
 
     name: str
     uid: str
@@ -75,14 +75,14 @@ class ChangeNode(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ChangeStatus(msgspec.Struct, frozen=True, kw_only=True):
-    """The status that the NodeClaim is to have, unless it has changed meanwhile."""
+    """The step that writes the NodeClaim's status, unless it has changed meanwhile."""
 
     status: NodeClaimStatus
     notices: tuple[Notice, ...] = ()
 
 
 class ChangeType(msgspec.Struct, frozen=True, kw_only=True):
-    """How often in a row machines of an InstanceType have failed at something, and until when it rests therefore."""
+    """The step that writes how often in a row an InstanceType has failed at something, and when its back-off ends."""
 
     name: str
     failure: Failure
@@ -96,13 +96,13 @@ class ChangeType(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Delete(msgspec.Struct, frozen=True, kw_only=True):
-    """The NodeClaim is to be deleted, unless it has changed meanwhile."""
+    """The step that deletes the NodeClaim, unless it has changed meanwhile."""
 
     notices: tuple[Notice, ...] = ()
 
 
 class Evict(msgspec.Struct, frozen=True, kw_only=True):
-    """Pods are to be evicted, as far as their budgets allow; those in `forced` are deleted, whatever budgets say.
+    """The step that evicts pods as far as budgets allow. Those in `forced` are deleted regardless.
 
     `until` is when some become forced, empty if never.
     """
@@ -113,11 +113,11 @@ class Evict(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Protect(msgspec.Struct, frozen=True):
-    """The finalizer is to be put on the NodeClaim, so that its node is drained before it goes."""
+    """The step that adds the finalizer, so that the node is drained before the NodeClaim goes."""
 
 
 class Release(msgspec.Struct, frozen=True):
-    """The finalizer is to be taken off the NodeClaim: nothing is left to be done for it."""
+    """The step that removes the finalizer: nothing is left to be done for the NodeClaim."""
 
 
 Step = Wait | ChangeNode | ChangeStatus | ChangeType | Delete | Evict | Protect | Release

@@ -1,13 +1,10 @@
 """What a registered node has to show before pods are placed on it; the first check that fails decides."""
 
-from collections.abc import Iterator
-
 import msgspec
 
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory import requested_drivers
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.initialization_gate import gate_reason
@@ -65,24 +62,17 @@ def _not_ready(node: Node) -> Unmet | None:
 def _startup_taint(claim: NodeClaim, node: Node) -> Unmet | None:
     # The drivers' own taint goes with the gate.
     wanted = {(one.key, one.effect) for one in claim.spec.startup_taints if one.key != DRIVERS_TAINT}
-    found = next((one for one in node.spec.taints if (one.key, one.effect) in wanted), None)
-    return None if found is None else _tainted("StartupTaintsExist", "start-up taint", found)
+    for one in node.spec.taints:
+        if (one.key, one.effect) in wanted:
+            return Unmet(reason="StartupTaintsExist", message=f"start-up taint {one.text} is still on the node")
+    return None
 
 
 def _ephemeral_taint(node: Node) -> Unmet | None:
-    found = next(_ephemeral(node), None)
-    return None if found is None else _tainted("KnownEphemeralTaintsExist", "taint", found)
-
-
-def _ephemeral(node: Node) -> Iterator[Taint]:
     for one in node.spec.taints:
         if (one.key, one.effect) in EPHEMERAL or one.key.startswith(READINESS_PREFIX):
-            yield one
-
-
-def _tainted(reason: str, what: str, taint: Taint) -> Unmet:
-    value = f"={taint.value}" if taint.value else ""
-    return Unmet(reason=reason, message=f"{what} {taint.key}{value}:{taint.effect} is still on the node")
+            return Unmet(reason="KnownEphemeralTaintsExist", message=f"taint {one.text} is still on the node")
+    return None
 
 
 def _missing_resource(claim: NodeClaim, node: Node) -> Unmet | None:

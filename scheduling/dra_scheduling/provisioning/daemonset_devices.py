@@ -35,7 +35,7 @@ MOST_PLACES = 64
 
 
 class Reserved(msgspec.Struct, frozen=True, kw_only=True):
-    """What reserving for DaemonSets came to.
+    """The result of reserving devices for DaemonSets.
 
     `holders` are the DaemonSets that have devices of some machine, each with a place. `contested` are places, each with
     the machines, as bits, on which they ask for more there than there is, so that nobody can tell what they leave.

@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.selections import SelectorText, device_criteria, selection
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
-from dra_scheduling.inventory.machine import in_base_units
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_no_machine

@@ -22,12 +22,12 @@ REASONS = {
     Failure.REGISTRATION: "NodesNotRegistered",
     Failure.DEVICES: "DevicesNotPublished",
 }
-"""What pods are told, the worst first."""
+"""The messages for pods, the worst first."""
 DEEDS = {Failure.LAUNCH: "launch", Failure.REGISTRATION: "become nodes", Failure.DEVICES: "publish their devices"}
 
 
 class TypeBackoff(msgspec.Struct, frozen=True, kw_only=True):
-    """A machine of a table, as a bit, that rests because others like it have failed.
+    """A machine of a table, as a bit, that is backed off because others like it have failed.
 
     `until` is RFC 3339 text, empty while its type does not say so yet. Without an `offering` it holds for all.
     `answer` is what the provider said of a launch.

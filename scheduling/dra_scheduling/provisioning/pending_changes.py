@@ -15,7 +15,7 @@ from dra_scheduling.template_devices import Replanning
 
 
 class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
-    """How a plan is to see the cluster.
+    """The changes that a plan anticipates in the cluster.
 
     `emptying` are nodes that pods are about to leave. No node in `closed` takes a pod any more. `ready` are the nodes
     whose published devices count, None if they all do. `replanning` says whose devices are free because the pods

@@ -28,9 +28,17 @@ from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.pod_requirements import MAX_VARIANTS
 from dra_scheduling.state.assignments import VolumeUse
 from dra_scheduling.volumes.book import VolumeBook
-from dra_scheduling.volumes.matching import VolumeMatch, VolumeSite, bindings_of, find_bindings, match_volumes
+from dra_scheduling.volumes.matching import (
+    SegmentOffer,
+    VolumeMatch,
+    VolumeSite,
+    bindings_of,
+    classes_of,
+    find_bindings,
+    match_volumes,
+    offers_of,
+)
 from dra_scheduling.volumes.pod_volumes import DelayedClaim, PodVolumes, pod_volumes, volume_refusal, volume_title
-from dra_scheduling.volumes.segment_offers import SegmentOffer, classes_of, offers_of
 from dra_scheduling.volumes.topology import Access, Labels, access_text
 
 Narrowing = tuple[Requirement, ...]

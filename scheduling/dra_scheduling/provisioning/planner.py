@@ -29,8 +29,7 @@ from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.gangs.domains import NEW_HOST, Confinement
 from dra_scheduling.provisioning.gangs.plan import NOT_ON_ONE_NODE, GangPlan
 from dra_scheduling.provisioning.gangs.waiting import by_priority, early_members, gang_of, gangs_of
-from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, KnownHosts
-from dra_scheduling.provisioning.hosts.existing_nodes import ExistingNodes
+from dra_scheduling.provisioning.hosts.existing_hosts import ExistingNodes, Hosts, KnownHosts
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
 from dra_scheduling.provisioning.hosts.labels import HostLabels
 from dra_scheduling.provisioning.hosts.new_hosts import FOR_KARPENTER, LIMIT_REACHED, NewHosts
@@ -50,8 +49,7 @@ from dra_scheduling.provisioning.result import (
     unplaced,
     unusable_pools,
 )
-from dra_scheduling.provisioning.topology.plan_topology import PoolDomains
-from dra_scheduling.provisioning.topology.planned_terms import BLOCKS_PLANNED_POD
+from dra_scheduling.provisioning.topology.plan_topology import BLOCKS_PLANNED_POD, PoolDomains
 from dra_scheduling.provisioning.topology.rounds import Rounds, Verdict, Verdicts
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 from dra_scheduling.volumes.pod_volumes import with_claim_names
@@ -64,7 +62,7 @@ MOST_CHEAPER_PLANS = 3
 
 
 class PlanOptions(msgspec.Struct, frozen=True, kw_only=True):
-    """`now` is RFC 3339 text in UTC, held against the retry times of instance types. `budget` is for each pod.
+    """The options of a plan. `now` (RFC 3339, UTC) is compared with retry times; `budget` is for each pod.
 
     Pods that should have been gone before `overdue`, such text, too, are not counted on to make room. A node made for a
     pod is waited for while it has a taint that nobody planned with, `gate_seconds` at most.

@@ -90,21 +90,21 @@ class PreemptionDelay(Value, frozen=True):
 
 
 class Unschedulable(msgspec.Struct, frozen=True, kw_only=True, tag=True):
-    """No node takes the pod: one line for people, the folded reasons for scripts, and what change could help."""
+    """The outcome that no node takes the pod: a line for people, folded reasons, and what change could help."""
 
     pod: Pod
     message: str
     reasons: tuple[FoldedReason, ...]
     wake: ClusterEvent
     is_delayed: bool = False
-    """Whether its search for victims was put off."""
+    """Whether its search for victims was deferred."""
     delay: PreemptionDelay | None = None
     gang: GangRefusal | None = None
     """The obstacle that the search for a gang has met. The message begins with its text."""
 
 
 class Waiting(msgspec.Struct, frozen=True, kw_only=True, tag=True):
-    """Nothing was tried: the pod waits for somebody else's work (its claim's creation, a scheduling gate)."""
+    """The outcome that nothing was tried: the pod waits for its claim's creation, or a scheduling gate."""
 
     pod: Pod
     message: str
@@ -113,7 +113,7 @@ class Waiting(msgspec.Struct, frozen=True, kw_only=True, tag=True):
 
 
 class OutOfBudget(msgspec.Struct, frozen=True, kw_only=True, tag=True):
-    """The search ended before it knew; the pod is tried again later and no other pod is held up."""
+    """The outcome that the search ended undecided. The pod is tried again later, and holds up no other."""
 
     pod: Pod
     message: str
@@ -125,7 +125,7 @@ class OutOfBudget(msgspec.Struct, frozen=True, kw_only=True, tag=True):
 
 
 class Nominated(msgspec.Struct, frozen=True, kw_only=True, tag=True):
-    """The pod waits for a host that is not ready: a NodeClaim by name, or a `node` that is about to have room.
+    """The outcome that the pod waits for a NodeClaim by name, or for a `node` that is about to have room.
 
     `place` is its turn among the pods of the NodeClaim, from 0 on: in this order they have been planned.
     """

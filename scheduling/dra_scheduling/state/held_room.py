@@ -19,7 +19,7 @@ def source_of(hold: Hold, holder: str) -> Source:
 
 
 class HeldRoom:
-    """Follows the book, also through a rollback."""
+    """The room and devices that holds take. It follows the book of holds, also through a rollback."""
 
     def __init__(
         self,

@@ -95,7 +95,7 @@ class HoldBook:
             self._set(hold.key, hold)
 
     def touch(self, hold: Hold) -> None:
-        """Tell the watchers that a pod has changed on which the hold depends."""
+        """Notify the watchers that a pod has changed on which the hold depends."""
         for watcher in self.watchers:
             watcher(hold, hold)
 
@@ -105,7 +105,7 @@ class HoldBook:
             self._set(hold.key, None)
 
     def end(self, *holds: Hold) -> None:
-        """End holds, lifted or not. The pods that they kept out get another turn."""
+        """End holds, lifted or not. The pods that they kept out get another attempt."""
         self.lift(holds)
         for hold in () if self._journal.is_open else holds:
             self.wake(_freed_by(hold))

@@ -8,13 +8,12 @@ import msgspec
 
 from dra_scheduling.basics.pod_resize import held_resources
 from dra_scheduling.basics.requirements import term_matches
-from dra_scheduling.basics.resources import CPU
+from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.devices.indexed_slice import NodePlace
 from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Node, NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
-from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 
 DAEMON_SET = "DaemonSet"
 
@@ -214,10 +213,7 @@ def _signature_of(offer: NodeOffer, free: tuple[int, ...]) -> NodeSignature:
 
 def _base_units(node: Node) -> dict[str, int]:
     """Return what the node offers; a resource with the amount 0 is the same as one that is absent."""
-    amounts = {
-        name: quantity.nano // (NANO_PER_MILLI if name == CPU else NANO_PER_UNIT)
-        for name, quantity in node.status.allocatable.items()
-    }
+    amounts = in_base_units(node.status.allocatable.items())
     return {name: amount for name, amount in amounts.items() if amount > 0}
 
 

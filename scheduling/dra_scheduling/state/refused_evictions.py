@@ -11,7 +11,7 @@ LONGEST_ANSWER = 400
 
 
 class RefusedEviction(Value, frozen=True):
-    """After `count` refusals, the pod is no victim before `until`."""
+    """A pod's back-off after `count` refused evictions: it is no victim before `until`."""
 
     answer: str = ""
     count: int = 0
@@ -22,7 +22,7 @@ NEVER_REFUSED = RefusedEviction()
 
 
 class RefusedEvictions:
-    """`state` has the last refusal by pod UID."""
+    """The pods whose eviction was refused. `state` has the last refusal by pod UID."""
 
     def __init__(self) -> None:
         self.state: Mapping[str, RefusedEviction] = {}

@@ -4,12 +4,11 @@ from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.template_devices.allocated_claims import Replanning
 from dra_scheduling.template_devices.allocator import TemplateAllocator
 from dra_scheduling.template_devices.attribute_bindings import AttributeBindings, Scope
-from dra_scheduling.template_devices.device_host import DeviceHost, DeviceHostType
+from dra_scheduling.template_devices.device_host import DeviceHost, DeviceHostType, TemplateDevices
 from dra_scheduling.template_devices.device_uses import DeviceUse
 from dra_scheduling.template_devices.outcomes import Allotment, CandidateAnswer, Denied, UnfinishedSearch
 from dra_scheduling.template_devices.planned_claims import PodClaims
 from dra_scheduling.template_devices.published_devices import Published
-from dra_scheduling.template_devices.template_pools import TemplateDevices
 
 __all__ = [
     "Allotment",

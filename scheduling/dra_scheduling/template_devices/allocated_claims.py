@@ -65,7 +65,7 @@ class Settled(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class GivenDevices(msgspec.Struct, frozen=True, kw_only=True):
-    """What tells whether a claim has devices: the plan so far, and who goes."""
+    """The state that decides whether a claim has devices: the plan so far, and the pods that leave."""
 
     records: Records
     replanning: Replanning

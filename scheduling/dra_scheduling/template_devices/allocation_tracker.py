@@ -14,11 +14,10 @@ from dra_scheduling.devices.ledger import CounterKey, Holder, Ledger, TakenDevic
 from dra_scheduling.devices.partitionable_devices import CounterState, charge_of
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.slices import Device
-from dra_scheduling.template_devices.device_host import DeviceHost
+from dra_scheduling.template_devices.device_host import DeviceHost, TemplateDevices
 from dra_scheduling.template_devices.device_uses import DeviceUse
 from dra_scheduling.template_devices.published_devices import Published
 from dra_scheduling.template_devices.seen_devices import Seed, SeenDevices, Uses, seed_of
-from dra_scheduling.template_devices.template_pools import TemplateDevices
 
 Templates = dict[DeviceID, Device]
 

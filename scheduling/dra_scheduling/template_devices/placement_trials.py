@@ -29,7 +29,7 @@ NO_OFFERING = "NoOffering"
 
 
 class DeviceViews:
-    """Boards for the types of one candidate; types that hold the same of a published pool share its stock."""
+    """The search spaces of one candidate's types. Types that hold the same of a pool share its free devices."""
 
     __slots__ = ("_bindings", "_candidate", "_free_devices", "_published", "_seeds", "_tracker")
 
@@ -105,7 +105,7 @@ class PlacementTrial(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class SearchContext(msgspec.Struct, frozen=True, kw_only=True):
-    """Who is asked what: the types in the order of their names, the question, and their shelves.
+    """The input of a search: the types in the order of their names, the question, and their devices.
 
     `requirements` are those of the candidate before anything was looked for.
     """

@@ -39,7 +39,7 @@ OF_POOLS = {INVALID: "invalid", INCOMPLETE: "incomplete"}
 
 
 class Question:
-    """What is to be searched for, and the answers of boards by their looks."""
+    """The claims to search for, with the answers by the signature of a search space."""
 
     __slots__ = ("_answers", "query")
 
@@ -48,11 +48,11 @@ class Question:
         self._answers: dict[Hashable, Answer] = {}
 
     def known(self, looks: Hashable) -> Answer | None:
-        """Return what a board that looks like this answered."""
+        """Return what a search space with this signature answered."""
         return self._answers.get(looks)
 
     def keep(self, looks: Hashable, answer: Answer) -> None:
-        """Keep the answer for all boards that look the same."""
+        """Keep the answer for all search spaces with this signature."""
         if len(self._answers) >= MAX_KEPT_ANSWERS:
             self._answers.clear()
         self._answers[looks] = answer

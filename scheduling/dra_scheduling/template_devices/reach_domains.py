@@ -7,6 +7,7 @@ import msgspec
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.devices.bits import mask_of, members
 from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.template_devices.device_host import DeviceHost
 from dra_scheduling.template_devices.device_uses import Place, required_by
@@ -72,7 +73,7 @@ def domains_of_node(candidate: DeviceHost, published: Published) -> ReachDomains
 
 
 def domains_of(reached: Reached, query: ClaimQuery, published: Published) -> ReachDomains:
-    """Return the places of a NodeClaim. Raises `TooManyTopologiesError`."""
+    """Return the places of a NodeClaim. Raises `TooManyReachBoxesError`."""
     pools = published.pools_with(reached.device_groups)
     wanted = _terms(pools, query.all_criteria)
     deciding = _deciding(pools, query)
@@ -90,7 +91,7 @@ def domains_of(reached: Reached, query: ClaimQuery, published: Published) -> Rea
 
 
 def _visible(device_groups: Iterable[ReachableDevices], topology: ReachBox) -> Iterator[ReachableDevices]:
-    """Yield the spots that are reached from everywhere in the box."""
+    """Yield the groups of devices that are reached from everywhere in the box."""
     verdicts: dict[Term, bool] = {}
     for device_group in device_groups:
         is_seen = verdicts.get(device_group.term)
@@ -108,11 +109,8 @@ def _terms(pools: Sequence[PoolOnNode], all_criteria: Iterable[DeviceCriteria]) 
         mask = 0
         for criteria in wanted:
             mask |= pool.verdict(criteria).matching
-        while mask:
-            bit = mask & -mask
-            mask ^= bit
-            term = tuple(required_by(pool, bit))
-            if term:
+        for number in members(mask):
+            if term := tuple(required_by(pool, 1 << number)):
                 found[term] = None
     return list(found)
 
@@ -145,7 +143,7 @@ def topologies(base: Requirements, terms: Sequence[Term], decided: Iterable[Requ
             raise TooManyReachBoxesError
     found: dict[int, list[Requirements]] = {}
     for box in boxes:
-        found.setdefault(_holding(box, terms), []).append(box)
+        found.setdefault(mask_of(map(box.is_within, terms)), []).append(box)
     every = [ReachBox(box=box, holding=holding) for holding, equivalent in found.items() for box in equivalent]
     return tuple(sorted(every, key=lambda one: (-one.holding.bit_count(), _order(one.box))))
 
@@ -161,13 +159,6 @@ def _split(boxes: list[Requirements], wanted: Requirement, otherwise: Requiremen
                 inner = box.narrowed((part,))
                 result.setdefault(_content(inner), inner)
     return list(result.values())
-
-
-def _holding(box: Requirements, terms: Sequence[Term]) -> int:
-    mask = 0
-    for number, term in enumerate(terms):
-        mask |= box.is_within(term) << number
-    return mask
 
 
 def _content(box: Requirements) -> tuple[Requirement, ...]:

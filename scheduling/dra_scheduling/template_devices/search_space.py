@@ -16,7 +16,7 @@ Components = dict[str, tuple[frozenset[DeviceID], ...]]
 
 
 class TemplateSearchSpace(SearchSpace):
-    """A board on which template devices may agree in an attribute that is not known yet."""
+    """A search space in which template devices may agree in an attribute that is not known yet."""
 
     __slots__ = ("_bound", "first_template")
 
@@ -47,7 +47,7 @@ class TemplateSearchSpace(SearchSpace):
         return groups
 
     def looks(self, content_of: Callable[[PoolOnNode, FreeDevices], Hashable]) -> Hashable:
-        """Return all that an answer depends on; boards with equal looks give the same one."""
+        """Return all that an answer depends on; search spaces with equal signatures give the same one."""
         contents = tuple(content_of(pool, free_devices) for _, pool, free_devices in self.pools)
         bound = tuple(sorted(self._bound.items()))
         return contents, tuple(self.broken), self.first_template, bound

@@ -32,7 +32,7 @@ SMALLEST_PART = 10
 
 
 class SearchAttempt(msgspec.Struct, frozen=True, kw_only=True):
-    """How many domains were `searched` in earlier turns, by kind of rights, and how many `jobs` share the steps."""
+    """How many domains were `searched` in earlier attempts, by kind of rights, and how many `jobs` share the steps."""
 
     searched: Mapping[str, int] = {}
     jobs: int = 1
@@ -105,7 +105,7 @@ def _search(
         if isinstance(found, Victims):
             return SearchResult(victims=found, steps=searches.steps, placements=searches.placements)
         failures[rights.title] = found
-    # One that took several turns stays at its end. If it started over, two of them might never end in the same turn.
+    # One that took several attempts stays at its end. If it started over, two of them might never end together.
     searched = {title: one.searched for title, one in failures.items() if one.is_cut or title in turn.searched}
     return SearchResult(
         message="; ".join(f"{title}: {one.message}" for title, one in failures.items()),
@@ -117,7 +117,7 @@ def _search(
 
 
 class _Searches(msgspec.Struct):
-    """The searches of one turn, and what they have cost."""
+    """The searches of one attempt, and what they have cost."""
 
     occupants: Occupants
     preemptor: Preemptor
@@ -140,7 +140,7 @@ class _Searches(msgspec.Struct):
         """Return the victims under one kind of rights."""
         limit = self.budget.steps
         if isinstance(rights, Consolidate):
-            # In a fragmented cluster every job tries this first, mostly in vain.
+            # In a fragmented cluster every job tries this first, mostly without success.
             limit = min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
         found = self._run(rights, limit, self.turn.searched.get(rights.title, 0))
         if isinstance(found, NoVictims) or type(rights) is not Reclaim or rights.is_sparing(found.units):

@@ -1,4 +1,8 @@
-"""The right to move pods for a job, which it has only where that gains more work than it loses."""
+"""The right to move pods for a job, which it has only where that gains more work than it loses.
+
+The gain is the job's devices for one hour, or for less if the job or the moved pods end sooner. The loss is the work of
+the moved pods since their last checkpoint, plus a restart. Each must have a controller and a place on another node.
+"""
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
@@ -69,7 +73,7 @@ class SpareDevices:
 
 
 class Consolidate(Rights):
-    """Victims are preemptible pods whose replacements fit on other nodes."""
+    """The right to evict preemptible pods whose replacements fit on other nodes."""
 
     reason = CONSOLIDATE
     title = "consolidation"

@@ -41,7 +41,7 @@ class ForJob(msgspec.Struct, frozen=True):
 
 
 class Stranded(msgspec.Struct, frozen=True):
-    """Members that run in vain: their gang or subgroup is below its minimum, or its eviction `has_begun`.
+    """Members that run uselessly: their gang or subgroup is below its minimum, or its eviction `has_begun`.
 
     In a gang that `is_unready`, only the members count that have been ready.
     """

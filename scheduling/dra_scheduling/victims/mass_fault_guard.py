@@ -1,6 +1,7 @@
 """The guard against many faults at once, which more often mean a broken check or a wrong rule than broken devices.
 
-It goes by `timeAdded` of the taints alone. So it holds for as long as they stay, and after a restart as well.
+Taints of one driver within ten minutes of each other are a wave. Nobody is evicted for a wave above the limit, unless
+it is one machine's. Only `timeAdded` is read, so the guard holds as long as the taints stay, also after a restart.
 """
 
 from bisect import bisect_left, bisect_right

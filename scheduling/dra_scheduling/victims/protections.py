@@ -1,4 +1,4 @@
-"""Why pods stay although their queue and priority would allow an eviction, and how that is told."""
+"""Why pods stay although their queue and priority would allow an eviction, and the messages for that."""
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

@@ -24,7 +24,7 @@ from dra_scheduling.victims.units import FREE, Unit, occupants_of, units_of
 
 
 class Reclaim(Rights):
-    """Victims are of other queues that hold more than they are entitled to."""
+    """The right to evict pods of other queues that hold more than they are entitled to."""
 
     reason = RECLAIM
     title = "reclaim"
@@ -207,14 +207,14 @@ class Reclaim(Rights):
 
 
 class SparingReclaim(Reclaim):
-    """Victims are of queues above their fair share, and leave them their quota."""
+    """The right to evict pods of queues above their fair share, leaving them their quota."""
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
         return tally.take_sparingly(charge)
 
 
 class ReclaimAndPreempt(Reclaim):
-    """Victims may also be of lower priority in the job's own queue, which makes room in that queue's share."""
+    """The right to reclaim, and also to preempt in the job's own queue, which makes room in its share."""
 
     title = "reclaim with preemption"
 

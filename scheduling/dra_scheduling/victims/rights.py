@@ -80,7 +80,7 @@ class Rights:
 
 
 class Preempt(Rights):
-    """Victims have a lower priority, and if there are queues, the same queue."""
+    """The right to evict pods of a lower priority, and if there are queues, of the same queue."""
 
     reason = PREEMPT
     title = "preemption"
@@ -104,7 +104,7 @@ class Preempt(Rights):
 
 
 class SystemPreempt(Preempt):
-    """Victims of a system pod have a lower priority. Nothing that a tenant sets may keep DNS or the network down."""
+    """A system pod's right to evict any lower priority. Nothing that a tenant sets may keep DNS or the network down."""
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         return self._by_priority(attributes)
@@ -114,7 +114,7 @@ class SystemPreempt(Preempt):
 
 
 class AwaitLeaving(Rights):
-    """There are no victims. A running gang takes the place of terminating pods, and is not stale meanwhile."""
+    """The right to no victims: a running gang takes the place of terminating pods, and is not stale meanwhile."""
 
     reason = PREEMPT
     title = "terminating pods"

@@ -202,7 +202,7 @@ class RoomTimes:
         """Return when an occupant leaves, None for never."""
         jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self._now
         if one.hold is not None:
-            # The job's own places are lent to it in its turn.
+            # The job's own places are lent to it for its attempt.
             return PodEnd(-inf if tuple(one.hold.beneficiary) == job.key else inf, one)
         if one.uid in self._staying or (job.is_gang and one.job.key == job.key and not pod.metadata.is_deleting):
             return None

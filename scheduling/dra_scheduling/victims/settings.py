@@ -8,7 +8,7 @@ TAINT_KEY = r"^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.
 
 
 class EvictionMode(StrEnum):
-    """With `REPORT`, a pod's condition says who would have to go, and nobody is evicted."""
+    """Whether pods are evicted. With `REPORT`, a pod's condition only says who would have to go."""
 
     ON = "on"
     REPORT = "report"
@@ -23,7 +23,7 @@ class Prefer(StrEnum):
 
 
 class BudgetPolicy(StrEnum):
-    """With `BEST_EFFORT`, a PodDisruptionBudget is violated if there is no other way, as in kube-scheduler."""
+    """How PodDisruptionBudgets count. `BEST_EFFORT` violates one if there is no other way, as kube-scheduler does."""
 
     RESPECT = "respect"
     BEST_EFFORT = "best-effort"

@@ -13,7 +13,7 @@ from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
 
 class Tier(NamedTuple):
-    """Any number of victims of a lower tier are preferred to one of a higher tier."""
+    """The rank of a victim. Any number of a lower tier are preferred to one of a higher tier."""
 
     state: OccupantState
     queue_rank: int = 0
@@ -24,7 +24,7 @@ FREE = Tier(OccupantState.LEAVING)
 
 
 class Cost(NamedTuple):
-    """Orders sets of victims: as kube-scheduler orders nodes, but by the work that is lost before the number of pods.
+    """The cost of a set of victims: as kube-scheduler orders nodes, but lost work before the number of pods.
 
     `jobs` counts those that lose more than their surplus. `age` is that of the oldest pod.
     """

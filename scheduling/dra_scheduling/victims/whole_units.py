@@ -1,7 +1,7 @@
-"""Which pods an eviction would leave running in vain. This is judged from the job alone, not from a search."""
+"""Which pods an eviction would leave running uselessly. This is judged from the job alone, not from a search."""
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import DisruptionMode, Job, MemberGroup
@@ -35,11 +35,7 @@ def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]
 
 def below_minimum(cluster: Cluster, job: Job, pods: Sequence[Pod], counts: Mapping[str, int]) -> list[Pod]:
     """Return those of the members whose gang or subgroup lacks its minimum, given the number of pods by leaf."""
-    return _members_of(cluster, job, list(_unsatisfied(job.root, counts)), pods)
-
-
-def _unsatisfied(group: MemberGroup, counts: Mapping[str, int]) -> Iterator[MemberGroup]:
-    return (one for one in group.walk() if not one.is_satisfied(counts))
+    return _members_of(cluster, job, [one for one in job.root.walk() if not one.is_satisfied(counts)], pods)
 
 
 def _members_of(cluster: Cluster, job: Job, parts: Collection[MemberGroup], pods: Sequence[Pod]) -> list[Pod]:

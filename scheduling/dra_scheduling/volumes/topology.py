@@ -93,7 +93,7 @@ def anchors(access: Access) -> frozenset[tuple[str, str]] | None:
 
 
 class AccessingNodes:
-    """Finds the nodes that can access a piece of storage without a scan. A label key is indexed on first use."""
+    """An index of the nodes that can access some storage. A label key is indexed on first use."""
 
     __slots__ = ("_by_key", "labels")
 

@@ -14,7 +14,7 @@ def test_amounts_are_rounded_up_and_zeros_dropped() -> None:
     assert wanted == Resources({"cpu": 2, "memory": 2})
 
 
-def test_equal_wishes_are_equal_keys_whatever_their_order() -> None:
+def test_equal_requests_are_equal_keys_whatever_their_order() -> None:
     assert {Resources({"cpu": 1, "memory": 2}): "shape"}[Resources({"memory": 2, "cpu": 1})] == "shape"
 
 

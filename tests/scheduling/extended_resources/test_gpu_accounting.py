@@ -1,7 +1,6 @@
 from dra_builders.values import container, pod
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
-from dra_scheduling.cycle.allocate import bind_request
-from dra_scheduling.extended_resources.gpu_accounting import received_gpu
+from dra_scheduling.cycle.allocate import bind_request, received_gpu
 from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.crds.bindrequests import ReceivedGPU
 from dra_scheduling.state.assignments import Assignment

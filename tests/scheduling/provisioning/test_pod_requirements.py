@@ -28,11 +28,11 @@ def preferring(*weights: int) -> Json:
     return {"prefers": [{"weight": weight, f"w{weight}": "x"} for weight in weights]}
 
 
-def test_a_pod_without_wishes_has_one_variant_and_one_that_avoids_nothing() -> None:
+def test_a_pod_without_preferences_has_one_variant_and_one_that_avoids_nothing() -> None:
     assert held({"selector": {"team": "red"}}) == [(["team"], True), (["team"], False)]
 
 
-def test_wishes_are_given_up_by_the_sum_of_weights_and_what_is_avoided_last() -> None:
+def test_preferences_are_given_up_by_the_sum_of_weights_and_what_is_avoided_last() -> None:
     assert held(preferring(5, 3, 1)) == [
         (["w1", "w3", "w5"], True),
         (["w3", "w5"], True),
@@ -46,11 +46,11 @@ def test_wishes_are_given_up_by_the_sum_of_weights_and_what_is_avoided_last() ->
     ]
 
 
-def test_of_equal_sums_more_wishes_are_held() -> None:
+def test_of_equal_sums_more_preferences_are_held() -> None:
     assert [one for one, _ in held(preferring(3, 2, 1))][3:5] == [["w1", "w2"], ["w3"]]
 
 
-def test_of_many_wishes_the_lightest_are_given_up_one_by_one() -> None:
+def test_of_many_preferences_the_lightest_are_given_up_one_by_one() -> None:
     found = [one for one, _ in held(preferring(*range(1, 8)))]
 
     assert [len(one) for one in found[:5]] == [7, 6, 5, 4, 3]

@@ -58,7 +58,7 @@ class BudgetSpent(msgspec.Struct, frozen=True):
 
 
 class FailedAttempt(msgspec.Struct, frozen=True):
-    """These requests cannot be served together; `steps` were needed to know."""
+    """A proof that these requests cannot be served together, which took `steps`."""
 
     conflict: AttributeConflict
     steps: int = 0
@@ -305,7 +305,7 @@ def _counters(sheet: CounterSheet, demand: Demand) -> set[tuple[str, int]]:
 
 
 class _Renumbered:
-    """Tells a watcher the steps of a part under the numbers of the whole."""
+    """Reports the steps of a part under the numbers of the whole."""
 
     __slots__ = ("_part", "_watcher")
 

@@ -41,7 +41,7 @@ STEPS_BEFORE_MEMORY = 64
 
 
 class Demand(msgspec.Struct, frozen=True, kw_only=True):
-    """`wanted` devices out of `candidates`. `rules` are indexes of the constraints that bind it.
+    """A demand for `wanted` devices out of `candidates`. `rules` are indexes of the constraints that bind it.
 
     A device that a demand takes is not there any more for the demands of the same `space`, unless it is shareable.
 
@@ -69,14 +69,14 @@ class Found(msgspec.Struct, frozen=True):
 
 
 class NotFound(msgspec.Struct, frozen=True):
-    """Nothing satisfies all demands, or (`is_exhausted`) nobody knows: the budget or the time ended first."""
+    """The result where nothing satisfies all demands, or (`is_exhausted`) the budget or the time ended first."""
 
     steps: int
     is_exhausted: bool
 
 
 class SearchObserver(Protocol):
-    """Is told each step: the index of the demand, and the device as a bit."""
+    """An observer of each step: the index of the demand, and the device as a bit."""
 
     def took(self, demand: int, device: int) -> None:
         """A device was taken for a demand."""
@@ -282,7 +282,7 @@ class _Search:
 
 
 class _WatchedSearch(_Search):
-    """The same search, which tells what it does: a class of its own, so that nobody else pays for it."""
+    """The same search, which reports its steps: a class of its own, so that nobody else pays for it."""
 
     __slots__ = ("_watcher",)
 

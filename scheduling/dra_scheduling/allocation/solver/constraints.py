@@ -33,7 +33,7 @@ class Constraint(Protocol):
 
 
 class MatchAttribute:
-    """All devices have one value in common: they are in one group. A device in no group is never allowed.
+    """The constraint that all devices have one value in common. A device in no group is never allowed.
 
     Where attributes are lists a device is in several groups, and what all devices so far have in common remains.
     """
@@ -64,7 +64,7 @@ class MatchAttribute:
 
 
 class DistinctAttribute:
-    """No two devices have a value in common: no group gives more than one. A device in no group is never allowed."""
+    """The constraint that no two devices have a value in common. A device in no group is never allowed."""
 
     __slots__ = ("_history", "allowed", "distinctions")
 
@@ -93,7 +93,7 @@ class DistinctAttribute:
 
 
 class CompatibilityConstraint:
-    """Devices that draw from one counter set are in one compatibility group; any other device may always be taken.
+    """The constraint that devices of one counter set are in one compatibility group. It allows all others.
 
     A device that is in use already was counted when the groups were made: a further share of it changes nothing.
     """
@@ -127,7 +127,7 @@ class CompatibilityConstraint:
 
 
 class AdminOrNormal:
-    """No device that is taken on one side is allowed on the other: a claim never has a device twice.
+    """The constraint that a claim never has a device twice, with admin access and without.
 
     One side binds the requests of a claim for admin access, the other side its normal ones. Devices that are not
     `exclusive` can be on both, as in Kubernetes.

@@ -1,4 +1,8 @@
-"""What no later choice makes good: requests that have not chosen may have all that their alternatives would take."""
+"""Rules out many combinations of alternatives at once, by a relaxed problem that is only counted.
+
+The first requests keep their choice; each later one gets the devices of all its alternatives and the smallest count. If
+even that fails, no later choice helps. A binary search finds the fewest first choices that fail like this.
+"""
 
 from collections.abc import Callable, Sequence
 
@@ -20,7 +24,7 @@ Wanted = tuple[FlatRequest, Demand]
 
 
 class Doomed(msgspec.Struct, frozen=True):
-    """The choices of the requests at the places `blamed` leave too few devices for the requests `named`."""
+    """A proof that the choices at the places `blamed` leave too few devices for the requests `named`."""
 
     blamed: tuple[int, ...]
     named: tuple[FlatRequest, ...]

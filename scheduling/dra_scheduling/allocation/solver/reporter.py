@@ -10,7 +10,7 @@ from dra_scheduling.model.ids import DeviceID
 
 
 class Reporter(Protocol):
-    """Is told each step of a search by names; claims are called as in messages."""
+    """An observer of each step of a search, by names; claims are called as in messages."""
 
     def took(self, claim: str, request: str, device: DeviceID) -> None:
         """A device was taken for a request."""

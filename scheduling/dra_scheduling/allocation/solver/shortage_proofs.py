@@ -9,7 +9,7 @@ from dra_scheduling.devices.bits import smallest
 
 
 class Shortage(msgspec.Struct, frozen=True, kw_only=True):
-    """These demands (by index) together want more devices than they have candidates: Hall's condition fails."""
+    """A proof that these demands (by index) want more devices than they have candidates: Hall's condition fails."""
 
     demands: tuple[int, ...]
     wanted: int

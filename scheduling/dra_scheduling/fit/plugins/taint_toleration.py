@@ -48,7 +48,7 @@ class TaintToleration(Rule[PodTolerations]):
         hint = f" (feature {COMPARISON_OPERATORS} is off)" if is_tolerated(taint, prepared.written) else ""
         return Refusal(
             reason="UntoleratedTaint",
-            message=f"node(s) had untolerated taint(s): {_as_written(taint)}{hint}",
+            message=f"node(s) had untolerated taint(s): {taint.text}{hint}",
             after_name=taint_text(taint) + hint,
             wake=ClusterEvent.NODE,
         )
@@ -80,12 +80,7 @@ def untolerated(taints: Iterable[Taint], pod: Pod, effects: frozenset[str] = REF
 
 def taint_text(taint: Taint) -> str:
     """Return an untolerated taint in words."""
-    return f"untolerated taint {_as_written(taint)}"
-
-
-def _as_written(taint: Taint) -> str:
-    value = f"={taint.value}" if taint.value else ""
-    return f"{taint.key}{value}:{taint.effect}"
+    return f"untolerated taint {taint.text}"
 
 
 def _untolerated(taints: Iterable[Taint], tolerations: Tolerations, effects: frozenset[str]) -> Iterator[Taint]:

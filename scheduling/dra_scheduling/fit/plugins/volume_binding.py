@@ -12,9 +12,19 @@ from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
-from dra_scheduling.volumes.matching import VolumeMatch, bind_conflict, match_volumes, node_conflict, site_of
+from dra_scheduling.volumes.matching import (
+    FULL,
+    SegmentOffer,
+    VolumeMatch,
+    bind_conflict,
+    classes_of,
+    match_volumes,
+    node_conflict,
+    offers_at,
+    offers_of,
+    site_of,
+)
 from dra_scheduling.volumes.pod_volumes import PodVolumes, pod_volumes
-from dra_scheduling.volumes.segment_offers import FULL, SegmentOffer, classes_of, offers_at, offers_of
 from dra_scheduling.volumes.topology import ZONE_LABELS, anchors
 
 FEW_NODES = 2

@@ -1,7 +1,6 @@
 """EvictionRecord (dra-scheduler.dev/v1alpha1): what the scheduler remembers of a job's evictions beyond its pods."""
 
-from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.base import NamespacedObject, OwnerReference, Value
 
 
 class DecidedEviction(Value, frozen=True, kw_only=True):
@@ -49,13 +48,7 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     readiness: GangReadiness | None = None
 
 
-class EvictionRecord(Value, frozen=True):
+class EvictionRecord(NamespacedObject, frozen=True):
     """The record of one group, one controller of lone pods, or one name of a pod without a controller."""
 
-    metadata: ObjectMeta
     spec: EvictionRecordSpec = EvictionRecordSpec()
-
-    @property
-    def key(self) -> ObjectKey:
-        """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)

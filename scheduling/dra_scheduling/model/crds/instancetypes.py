@@ -5,7 +5,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import LabelRequirement
 from dra_scheduling.model.node_selectors import PromisedTaint
@@ -177,17 +177,11 @@ class InstanceTypeStatus(Value, frozen=True):
         return self.device_failures, self.retry_after
 
 
-class InstanceType(Value, frozen=True):
+class InstanceType(ClusterScopedObject, frozen=True):
     """A kind of machine."""
 
-    metadata: ObjectMeta
     spec: InstanceTypeSpec
     status: InstanceTypeStatus = InstanceTypeStatus()
-
-    @property
-    def name(self) -> str:
-        """The object's name."""
-        return self.metadata.name
 
     @property
     def instance_type(self) -> str:

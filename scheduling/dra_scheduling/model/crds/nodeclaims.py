@@ -2,7 +2,7 @@
 
 from msgspec import field
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.node_selectors import Taint
 from kube_cel.quantity import Quantity
@@ -71,17 +71,11 @@ class NodeClaimStatus(Value, frozen=True):
     last_pod_event_time: str = ""
 
 
-class NodeClaim(Value, frozen=True):
+class NodeClaim(ClusterScopedObject, frozen=True):
     """A wanted node."""
 
-    metadata: ObjectMeta
     spec: NodeClaimSpec
     status: NodeClaimStatus = NodeClaimStatus()
-
-    @property
-    def name(self) -> str:
-        """The NodeClaim's name."""
-        return self.metadata.name
 
     def condition(self, kind: str) -> Condition | None:
         """Return the condition of that type."""

@@ -1,6 +1,6 @@
 """NodePools (karpenter.sh/v1): what nodes may be made, how many, and when they may be taken away again."""
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.crds.nodeclaims import DEFAULT_EXPIRY, NodeClassRef, NodeRequirement
 from dra_scheduling.model.node_selectors import Taint
@@ -68,17 +68,11 @@ class NodePoolStatus(Value, frozen=True):
     node_class_observed_generation: int = 0
 
 
-class NodePool(Value, frozen=True):
+class NodePool(ClusterScopedObject, frozen=True):
     """A pool of nodes that may be made."""
 
-    metadata: ObjectMeta
     spec: NodePoolSpec
     status: NodePoolStatus = NodePoolStatus()
-
-    @property
-    def name(self) -> str:
-        """The pool's name."""
-        return self.metadata.name
 
     @property
     def is_ready(self) -> bool:

@@ -1,8 +1,7 @@
 """KAI's PodGroup (scheduling.run.ai/v2alpha2) and Topology (kai.scheduler/v1alpha1), and PriorityClasses."""
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup, KubernetesWorkload
 from dra_scheduling.model.workloads import MetadataObject
 from kube_cel.quantity import Quantity
@@ -127,17 +126,11 @@ class PodGroupStatus(Value, frozen=True):
     line: LinePlace | None = None
 
 
-class PodGroup(Value, frozen=True):
+class PodGroup(NamespacedObject, frozen=True):
     """Pods that are scheduled together."""
 
-    metadata: ObjectMeta
     spec: PodGroupSpec = PodGroupSpec()
     status: PodGroupStatus = PodGroupStatus()
-
-    @property
-    def key(self) -> ObjectKey:
-        """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
 
     @property
     def is_managed(self) -> bool:

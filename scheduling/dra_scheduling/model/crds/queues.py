@@ -1,6 +1,6 @@
 """Queues (scheduling.run.ai/v2, with KAI's fields) and the record of their past usage."""
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
 from dra_scheduling.model.conditions import Condition
 from kube_cel.quantity import Quantity
 
@@ -62,17 +62,11 @@ class QueueStatus(Value, frozen=True):
     conditions: tuple[Condition, ...] = ()
 
 
-class Queue(Value, frozen=True):
+class Queue(ClusterScopedObject, frozen=True):
     """A tenant's part of the cluster."""
 
-    metadata: ObjectMeta
     spec: QueueSpec = QueueSpec()
     status: QueueStatus = QueueStatus()
-
-    @property
-    def name(self) -> str:
-        """The queue's name."""
-        return self.metadata.name
 
 
 class QueueUsageSpec(Value, frozen=True):

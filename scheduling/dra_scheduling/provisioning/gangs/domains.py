@@ -60,7 +60,7 @@ class Confinement(NamedTuple):
 
 
 class GangDomains:
-    """Finds domains, as paths of values for some leading labels of a topology."""
+    """The domains for a gang, as paths of values for some leading labels of a topology."""
 
     def __init__(self, cluster: Cluster, hosts: Hosts) -> None:
         self._cluster, self._hosts = cluster, hosts

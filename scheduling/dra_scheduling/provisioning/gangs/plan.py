@@ -1,7 +1,7 @@
 """Plans one gang: its minimum as a whole or not at all, then as much of its surplus as there are hosts for.
 
 Members are placed by the planner like any pod, confined to the domain that is being tried. Domains are tried with
-rollback. If none has room after some members had a host, all is tried again in the ways of `gang_retries`.
+rollback. If none has room after some members had a host, all is tried again in the ways of `PlanRetry`.
 """
 
 from collections import Counter

@@ -2,7 +2,7 @@
 
 from collections.abc import Hashable, Iterator, Sequence
 from functools import partial
-from itertools import product
+from itertools import chain, product
 
 import msgspec
 
@@ -325,3 +325,61 @@ class KnownHosts:
         if counts_devices and self._hosts.replay(host):
             found = evaluate_host(host, asked, variant, context)
         return WRITTEN if isinstance(found, HostPlacement) and host.is_narrowed_by(found) else found
+
+
+class ExistingNodes:
+    """The nodes that take moved pods, or pods for which the plan opens a domain. The ranking says which to ask."""
+
+    __slots__ = ("_budget", "_cluster", "_hosts", "_last", "_left", "_situation", "_there")
+
+    def __init__(self, cluster: Cluster, situation: PendingChanges, hosts: Hosts, budget: SearchBudget) -> None:
+        self._cluster = cluster
+        self._situation = situation
+        self._hosts = hosts
+        self._budget = budget
+        self._there = {host.spec.name: host for host in hosts.all if host.spec.origin is Origin.THERE}
+        self._last: dict[Hashable, tuple[str, ...]] = {}
+        self._left: dict[Hashable, Iterator[str]] = {}
+
+    def take(self, asked: PendingPod) -> PlannedNode | None:
+        """Return the node that takes the pod from now on, None if there is none."""
+        # A node that refused one pod of a group refuses the others until a domain opens: a plan only adds to it.
+        topology = self._hosts.context.topology
+        group = topology.group_of(asked), topology.state_for(asked)
+        self._hosts.context.journal.note_private(self._left.clear)
+        if group not in self._left:
+            self._left[group] = self._cluster.statement().evaluate(asked.pod_class, self._budget)
+            self._last.pop(group, None)
+        for name in chain(self._last.pop(group, ()), self._left[group]):
+            if host := self.take_on(name, asked):
+                self._last[group] = (name,)
+                return host
+        return None
+
+    def take_on(self, name: str, asked: PendingPod) -> PlannedNode | None:
+        """Return this node if it takes the pod from now on."""
+        self._hosts.replay_for(asked)
+        host = self._host(name)
+        placement = self._placement(host, asked) if host is not None else None
+        if host is None or placement is None:
+            return None
+        host.reserve(asked, placement, self._hosts.context)
+        self._hosts.placed(host, asked, placement)
+        return host
+
+    def _host(self, name: str) -> PlannedNode | None:
+        if name in self._situation.closed or name not in self._cluster.nodes:
+            return None
+        host = self._there.get(name)
+        if host is None:
+            state = self._cluster.nodes[name]
+            if state.node.is_being_set_up:
+                return None
+            host = self._there[name] = host_of_node(state)
+        return host
+
+    def _placement(self, host: PlannedNode, asked: PendingPod) -> HostPlacement | None:
+        # A node that is there already is good enough without what the pod only prefers.
+        demanded = [one for one in asked.variants if not one.avoids] or asked.variants
+        answers = (evaluate_host(host, asked, variant, self._hosts.context) for variant in demanded)
+        return next((answer for answer in answers if isinstance(answer, HostPlacement)), None)

@@ -37,7 +37,7 @@ LIMIT_REACHED = Refusal(
 
 
 class NewHosts:
-    """Proposes new hosts; it is the planner that adds them."""
+    """The source of new hosts. It only proposes them; the planner adds them."""
 
     def __init__(self, cluster: Cluster, hosts: Hosts, limits: Limits) -> None:
         self._cluster = cluster

@@ -25,7 +25,7 @@ class Origin(Enum):
 
 
 class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
-    """What does not change of a host while pods are added to it.
+    """The properties of a host that do not change while pods are added to it.
 
     `min_values` are how many values of a label have to remain possible. `node` is set where a node exists.
     `backoffs` are machines that pods cannot rely on for the time being, `used_up` says of which offerings all machines

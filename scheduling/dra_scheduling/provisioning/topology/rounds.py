@@ -14,7 +14,7 @@ Verdicts = dict[PendingPod, Verdict]
 
 
 class Rounds:
-    """Fills `verdicts`. The methods yield after each pod that was tried."""
+    """The rounds of one plan, which fill `verdicts`. The methods yield after each pod that was tried."""
 
     def __init__(self, topology: PlanTopology, verdicts: Verdicts) -> None:
         self._topology = topology

@@ -1,4 +1,8 @@
-"""Which domains are worth a search and in which order, and which units could make room there."""
+"""Orders the domains by a lower bound of what their victims cost, and lists the units that could make room in each.
+
+A node's first bound is its cheapest pod. Only when that is the lowest of all is the node counted: how many pods must go
+to free what the job lacks, and the least work that this loses. A member of a gang without surplus counts as its gang.
+"""
 
 import heapq
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -29,7 +33,7 @@ Part = tuple[Cost, list[Occupant]]
 
 
 class LeastCosts:
-    """The bounds of one search. All pods that it is asked about have a tier."""
+    """Lower bounds of what victims cost, for one search. All pods that it is asked about have a tier."""
 
     def __init__(self, occupants: Occupants, tiers: Mapping[VictimAttributes, Tier]) -> None:
         self._occupants, self._tiers = occupants, tiers

@@ -22,14 +22,14 @@ _is_bound_met = attrgetter("is_met")
 
 
 class Solution(NamedTuple):
-    """With these units gone, the job has this placement."""
+    """A set of units, and the job's placement once they are gone."""
 
     units: Sequence[Unit]
     assignments: tuple[Assignment, ...]
 
 
 class DomainSearch:
-    """Remembers which sets were tried in one domain. Units are always passed in order, the first victim first."""
+    """The search in one domain, with the sets that were tried. Units are always in order, the first victim first."""
 
     def __init__(
         self, preemptor: Preemptor, trials: Trials, nodes: Collection[str], bounds: Sequence[RoomBound], now: float

@@ -1,4 +1,9 @@
-"""The search for victims over all domains, under one kind of rights. It leaves the cluster as it was."""
+"""Finds the cheapest victims over all domains, under one kind of rights. It leaves the cluster as it was.
+
+Domains are searched in the order of a lower bound of their cost. The search ends when no bound is below the best
+solution, after `COMPARED_DOMAINS` solutions, or with its steps. Units that a budget or the rights forbid as a set are
+dropped, and the domain is searched again. A solution that stops a gang gives way to a single pod that would do.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
@@ -33,7 +38,7 @@ NOT_TOGETHER = Refusal(reason="NoVictims", message="the pods in its way may not 
 
 
 class Victims(msgspec.Struct, frozen=True, kw_only=True):
-    """With these `pods` gone, the job has these `assignments`. `moves` has the new places of victims, by UID."""
+    """The `pods` to evict, and the job's `assignments` then. `moves` has the new places of victims, by UID."""
 
     reason: str
     pods: Sequence[Occupant]
