@@ -3,9 +3,7 @@
 import argparse
 from collections.abc import Sequence
 
-from dra_cli.sources.scheduler_flags import (
-    add_setting_flags,
-)
+from dra_cli.sources.scheduler_flags import add_setting_flags
 from dra_cli.sources.time_flags import add_now
 from dra_cli.terminal.label_selectors import Selector, parse_selector
 

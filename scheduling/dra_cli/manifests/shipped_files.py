@@ -34,6 +34,8 @@ INSTALLED = (
     ("v1", "Namespace", "namespaces"),
 )
 """The kinds of `dra install` and of the kustomizations, and the operator's templates, in the order of deletion."""
+FRACTIONS = "fractions"
+"""The word for the admission policies of GPU fractions after `dra install --without`."""
 
 
 def owner_of(group: str) -> str:

@@ -4,9 +4,7 @@ import argparse
 
 from dra_cli.commands.command import Command
 from dra_cli.commands.shared_flags import add_input, settle_paths
-from dra_cli.sources.scheduler_flags import (
-    add_setting_flags,
-)
+from dra_cli.sources.scheduler_flags import add_setting_flags
 
 
 def _add_check(check: argparse.ArgumentParser) -> None:

@@ -4,9 +4,7 @@ import argparse
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_view, settle_view
-from dra_cli.sources.scheduler_flags import (
-    add_setting_flags,
-)
+from dra_cli.sources.scheduler_flags import add_setting_flags
 
 
 def _add_devices(devices: argparse.ArgumentParser) -> None:

@@ -3,9 +3,7 @@
 import argparse
 
 from dra_cli.commands.command import Command
-from dra_cli.commands.install.flags import (
-    settle_namespace,
-)
+from dra_cli.commands.install.flags import settle_namespace
 from dra_cli.commands.shared_flags import add_namespace, add_output
 
 

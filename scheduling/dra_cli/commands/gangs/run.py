@@ -11,14 +11,7 @@ from dra_cli.emulation.loaded_manifests import ManifestSubject
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.fault_rows import faults_table
 from dra_cli.reports.gang_states import GangState, as_seen, gang_states, state_of_pods
-from dra_cli.reports.gang_tables import (
-    HEADERS,
-    SHOWN,
-    GangRecord,
-    gang_record,
-    gang_tables,
-    subgroup_table,
-)
+from dra_cli.reports.gang_tables import HEADERS, SHOWN, GangRecord, gang_record, gang_tables, subgroup_table
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
 from dra_cli.reports.queue_tables import first_of

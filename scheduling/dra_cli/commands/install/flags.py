@@ -4,9 +4,8 @@ import argparse
 import re
 
 from dra_cli.commands.command import Command
-from dra_cli.commands.install.fraction_policies import FRACTIONS
 from dra_cli.commands.shared_flags import add_namespace
-from dra_cli.manifests.shipped_files import OTHER_OWNERS, samples
+from dra_cli.manifests.shipped_files import FRACTIONS, OTHER_OWNERS, samples
 
 IMAGE = re.compile(r"[\w][\w.:/@-]*", re.ASCII)
 NAMESPACE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")

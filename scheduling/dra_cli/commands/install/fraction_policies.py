@@ -8,8 +8,6 @@ import msgspec
 
 from dra_kube.api import Json
 
-FRACTIONS = "fractions"
-"""The word for them after `dra install --without`."""
 POLICY_NAME = "dra-scheduler-fractions"
 """The name of both policies, and of their bindings."""
 _NAME_IS_IN = "object.spec.schedulerName in "

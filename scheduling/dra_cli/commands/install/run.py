@@ -9,8 +9,8 @@ from pathlib import Path
 
 import yaml
 
-from dra_cli.commands.install.fraction_policies import FRACTIONS, POLICY_NAME, set_scheduler_names
-from dra_cli.manifests.shipped_files import OPERATOR, crd_files, samples
+from dra_cli.commands.install.fraction_policies import POLICY_NAME, set_scheduler_names
+from dra_cli.manifests.shipped_files import FRACTIONS, OPERATOR, crd_files, samples
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed

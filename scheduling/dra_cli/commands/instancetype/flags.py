@@ -6,9 +6,7 @@ from typing import TYPE_CHECKING
 
 from dra_cli.commands.command import READ_ONLY, Command
 from dra_cli.commands.shared_flags import add_files, add_selector
-from dra_cli.sources.scheduler_flags import (
-    add_setting_flags,
-)
+from dra_cli.sources.scheduler_flags import add_setting_flags
 from dra_cli.terminal.label_selectors import DNS_LABEL
 
 if TYPE_CHECKING:

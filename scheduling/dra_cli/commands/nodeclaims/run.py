@@ -6,11 +6,7 @@ from collections.abc import Sequence
 import msgspec
 
 from dra_cli.commands.listings import Listing, run_listing
-from dra_cli.reports.nodeclaim_progress import (
-    NodeClaimProgress,
-    concerns,
-    progress_of,
-)
+from dra_cli.reports.nodeclaim_progress import NodeClaimProgress, concerns, progress_of
 from dra_cli.reports.nominated_pods import Fate, fate_in_plain_values, fate_of, fate_rows
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name

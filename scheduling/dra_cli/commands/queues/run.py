@@ -8,11 +8,7 @@ from dra_cli.commands.queues.device_hours import run_usage
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
-from dra_cli.reports.queue_states import (
-    AS_WRITTEN,
-    UNSEEN_QUEUES,
-    seen_queue_states,
-)
+from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states
 from dra_cli.reports.queue_tables import (
     QueueReport,
     first_of,

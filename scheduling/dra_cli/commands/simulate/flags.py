@@ -7,10 +7,7 @@ from dra_cli.commands.command import Command
 from dra_cli.commands.shared_flags import add_input, settle_paths
 from dra_cli.commands.simulate.job_replay.flags import add_replay_flags, settle_replay
 from dra_cli.manifests.shipped_files import EXAMPLE
-from dra_cli.sources.scheduler_flags import (
-    SIMULATED_SETTINGS,
-    add_setting_flags,
-)
+from dra_cli.sources.scheduler_flags import SIMULATED_SETTINGS, add_setting_flags
 from dra_cli.sources.time_flags import add_duration, add_now
 
 
