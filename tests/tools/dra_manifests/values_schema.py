@@ -123,7 +123,8 @@ def _setting(setting: Setting) -> Json:
         if meta.extra.get("is_duration"):
             rule["pattern"] += f"|{DURATION}"
         if meta.extra.get("off") is not None:
-            rule = {"anyOf": [rule, {"enum": [*OFF_WORDS, False]}]}
+            rule["pattern"] += f"|^({'|'.join(OFF_WORDS)})$"
+            rule |= {"type": [number, "string", "boolean"], "not": {"const": True}}
     elif isinstance(kind, type) and issubclass(kind, StrEnum):
         rule = {"enum": [one.value for one in kind]}
     return {"description": "Advanced. " * setting.is_advanced + setting.help, **rule}
