@@ -13,7 +13,7 @@ from dra_cases.command import Ended, as_list, dra
 from dra_cases.mutilation import Json, mutilated
 from dra_cases.sampling import sample_size
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.wire import write
 
 
@@ -68,7 +68,7 @@ def test_the_world_is_sound_before_it_is_mutilated(world: World) -> None:
 
 @each_world
 def test_a_dump_of_the_world_has_the_same_outcome_and_no_errors(world: World) -> None:
-    stored = complete(Loaded(manifests=tuple(Manifest(file="f", raw=raw) for raw in world.objects))).objects
+    stored = complete(RawManifests(manifests=tuple(Manifest(file="f", raw=raw) for raw in world.objects))).objects
     dump = [write(value) for value in stored]
 
     assert run(dump, "simulate", "-") == run(world.objects, "simulate", "-")

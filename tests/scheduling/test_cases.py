@@ -6,7 +6,7 @@ import pytest
 
 from dra_cases import Case, Decisions, Pending, cases, differences, faults
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.parametrize("case", cases(), ids=lambda case: case.name
 
 
 def objects_of(case: Case) -> tuple[KubernetesObject, ...]:
-    world = complete(Loaded(manifests=tuple(Manifest(file=case.path.name, raw=raw) for raw in case.objects)))
+    world = complete(RawManifests(manifests=tuple(Manifest(file=case.path.name, raw=raw) for raw in case.objects)))
     assert not world.problems
     return world.objects
 

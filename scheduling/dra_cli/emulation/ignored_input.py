@@ -3,8 +3,9 @@
 import sys
 
 from dra_cli.emulation.admission import BUILT_IN_PRIORITIES
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.terminal.output import Block, counted
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.pods import Pod
@@ -13,34 +14,38 @@ from dra_scheduling.model.shards import scheduler_of
 SHOWN = 3
 
 
-def mention_ignored(world: World) -> None:
+@old_arguments(world="manifests")
+def mention_ignored(manifests: LoadedManifests) -> None:
     """Count the objects of unknown kinds on standard error, and tell what is suspicious in the text of files."""
-    sys.stderr.writelines(f"warning: {one}\n" for one in world.warnings)
-    if world.ignored:
-        kinds = ", ".join(f"{count} {kind}" for kind, count in world.ignored.items())
-        sys.stderr.write(f"ignored {counted(sum(world.ignored.values()), 'object')} of unknown kinds: {kinds}\n")
+    sys.stderr.writelines(f"warning: {one}\n" for one in manifests.warnings)
+    if manifests.ignored:
+        kinds = ", ".join(f"{count} {kind}" for kind, count in manifests.ignored.items())
+        sys.stderr.write(f"ignored {counted(sum(manifests.ignored.values()), 'object')} of unknown kinds: {kinds}\n")
 
 
-def ignored_blocks(world: World, cluster: Cluster) -> list[Block]:
+@old_arguments(world="manifests")
+def ignored_blocks(manifests: LoadedManifests, cluster: Cluster) -> list[Block]:
     """Return a line each for the pods, fields and priorities that a simulation has ignored."""
-    return [*other_schedulers(cluster), *ignored_parts(world, cluster)]
+    return [*other_schedulers(cluster), *ignored_parts(manifests, cluster)]
 
 
-def ignored_parts(world: World, cluster: Cluster) -> list[Block]:
+@old_arguments(world="manifests")
+def ignored_parts(manifests: LoadedManifests, cluster: Cluster) -> list[Block]:
     """Return a line each for the fields and priorities that a simulation has ignored."""
     blocks: list[Block] = []
-    if fields := [f"{one.path} of {one.subject}" for one in world.unknown]:
+    if fields := [f"{one.path} of {one.subject}" for one in manifests.unknown]:
         blocks.append(f"Ignored {counted(len(fields), 'unknown field')} (see dra check): {in_short(fields, SHOWN)}")
-    blocks += left_out_blocks(world)
-    named = {pod.spec.priority_class_name for pod in world.of(Pod) if not pod.spec.priority}
+    blocks += left_out_blocks(manifests)
+    named = {pod.spec.priority_class_name for pod in manifests.of(Pod) if not pod.spec.priority}
     if missing := sorted(named - {"", *cluster.jobs.priority_classes, *BUILT_IN_PRIORITIES}):
         blocks.append(f"PriorityClasses that are not in the input count as priority 0: {in_short(missing, SHOWN)}")
     return blocks
 
 
-def left_out_blocks(world: World) -> list[Block]:
+@old_arguments(world="manifests")
+def left_out_blocks(manifests: LoadedManifests) -> list[Block]:
     """Return a line about the required fields that the input lacks, if there are any."""
-    if not (fields := [f"{one.path} of {one.object}" for one in world.left_out]):
+    if not (fields := [f"{one.path} of {one.object}" for one in manifests.left_out]):
         return []
     missing = counted(len(fields), "missing field")
     return [f"Warning: the API server requires {missing} (see --validate strict): {in_short(fields, SHOWN)}"]

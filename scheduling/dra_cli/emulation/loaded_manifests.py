@@ -31,11 +31,11 @@ from dra_cli.manifests.api_validation.metadata_fields import metadata_faults
 from dra_cli.manifests.api_validation.required_fields import missing_fields
 from dra_cli.manifests.crd_schema import refused_by_schema
 from dra_cli.manifests.identity import Names, uid_of, with_uid
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.manifests.misspelt_kinds import misspelling
 from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
 from dra_cli.terminal.problems import InputProblem, each_once
-from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable, is_empty_relay, updated
 from dra_scheduling.jobs.job import JobKey
@@ -74,7 +74,7 @@ K = TypeVar("K", bound=KubernetesObject)
 
 
 class Kept(Enum):
-    """Which objects of an input make up its world: all of them, as written, or as a server would store them."""
+    """Which objects of an input are kept: all of them, as written, or as a server would store them."""
 
     EVERYTHING = auto()
     STORABLE = auto()
@@ -98,7 +98,7 @@ class UnknownField(NamedTuple):
     problem: str
 
 
-class World(msgspec.Struct, frozen=True, kw_only=True):
+class LoadedManifests(msgspec.Struct, frozen=True, kw_only=True):
     """Everything a cluster would hold, the file that each object of the input stands in, and what cannot be used.
 
     `ignored` counts objects of unknown kinds by `apiVersion Kind`, `unknown` are fields that nothing reads. `now`
@@ -138,7 +138,7 @@ def subject_of(value: KubernetesObject) -> ManifestSubject:
 
 
 def complete(  # noqa: PLR0913 - independent options, each with a default
-    loaded: Loaded,
+    loaded: RawManifests,
     namespace: str = "default",
     now: str | None = None,
     kept: Kept = Kept.STORABLE,
@@ -147,7 +147,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     gpu: DeviceResource | None = None,
     settings: SchedulerSettings = FILE_SETTINGS,
     most_pods: int | None = None,
-) -> World:
+) -> LoadedManifests:
     """Return what a cluster would make of these manifests; problems are listed, what else there is stands.
 
     Where no time is given it is that of the latest dump, or else a moment after everything was created.
@@ -163,7 +163,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
         reader.take_written(manifest)
     reader.play_operators()
     objects = with_budget_statuses(tuple(_with_controllers(reader, settings)), reader.without_status)
-    return World(
+    return LoadedManifests(
         objects=tuple(sorted(objects, key=lambda value: (type(value).__name__, key_of(value)))),
         files=reader.files,
         ignored=dict(sorted(reader.ignored.items())),
@@ -178,10 +178,15 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     )
 
 
-def strictly(world: World) -> World:
-    """Return the world with its unknown and missing fields as problems, as they are for `kubectl apply`."""
-    unknown = (InputProblem(world.files[one.subject], str(one.subject), one.path, one.problem) for one in world.unknown)
-    return replace(world, problems=each_once((*world.problems, *world.left_out, *unknown)), left_out=(), unknown=())
+@old_arguments(world="manifests")
+def strictly(manifests: LoadedManifests) -> LoadedManifests:
+    """Return the manifests with their unknown and missing fields as problems, as they are for `kubectl apply`."""
+    unknown = (
+        InputProblem(manifests.files[one.subject], str(one.subject), one.path, one.problem) for one in manifests.unknown
+    )
+    return replace(
+        manifests, problems=each_once((*manifests.problems, *manifests.left_out, *unknown)), left_out=(), unknown=()
+    )
 
 
 class _Reader:

@@ -31,7 +31,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     place: str = ""
 
 
-class Loaded(msgspec.Struct, frozen=True, kw_only=True):
+class RawManifests(msgspec.Struct, frozen=True, kw_only=True):
     """Everything that was found. `others` counts documents of folders that are no Kubernetes objects at all.
 
     `now` is the time of the latest dump among them (RFC 3339, UTC), empty where none says when it was made.
@@ -54,7 +54,7 @@ class _Found(Enum):
     IN_FOLDER = auto()
 
 
-def load(paths: Sequence[str]) -> Loaded:
+def load(paths: Sequence[str]) -> RawManifests:
     """Return the objects of these files, folders (recursively) and standard input (`-`), in a fixed order.
 
     Nothing is raised for what is wrong with the input: a problem of one file says nothing about the next.
@@ -63,7 +63,7 @@ def load(paths: Sequence[str]) -> Loaded:
     return _loaded([item for path in paths for item in _everything_in(path, warnings)], warnings)
 
 
-def load_text(file: str, text: str) -> Loaded:
+def load_text(file: str, text: str) -> RawManifests:
     """Return the objects of a file whose text has been read already, as that of a pipe can be only once."""
     warnings: list[InputProblem] = []
     found: list[Manifest | InputProblem | str | None] = []
@@ -75,8 +75,8 @@ def load_text(file: str, text: str) -> Loaded:
     return _loaded(found, warnings)
 
 
-def _loaded(found: list[Manifest | InputProblem | str | None], warnings: list[InputProblem]) -> Loaded:
-    return Loaded(
+def _loaded(found: list[Manifest | InputProblem | str | None], warnings: list[InputProblem]) -> RawManifests:
+    return RawManifests(
         manifests=tuple(item for item in found if isinstance(item, Manifest)),
         problems=tuple(item for item in found if isinstance(item, InputProblem)),
         others=found.count(None),

@@ -8,14 +8,15 @@ from math import inf
 import msgspec
 
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import World, complete, strictly
+from dra_cli.emulation.loaded_manifests import LoadedManifests, complete, strictly
 from dra_cli.emulation.simulated_settings import FOR_FILES, simulated_settings
 from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
-from dra_cli.manifests.load import Loaded
+from dra_cli.manifests.load import RawManifests
 from dra_cli.reports.simulation_result import Left, Simulation
 from dra_cli.simulation.cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
 from dra_cli.simulation.provider import Provider
 from dra_cli.sources.scheduler_flags import given_settings
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.reporter import CycleReporter
@@ -44,8 +45,9 @@ class Nodes(Enum):
     LAUNCHED = auto()
 
 
+@old_arguments(world="manifests")
 def simulate(  # noqa: PLR0913 - independent options, each with a default
-    world: World,
+    manifests: LoadedManifests,
     whose: Whose = Whose.OURS,
     watchers: Sequence[Watcher] = (),
     features: Features | None = None,
@@ -55,22 +57,22 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
     seconds: float | None = None,
     passed_over: Iterable[Pod] = (),
 ) -> Simulation:
-    """Return what the scheduler decides about the pending pods of this world, and which nodes it plans for the rest.
+    """Return what the scheduler decides about the pending pods of the manifests, and the nodes it plans for the rest.
 
     `features` and `profile` take the place of those in its settings. Evictions are carried out for so many `seconds`:
     infinity until nothing changes any more, None not at all. The pending pods that are `passed_over` are skipped.
 
-    Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
+    Searches end by steps alone, by no clock, so that the same input has the same outcome on every machine.
     """
     if nodes is Nodes.LAUNCHED:
-        world = with_immediate_volumes(world)
-    settings = settings_of(world, features, profile)
-    played = SimulatedCluster(_objects(world, whose), settings, watchers, world.now, _scheduler)
+        manifests = with_immediate_volumes(manifests)
+    settings = settings_of(manifests, features, profile)
+    played = SimulatedCluster(_objects(manifests, whose), settings, watchers, manifests.now, _scheduler)
     played.pass_over(passed_over)
     if seconds is None:
         played.plan()
     if nodes is Nodes.LAUNCHED:
-        provider = Provider(played.cluster, Catalogue(played.cluster), world.of(ResourceSlice), world.now)
+        provider = Provider(played.cluster, Catalogue(played.cluster), manifests.of(ResourceSlice), manifests.now)
         if seconds is not None:
             played.run_for(0)
         go_on = played.plan if seconds is None else played.run_for
@@ -80,7 +82,7 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
         played.settle()
     elif seconds is not None:
         played.run_for(seconds)
-    return simulation_of(played, world.objects)
+    return simulation_of(played, manifests.objects)
 
 
 def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = ()) -> Simulation:
@@ -107,12 +109,13 @@ def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = 
     )
 
 
+@old_arguments(world="manifests")
 def cluster_of(
-    world: World, whose: Whose = Whose.OURS, features: Features | None = None, profile: str | None = None
+    manifests: LoadedManifests, whose: Whose = Whose.OURS, features: Features | None = None, profile: str | None = None
 ) -> Cluster:
-    """Return the world as the scheduler sees it; other schedulers' pods become ours where everybody's are wanted."""
-    cluster = settings_of(world, features, profile).new_cluster()
-    for value in _objects(world, whose):
+    """Return the manifests as the scheduler sees them; with `EVERYBODYS`, all pods become ours."""
+    cluster = settings_of(manifests, features, profile).new_cluster()
+    for value in _objects(manifests, whose):
         cluster.apply(value)
     return cluster
 
@@ -121,10 +124,10 @@ def _scheduler(settings: SchedulerSettings, reporter: CycleReporter) -> Schedule
     return Scheduler(settings, reporter=reporter)
 
 
-def _objects(world: World, whose: Whose) -> Iterator[KubernetesObject]:
-    for value in world.objects:
+def _objects(manifests: LoadedManifests, whose: Whose) -> Iterator[KubernetesObject]:
+    for value in manifests.objects:
         if whose is Whose.EVERYBODYS and isinstance(value, Pod):
-            spec = msgspec.structs.replace(value.spec, scheduler_name=min(world.settings.scheduler_names))
+            spec = msgspec.structs.replace(value.spec, scheduler_name=min(manifests.settings.scheduler_names))
             yield msgspec.structs.replace(value, spec=spec)
         else:
             yield value
@@ -153,14 +156,19 @@ def is_strict(arguments: argparse.Namespace) -> bool:
     return vars(arguments).get("validate") == "strict"
 
 
-def settings_of(world: World, features: Features | None = None, profile: str | None = None) -> SchedulerSettings:
+@old_arguments(world="manifests")
+def settings_of(
+    manifests: LoadedManifests, features: Features | None = None, profile: str | None = None
+) -> SchedulerSettings:
     """Return the scheduler's settings for these manifests, with other `features` or another `profile` if given."""
-    own = world.settings
+    own = manifests.settings
     return msgspec.structs.replace(own, features=features or own.features, profile=profile or own.profile)
 
 
-def world_of(loaded: Loaded, arguments: argparse.Namespace, defaults: SchedulingOptions = FOR_FILES) -> World:
+def manifests_of(
+    loaded: RawManifests, arguments: argparse.Namespace, defaults: SchedulingOptions = FOR_FILES
+) -> LoadedManifests:
     """Return the objects of the input, with the settings that the flags give."""
     settings = simulated_settings(defaults, **given_settings(arguments))
-    world = complete(loaded, arguments.namespace, arguments.now, settings=settings)
-    return strictly(world) if is_strict(arguments) else world
+    manifests = complete(loaded, arguments.namespace, arguments.now, settings=settings)
+    return strictly(manifests) if is_strict(arguments) else manifests

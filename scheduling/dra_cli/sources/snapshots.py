@@ -224,12 +224,12 @@ def mention_gaps(live: "LiveCluster") -> None:
 
 
 def _of_files(arguments: argparse.Namespace) -> Snapshot:
-    world = complete(load(arguments.paths), now=arguments.now)
-    if not world.problems:
-        mention_ignored(world)
+    manifests = complete(load(arguments.paths), now=arguments.now)
+    if not manifests.problems:
+        mention_ignored(manifests)
     snapshot = Snapshot(arguments, "input")
-    snapshot.now, snapshot.problems, snapshot.workloads = world.now, world.problems, world.workloads
-    snapshot.add(world.objects)
+    snapshot.now, snapshot.problems, snapshot.workloads = manifests.now, manifests.problems, manifests.workloads
+    snapshot.add(manifests.objects)
     return snapshot
 
 

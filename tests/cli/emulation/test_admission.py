@@ -2,9 +2,9 @@
 
 import pytest
 
-from dra_cli.emulation.loaded_manifests import World, complete
+from dra_cli.emulation.loaded_manifests import LoadedManifests, complete
 from dra_cli.manifests.documents import documents
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.pods import Pod
 
 LIMITS = """
@@ -29,17 +29,19 @@ spec: {containers: [{name: main, resources: %s}]%s}
 """
 
 
-def world(*texts: str) -> World:
+def world(*texts: str) -> LoadedManifests:
     found = (raw for text in texts for raw in documents(text))
-    return complete(Loaded(manifests=tuple(Manifest(file="f", raw=raw) for raw in found if isinstance(raw, dict))))
+    return complete(
+        RawManifests(manifests=tuple(Manifest(file="f", raw=raw) for raw in found if isinstance(raw, dict)))
+    )
 
 
-def pod_of(found: World) -> Pod:
+def pod_of(found: LoadedManifests) -> Pod:
     (pod,) = found.of(Pod)
     return pod
 
 
-def resources(found: World) -> dict[str, dict[str, str]]:
+def resources(found: LoadedManifests) -> dict[str, dict[str, str]]:
     stated = pod_of(found).spec.containers[0].resources
     return {
         "requests": {name: str(amount) for name, amount in sorted(stated.requests.items())},

@@ -10,7 +10,7 @@ import pytest
 from dra_cases.command import dra
 from dra_cases.recount import assert_charges
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -72,7 +72,7 @@ def pod(name, asks=None, of="q", claim="", **spec):
 
 def world_of(*objects, gpu=DEFAULT_GPU):
     manifests = tuple(Manifest(file="-", raw=one) for one in (device_class(), *objects))
-    return complete(Loaded(manifests=manifests), now=NOW, gpu=gpu)
+    return complete(RawManifests(manifests=manifests), now=NOW, gpu=gpu)
 
 
 class Run:

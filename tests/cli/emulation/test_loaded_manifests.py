@@ -2,9 +2,9 @@
 
 import pytest
 
-from dra_cli.emulation.loaded_manifests import World, complete
+from dra_cli.emulation.loaded_manifests import LoadedManifests, complete
 from dra_cli.manifests.documents import documents
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass
@@ -13,14 +13,14 @@ POD = "apiVersion: v1\nkind: Pod\nmetadata: {name: %s}\nspec: {schedulerName: dr
 CLASS = "apiVersion: resource.k8s.io/v1\nkind: DeviceClass\nmetadata: {name: %s}\n"
 
 
-def world(*texts: str, namespace: str = "default") -> World:
+def world(*texts: str, namespace: str = "default") -> LoadedManifests:
     """Each text is a file called a, b, c ..."""
     manifests = tuple(
         Manifest(file="abcdef"[number], raw=document)  # type: ignore[arg-type]
         for number, text in enumerate(texts)
         for document in documents(text)
     )
-    return complete(Loaded(manifests=manifests), namespace)
+    return complete(RawManifests(manifests=manifests), namespace)
 
 
 def problems(*texts: str) -> list[str]:

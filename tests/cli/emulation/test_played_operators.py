@@ -10,18 +10,18 @@ from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.pods import Pod
 from kube_cel.quantity import Quantity
 
 CASES = load_yaml(Path(__file__).with_name("played_operators.yaml").read_text())
 
 
-def loaded(case: Json) -> Loaded:
+def loaded(case: Json) -> RawManifests:
     version, kind = case["of"].split()
     raws = [{"kind": kind, "metadata": {"name": "w", "labels": {"kai.scheduler/queue": "q"}}, "spec": case["spec"]}]
     raws += ({"kind": one, "metadata": {"name": "r"}, "spec": spec} for one, spec in case.get("runtime", {}).items())
-    return Loaded(manifests=tuple(Manifest(file="-", raw={"apiVersion": version, **raw}) for raw in raws))
+    return RawManifests(manifests=tuple(Manifest(file="-", raw={"apiVersion": version, **raw}) for raw in raws))
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
@@ -122,7 +122,7 @@ def test_the_status_of_a_workload_says_which_pods_are_still_to_come(kind, spec, 
     spec = {**spec, "parallelism": 4, "template": POD} if kind == "Job" else {"replicatedJobs": STAGES}
     raw = {"apiVersion": version, "kind": kind, "metadata": {"name": "w", "uid": "w"}, "spec": spec, "status": status}
 
-    assert len(complete(Loaded(manifests=(Manifest(file="-", raw=raw),))).of(Pod)) == pods
+    assert len(complete(RawManifests(manifests=(Manifest(file="-", raw=raw),))).of(Pod)) == pods
 
 
 GPU_POD = {

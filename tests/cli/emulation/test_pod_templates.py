@@ -2,9 +2,9 @@
 
 import pytest
 
-from dra_cli.emulation.loaded_manifests import World, complete
+from dra_cli.emulation.loaded_manifests import LoadedManifests, complete
 from dra_cli.manifests.documents import documents
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import ReplicaSet
 
@@ -38,9 +38,9 @@ spec: {unschedulable: true}
 """
 
 
-def world(text: str) -> World:
+def world(text: str) -> LoadedManifests:
     raws = documents(text)
-    return complete(Loaded(manifests=tuple(Manifest(file="f", raw=raw) for raw in raws)))  # type: ignore[arg-type]
+    return complete(RawManifests(manifests=tuple(Manifest(file="f", raw=raw) for raw in raws)))  # type: ignore[arg-type]
 
 
 def names(text: str) -> list[str]:

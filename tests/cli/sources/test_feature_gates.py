@@ -9,7 +9,7 @@ from dra_apiserver.http_front import HttpFront
 from dra_cases import cases
 from dra_cases.command import dra
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import write
 
@@ -55,7 +55,7 @@ def test_a_gate_that_cannot_be_switched_is_bad_input(words: tuple[str, ...], gat
 def test_a_live_cluster_is_explained_with_the_same_features(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     found = next(case for case in cases() if str(case.path) == WORLD)
     manifests = tuple(Manifest(file=found.name, raw=raw) for raw in found.objects)
-    world = complete(Loaded(manifests=manifests))
+    world = complete(RawManifests(manifests=manifests))
     with HttpFront([write(value) for value in world.objects]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         told = [dra("explain", "pod", world.of(Pod)[0].metadata.name, *words).out for words in ((), (OFF,))]

@@ -11,7 +11,7 @@ from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
 from dra_cases.command import dra
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_operator.api_resources import BY_PATH
@@ -29,7 +29,7 @@ def case(name: str) -> Case:
 def objects(name: str) -> list[dict[str, object]]:
     """Return the objects of a case as a cluster would hold them."""
     found = case(name)
-    world = complete(Loaded(manifests=tuple(Manifest(file=found.name, raw=raw) for raw in found.objects)))
+    world = complete(RawManifests(manifests=tuple(Manifest(file=found.name, raw=raw) for raw in found.objects)))
     return [write(value) for value in world.objects]
 
 

@@ -7,7 +7,7 @@ from dra_builders.values import claim, device_class, devices, node, pod, request
 from dra_cases import Case, cases
 from dra_cases.gpu_clusters import cluster_of
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
@@ -31,7 +31,7 @@ def by_pod(result: CycleResult) -> dict[ObjectKey, Outcome]:
 @pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("case", cases(), ids=lambda case: case.name)
 def test_pods_are_placed_as_the_scheduler_places_them(case: Case) -> None:
-    world = complete(Loaded(manifests=tuple(Manifest(file=case.path.name, raw=raw) for raw in case.objects)))
+    world = complete(RawManifests(manifests=tuple(Manifest(file=case.path.name, raw=raw) for raw in case.objects)))
     one, other = (filled(world.objects, features=case.features) for _ in range(2))
 
     assert by_pod(schedule(one, one.pending())) == by_pod(decide_pods(other))

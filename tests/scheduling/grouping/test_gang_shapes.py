@@ -9,7 +9,7 @@ from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.grouping.gang_shapes import LWS_SIZE, SHAPES, ShapeInput
 from dra_scheduling.jobs.job import MemberGroup
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS
@@ -36,7 +36,7 @@ def test_a_workload_gets_its_groups(case: Json) -> None:
     metadata = {"name": "w", "labels": case.get("labels", {}), "annotations": notes}
     raw = {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": case["spec"]}
 
-    world = complete(Loaded(manifests=(Manifest(file="-", raw=raw),)))
+    world = complete(RawManifests(manifests=(Manifest(file="-", raw=raw),)))
 
     jobs = cluster_of_jobs(world).jobs
     found = [shape(job.root, Counter(jobs.leaf_of(job, pod) for pod in jobs.members(job))) for job in jobs]

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json, merged
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.run_time_annotations import (
@@ -117,7 +117,7 @@ def test_a_custom_workload_passes_its_times_on_through_its_group() -> None:
     raw = {"apiVersion": "kubeflow.org/v1", "kind": "PyTorchJob", "spec": spec, **WAITED}
     raw |= merged({"metadata": {"name": "w"}}, noted("90m"))
 
-    world = complete(Loaded(manifests=(Manifest(file="-", raw=raw),)))
+    world = complete(RawManifests(manifests=(Manifest(file="-", raw=raw),)))
 
     jobs, pod = cluster_of_jobs(world).jobs, world.of(Pod)[0]
     assert end_of(jobs, pod, START) == (START + 1.5 * HOUR, False)

@@ -5,7 +5,7 @@ import json
 from dra_builders.shorthand import Json
 from dra_cases.command import as_list, dra
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.wire import KubernetesObject
 
 GPU = "gpu.nvidia.com"
@@ -78,7 +78,7 @@ def nodes(count: int, *more: Json) -> list[Json]:
 
 def objects_of(manifests: list[Json]) -> tuple[KubernetesObject, ...]:
     """Return the objects as `dra simulate` reads them."""
-    return complete(Loaded(manifests=tuple(Manifest(file="-", raw=raw) for raw in manifests))).objects
+    return complete(RawManifests(manifests=tuple(Manifest(file="-", raw=raw) for raw in manifests))).objects
 
 
 def table(*rows: str, more: str = "") -> str:

@@ -15,7 +15,7 @@ from dra_bench.report import Table
 from dra_bench.world import Json
 from dra_builders import manifests
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_replay.result import ReplayResult
 from dra_cli.simulation.job_tables.read_table import read_job_table
@@ -97,7 +97,7 @@ def cluster_of(week: Week) -> Iterator[Json]:
 
 def objects_of(week: Week) -> tuple[KubernetesObject, ...]:
     """Return the cluster of the week as `dra simulate` reads it."""
-    world = complete(Loaded(manifests=tuple(Manifest(file="week", raw=raw) for raw in cluster_of(week))))
+    world = complete(RawManifests(manifests=tuple(Manifest(file="week", raw=raw) for raw in cluster_of(week))))
     if world.problems:
         raise RuntimeError(str(world.problems[0]))
     return world.objects

@@ -18,9 +18,10 @@ from dra_cli.commands.check.resource_slices import pool_remarks, slice_remarks
 from dra_cli.commands.check.storage import StorageChecks
 from dra_cli.commands.check.topology_terms import TopologyChecks
 from dra_cli.commands.check.unservable_claims import Fitting
-from dra_cli.emulation.loaded_manifests import ManifestSubject, World, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
 from dra_cli.emulation.workload_controllers import Workload
 from dra_cli.manifests.api_validation.request_fields import claim_faults
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.charges.unlisted_classes import unlisted_classes
@@ -40,31 +41,32 @@ from dra_scheduling.topology.pod_terms import terms_of
 from dra_scheduling.wire import KubernetesObject
 
 
-def check(world: World, features: Features = DEFAULT_FEATURES) -> tuple[Finding, ...]:
+@old_arguments(world="manifests")
+def check(manifests: LoadedManifests, features: Features = DEFAULT_FEATURES) -> tuple[Finding, ...]:
     """Return what is wrong or suspicious, by file; what no file holds (a claim made from a template) is left out."""
     found = {
         Finding(
-            file=world.files[subject],
+            file=manifests.files[subject],
             object=str(subject),
             path=remark.path,
             severity=remark.severity,
             message=" ".join(remark.message.split()),
         )
-        for subject, remark in _Checks(world, features).remarks()
+        for subject, remark in _Checks(manifests, features).remarks()
     }
     unknown = {
         Finding(
-            file=world.files[one.subject],
+            file=manifests.files[one.subject],
             object=str(one.subject),
             path=one.path,
             # Karpenter's and KAI's kinds may be those of another release.
             severity=Severity.ERROR if one.subject.kind == InstanceType.__name__ else Severity.WARNING,
             message=one.problem,
         )
-        for one in world.unknown
+        for one in manifests.unknown
     }
-    problems = set(map(Finding.of_problem, (*world.problems, *world.stored_anyway)))
-    warnings = (Finding.of_problem(one, Severity.WARNING) for one in world.warnings)
+    problems = set(map(Finding.of_problem, (*manifests.problems, *manifests.stored_anyway)))
+    warnings = (Finding.of_problem(one, Severity.WARNING) for one in manifests.warnings)
     return tuple(sorted({*_besides(found, problems), *unknown, *problems, *warnings}))
 
 
@@ -81,44 +83,44 @@ def _besides(found: Iterable[Finding], problems: Iterable[Finding]) -> Iterator[
 class _Checks:
     """What objects of each kind are held against."""
 
-    def __init__(self, world: World, features: Features) -> None:
-        self._world = world
+    def __init__(self, manifests: LoadedManifests, features: Features) -> None:
+        self._manifests = manifests
         self._index = ClassIndex()
-        for device_class in world.of(DeviceClass):
+        for device_class in manifests.of(DeviceClass):
             self._index.apply(device_class)
-        slices = world.of(ResourceSlice)
-        self._supply = NodeSupply(world, features)
-        self._produced = ProducedNodes(world, features)
+        slices = manifests.of(ResourceSlice)
+        self._supply = NodeSupply(manifests, features)
+        self._produced = ProducedNodes(manifests, features)
         promised = (resource_slice for _, one in sorted(self._supply.expanded.items()) for resource_slice in one.slices)
         self._given = ClaimContext(self._index.classes, OfferedDevices((*slices, *promised), features))
-        self._fitting = Fitting(world, self._index, features, self._supply)
+        self._fitting = Fitting(manifests, self._index, features, self._supply)
         self._of_pools = pool_remarks(slices, features)
         self._published = devices_of(slices)
-        self._around = PodContext.of(world, self._index, self._supply.cluster.inventory.offers)
-        self._replicas = _by_template(world.of(Pod))
-        self._empty = EmptyCluster(world, features)
+        self._around = PodContext.of(manifests, self._index, self._supply.cluster.inventory.offers)
+        self._replicas = _by_template(manifests.of(Pod))
+        self._empty = EmptyCluster(manifests, features)
         self._unlisted = unlisted_classes(self._empty.cluster.charges.device_views(), self._index)
-        self._queues = QueueChecks(world, self._index.classes)
-        self._groups = GroupChecks(world)
+        self._queues = QueueChecks(manifests, self._index.classes)
+        self._groups = GroupChecks(manifests)
         self._priority_classes = self._empty.cluster.jobs.priority_classes
         self._tried_gangs: set[JobKey] = set()
-        self._storage = StorageChecks(world, self._empty.cluster.volumes)
-        self._topology = TopologyChecks(world, self._supply, self._empty.cluster.topology.namespaces)
+        self._storage = StorageChecks(manifests, self._empty.cluster.volumes)
+        self._topology = TopologyChecks(manifests, self._supply, self._empty.cluster.topology.namespaces)
 
     def remarks(self) -> Iterator[tuple[ManifestSubject, Remark]]:
         """Yield every remark with its object."""
-        for value in self._world.objects:
-            if subject_of(value) in self._world.files:
+        for value in self._manifests.objects:
+            if subject_of(value) in self._manifests.files:
                 yield from ((subject_of(value), remark) for remark in self._of(value))
-        yield from fault_remarks(self._world, self._empty.cluster.features)
-        for workload in filter(self._is_ours, self._world.workloads):
+        yield from fault_remarks(self._manifests, self._empty.cluster.features)
+        for workload in filter(self._is_ours, self._manifests.workloads):
             subject = ManifestSubject(workload.kind, workload.key)
             yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))
 
     def _is_ours(self, workload: Workload) -> bool:
         specs = (one.raw.get("spec") for one in workload.templates)
         names = {str(spec.get("schedulerName")) for spec in specs if isinstance(spec, Mapping)}
-        return not names.isdisjoint(self._world.settings.scheduler_names)
+        return not names.isdisjoint(self._manifests.settings.scheduler_names)
 
     def _of(self, value: KubernetesObject) -> Remarks:
         match value:
@@ -160,7 +162,7 @@ class _Checks:
         yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
         yield from self._queues.pod_remarks(pod)
         yield from self._groups.pod_remarks(pod)
-        if pod.spec.scheduler_name in self._world.settings.scheduler_names:
+        if pod.spec.scheduler_name in self._manifests.settings.scheduler_names:
             classes = self._priority_classes
             yield from metadata_remarks(pod.metadata, classes)
             yield from priority_class_remarks(pod.spec.priority_class_name, "$.spec.priorityClassName", classes)

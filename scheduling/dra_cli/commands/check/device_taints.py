@@ -3,7 +3,8 @@
 from collections.abc import Iterable, Iterator
 
 from dra_cli.commands.check.findings import Remark, Remarks, warning
-from dra_cli.emulation.loaded_manifests import ManifestSubject, World, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import faults_text
@@ -32,13 +33,14 @@ def devices_of(slices: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
     )
 
 
-def fault_remarks(world: World, features: Features) -> Iterator[tuple[ManifestSubject, Remark]]:
+@old_arguments(world="manifests")
+def fault_remarks(manifests: LoadedManifests, features: Features) -> Iterator[tuple[ManifestSubject, Remark]]:
     """Yield a warning for each such pod of the files."""
-    running = [pod for pod in world.of(Pod) if pod.spec.node_name and subject_of(pod) in world.files]
+    running = [pod for pod in manifests.of(Pod) if pod.spec.node_name and subject_of(pod) in manifests.files]
     if not running:
         return
-    cluster = Cluster(world.settings.scheduler_names, features)
-    for value in world.objects:
+    cluster = Cluster(manifests.settings.scheduler_names, features)
+    for value in manifests.objects:
         if isinstance(value, ResourceSlice | DeviceTaintRule | ResourceClaim):
             cluster.apply(value)
     for pod in running:

@@ -9,7 +9,8 @@ from collections.abc import Iterable, Sequence
 from msgspec.structs import replace
 
 from dra_cli.commands.check.findings import Remark, Remarks, warning
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal, in_short
 from dra_scheduling.basics.requirements import ZONE_LABEL
@@ -51,11 +52,12 @@ class EmptyCluster:
 
     __slots__ = ("_fitting", "_options", "cluster")
 
-    def __init__(self, world: World, features: Features) -> None:
-        self.cluster = Cluster(world.settings.scheduler_names, features=features, gpu=world.settings.gpu)
-        self._options = PlanOptions(now=world.now)
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests, features: Features) -> None:
+        self.cluster = Cluster(manifests.settings.scheduler_names, features=features, gpu=manifests.settings.gpu)
+        self._options = PlanOptions(now=manifests.now)
         self._fitting: set[PodClass] = set()
-        for value in world.objects:
+        for value in manifests.objects:
             if isinstance(value, ResourceClaim):
                 self.cluster.apply(replace(value, status=ResourceClaimStatus()))
             elif not isinstance(value, Pod | BindRequest | NodeClaim | VolumeAttachment):

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from dra_cli.commands.check.findings import Remarks, warning
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.reports.running_machines import (
     MEMORY,
     DriverItem,
@@ -14,6 +14,7 @@ from dra_cli.reports.running_machines import (
     name_differences,
 )
 from dra_cli.terminal.output import counted
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.requirements import ZONE_LABEL
 from dra_scheduling.basics.resources import CPU
@@ -37,17 +38,18 @@ Mismatches = Iterator[tuple[str, str]]
 class ProducedNodes:
     """The initialized nodes of an input by type: the one that their NodeClaim was launched as, or else their label."""
 
-    def __init__(self, world: World, features: Features) -> None:
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests, features: Features) -> None:
         self._slices = NodeSlices(features)
         self._nodes: dict[str, list[tuple[Node, NodeClaim | None]]] = {}
         self._has_slices = False
-        if not world.of(InstanceType):
+        if not manifests.of(InstanceType):
             return
-        for value in world.of(ResourceSlice):
+        for value in manifests.of(ResourceSlice):
             self._slices.apply(value)
             self._has_slices = True
-        claims = {one.status.node_name: one for one in world.of(NodeClaim)}
-        for node in world.of(Node):
+        claims = {one.status.node_name: one for one in manifests.of(NodeClaim)}
+        for node in manifests.of(Node):
             claim = claims.get(node.name)
             labels = node.metadata.labels | (claim.metadata.labels if claim else {})
             if not (node.is_being_set_up or node.metadata.is_deleting):

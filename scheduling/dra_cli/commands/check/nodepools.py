@@ -4,7 +4,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from dra_cli.commands.check.findings import Remarks, error, warning
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.cluster import Cluster
@@ -37,12 +38,13 @@ class NodeSupply:
 
     __slots__ = ("cluster", "expanded")
 
-    def __init__(self, world: World, features: Features) -> None:
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests, features: Features) -> None:
         self.cluster = Cluster(features=features)
-        for value in world.objects:
+        for value in manifests.objects:
             if isinstance(value, NodePool | InstanceType | DaemonSet | DeviceClass):
                 self.cluster.apply(value)
-        made = ((value.name, expand(value, features)) for value in world.of(InstanceType))
+        made = ((value.name, expand(value, features)) for value in manifests.of(InstanceType))
         self.expanded = {name: one for name, one in made if isinstance(one, Expanded)}
 
     def templates(self) -> Iterator[PoolTemplate]:

@@ -5,7 +5,8 @@ from collections.abc import Iterable
 
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.job_metadata import priority_class_remarks, time_remarks
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.topology_domains import named_levels
@@ -30,10 +31,11 @@ from dra_scheduling.wire import KubernetesObject, key_of
 SHOWN = 3
 
 
-def cluster_of_jobs(world: World, *also: type[KubernetesObject]) -> Cluster:
+@old_arguments(world="manifests")
+def cluster_of_jobs(manifests: LoadedManifests, *also: type[KubernetesObject]) -> Cluster:
     """Return a cluster with the pods of the input and what their jobs follow from."""
-    cluster = Cluster(world.settings.scheduler_names)
-    for value in world.objects:
+    cluster = Cluster(manifests.settings.scheduler_names)
+    for value in manifests.objects:
         if isinstance(value, (JobObject, OwnerObject, Pod, *also)):
             cluster.apply(value)
     return cluster
@@ -42,11 +44,12 @@ def cluster_of_jobs(world: World, *also: type[KubernetesObject]) -> Cluster:
 class GroupChecks:
     """The checks of groups. An object that the input lacks may exist in the cluster, so that is only a warning."""
 
-    def __init__(self, world: World) -> None:
-        self._cluster = cluster_of_jobs(world)
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests) -> None:
+        self._cluster = cluster_of_jobs(manifests)
         self.jobs = self._cluster.jobs
-        self._nodes = world.of(Node)
-        self._has_pods = bool(world.of(Pod))
+        self._nodes = manifests.of(Node)
+        self._has_pods = bool(manifests.of(Pod))
 
     def remarks(self, value: KubernetesObject) -> Remarks:
         """Yield what is wrong or suspicious in a PodGroup or a Topology."""

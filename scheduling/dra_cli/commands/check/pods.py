@@ -5,7 +5,8 @@ from typing import NamedTuple
 
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.emulation.fraction_admission import ANNOTATIONS, PlayedFractions
-from dra_cli.emulation.loaded_manifests import ManifestSubject, World, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
@@ -28,12 +29,13 @@ class PodContext(NamedTuple):
     fractions: PlayedFractions
 
     @classmethod
-    def of(cls, world: World, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> "PodContext":
-        """Return what the pods of the world find there; `to_be` is what nodes offer that could be made."""
-        claims: tuple[KubernetesObject, ...] = (*world.of(ResourceClaim), *world.of(ResourceClaimTemplate))
-        fractions = PlayedFractions(world.objects, world.settings.gpu, world.settings.scheduler_names)
+    @old_arguments(world="manifests")
+    def of(cls, manifests: LoadedManifests, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> "PodContext":
+        """Return what the pods of the input find there; `to_be` is what nodes offer that could be made."""
+        claims: tuple[KubernetesObject, ...] = (*manifests.of(ResourceClaim), *manifests.of(ResourceClaimTemplate))
+        fractions = PlayedFractions(manifests.objects, manifests.settings.gpu, manifests.settings.scheduler_names)
         return cls(
-            frozenset(map(subject_of, claims)), frozenset(map(_offered, world.of(Node))) | to_be, classes, fractions
+            frozenset(map(subject_of, claims)), frozenset(map(_offered, manifests.of(Node))) | to_be, classes, fractions
         )
 
 

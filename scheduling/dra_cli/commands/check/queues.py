@@ -4,7 +4,8 @@ from collections.abc import Collection
 
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.podgroups import cluster_of_jobs
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.podgroups import PodGroup
@@ -17,9 +18,10 @@ from dra_scheduling.wire import KubernetesObject
 class QueueChecks:
     """The queues of an input. A queue that is missing from it may exist in the cluster, so that is only a warning."""
 
-    def __init__(self, world: World, classes: Collection[str]) -> None:
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests, classes: Collection[str]) -> None:
         self._classes = classes
-        self._cluster = cluster_of_jobs(world, Queue) if world.of(Queue) else Cluster()
+        self._cluster = cluster_of_jobs(manifests, Queue) if manifests.of(Queue) else Cluster()
 
     def remarks(self, value: KubernetesObject) -> Remarks:
         """Yield what is wrong or suspicious in a Queue, or in the queue that a PodGroup names."""

@@ -30,13 +30,13 @@ def run_check(arguments: argparse.Namespace) -> int:
     from dra_cli.emulation.loaded_manifests import Kept, complete, strictly  # noqa: PLC0415
     from dra_cli.simulation.simulate import is_strict  # noqa: PLC0415
 
-    world = complete(
+    manifests = complete(
         loaded, arguments.namespace, kept=Kept.EVERYTHING, settings=simulated_settings(**given_settings(arguments))
     )
-    world = strictly(world) if is_strict(arguments) else world
-    findings = check(world, arguments.features)
-    _print(findings, world.problems, arguments.output, () if world.problems else left_out_blocks(world))
-    mention_ignored(msgspec.structs.replace(world, warnings=()))
+    manifests = strictly(manifests) if is_strict(arguments) else manifests
+    findings = check(manifests, arguments.features)
+    _print(findings, manifests.problems, arguments.output, () if manifests.problems else left_out_blocks(manifests))
+    mention_ignored(msgspec.structs.replace(manifests, warnings=()))
     return SAYS_NO if any(finding.severity is Severity.ERROR for finding in findings) else DONE
 
 

@@ -3,7 +3,8 @@
 from collections import defaultdict
 
 from dra_cli.commands.check.findings import Remark, Remarks, error, warning
-from dra_cli.emulation.loaded_manifests import World, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim, volume_claims
@@ -24,10 +25,11 @@ class StorageChecks:
 
     __slots__ = ("_book", "_files", "_limited_drivers", "_namespaces", "_static_classes", "_types")
 
-    def __init__(self, world: World, book: VolumeBook) -> None:
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests, book: VolumeBook) -> None:
         self._book = book
-        self._files = world.files
-        self._types = world.of(InstanceType)
+        self._files = manifests.files
+        self._types = manifests.of(InstanceType)
         published = (pair for node in book.on_nodes.drivers.values() for pair in node.limits.items())
         self._limited_drivers = {*DRIVER_ZONE_KEYS, *(driver for driver, limit in published if limit is not None)}
         self._static_classes = {one.storage_class for one in book.volumes.values()}

@@ -4,7 +4,8 @@ from collections.abc import Collection, Iterator
 
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.nodepools import NodeSupply
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.requirements import FORMER_NAMES, HOSTNAME_LABEL, WELL_KNOWN_LABELS, merged
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.pod_topology import DO_NOT_SCHEDULE
@@ -18,12 +19,13 @@ class TopologyChecks:
 
     __slots__ = ("_daemons", "_empty_on", "_keys", "_namespaces")
 
-    def __init__(self, world: World, supply: NodeSupply, namespaces: NamespaceLabels) -> None:
-        self._keys = {key for node in world.of(Node) for key in node.metadata.labels} | set(_planned_keys(supply))
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests, supply: NodeSupply, namespaces: NamespaceLabels) -> None:
+        self._keys = {key for node in manifests.of(Node) for key in node.metadata.labels} | set(_planned_keys(supply))
         self._empty_on = {
-            key: node.name for node in world.of(Node) for key, value in node.metadata.labels.items() if not value
+            key: node.name for node in manifests.of(Node) for key, value in node.metadata.labels.items() if not value
         }
-        self._daemons = [(one.metadata.name, one.pod) for one in world.of(DaemonSet)]
+        self._daemons = [(one.metadata.name, one.pod) for one in manifests.of(DaemonSet)]
         self._namespaces = namespaces
 
     def remarks(self, pod: Pod) -> Remarks:

@@ -13,7 +13,8 @@ from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.nodepools import NodeSupply, PoolTypes
 from dra_cli.commands.check.pods import CONTAINERS
 from dra_cli.emulation.admission import HOSTNAME
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.allocation.claims.requests import parse_claim
 from dra_scheduling.allocation.claims.validation import INVALID_CLAIM
@@ -77,16 +78,17 @@ class Fitting:
 
     __slots__ = ("_devices", "_features", "_knows_devices", "_nodes", "_served", "_supply")
 
-    def __init__(self, world: World, index: ClassIndex, features: Features, supply: NodeSupply) -> None:
+    @old_arguments(world="manifests")
+    def __init__(self, manifests: LoadedManifests, index: ClassIndex, features: Features, supply: NodeSupply) -> None:
         self._features = features
         self._devices = ClaimDevices(PoolIndex(features), Ledger(), index)
-        slices = world.of(ResourceSlice)
+        slices = manifests.of(ResourceSlice)
         for value in slices:
             self._devices.pools.apply(value)
-        for rule in world.of(DeviceTaintRule):
+        for rule in manifests.of(DeviceTaintRule):
             self._devices.pools.apply_rule(rule)
         self._knows_devices = bool(slices)
-        self._nodes = [NodeState(node, {}) for node in world.of(Node) or _named_nodes(slices)]
+        self._nodes = [NodeState(node, {}) for node in manifests.of(Node) or _named_nodes(slices)]
         self._served: set[str] = set()
         self._supply = supply
 

@@ -13,13 +13,13 @@ from dra_cli.commands.explain.text_output import explanation_blocks
 from dra_cli.commands.simulate.json_output import result_of
 from dra_cli.commands.simulate.text_output import simulation_blocks
 from dra_cli.emulation.ignored_input import ignored_blocks, mention_ignored
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.identity import pod_called
-from dra_cli.manifests.load import Loaded
+from dra_cli.manifests.load import RawManifests
 from dra_cli.reports.device_census import plugin_totals
 from dra_cli.reports.explain.explain_pod import Listener
 from dra_cli.reports.fault_rows import fault_records
-from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, simulate, world_of
+from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, manifests_of, simulate
 from dra_cli.simulation.trace import Trace
 from dra_cli.simulation.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
 from dra_cli.sources.shard_filter import mention_shards, shards_among
@@ -30,22 +30,22 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL
 
 
-def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
+def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
     """Print what the scheduler does, and return whether a pod stays pending or a node cannot go.
 
     Raises `UnusableInputError` where some of the input cannot be used, once the rest has been scheduled without it.
     """
-    world = world_of(loaded, arguments)
-    if world.problems and not world.objects:
-        raise UnusableInputError(*world.problems)
-    listener = _listener(world, arguments.explain, arguments.namespace)
+    manifests = manifests_of(loaded, arguments)
+    if manifests.problems and not manifests.objects:
+        raise UnusableInputError(*manifests.problems)
+    listener = _listener(manifests, arguments.explain, arguments.namespace)
     with _trace(arguments.trace) as trace:
         watchers = [watcher for watcher in (listener, trace) if watcher is not None]
         whose = Whose.EVERYBODYS if arguments.all_pods else Whose.OURS
         nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
-        simulation = simulate(world, whose, watchers, nodes=nodes, seconds=simulated_seconds(arguments))
+        simulation = simulate(manifests, whose, watchers, nodes=nodes, seconds=simulated_seconds(arguments))
     result = result_of(simulation)
-    blocks = [*simulation_blocks(simulation), *ignored_blocks(world, simulation.cluster)]
+    blocks = [*simulation_blocks(simulation), *ignored_blocks(manifests, simulation.cluster)]
     total, used = plugin_totals(simulation.cluster)
     if total:
         result["devicePluginGPUs"] = {"total": total, "allocated": used}
@@ -59,8 +59,8 @@ def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
         result["victimSearches"] = msgspec.to_builtins(simulation.choices)
     is_stuck = bool(simulation.pending)
     if arguments.without_node:
-        before = cluster_of(world, whose)
-        found = what_if(before, arguments.without_node, world.now)
+        before = cluster_of(manifests, whose)
+        found = what_if(before, arguments.without_node, manifests.now)
         result["withoutNodes"] = what_if_in_plain_values(found)
         blocks += what_if_blocks(found, before)
         is_stuck |= not found.is_possible
@@ -69,21 +69,21 @@ def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
         result["explanation"] = explanation_as_json(explanation)
         blocks += explanation_blocks(explanation)
     emit(result, blocks, arguments.output, sys.stdout)
-    if world.problems:
-        raise UnusableInputError(*world.problems)
-    mention_ignored(world)
-    mention_shards(shards_among(world.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
+    if manifests.problems:
+        raise UnusableInputError(*manifests.problems)
+    mention_ignored(manifests)
+    mention_shards(shards_among(manifests.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
     return is_stuck
 
 
-def _listener(world: World, name: str | None, namespace: str) -> Listener | None:
+def _listener(manifests: LoadedManifests, name: str | None, namespace: str) -> Listener | None:
     if name is None:
         return None
     try:
-        return Listener(pod_called(name, world.of(Pod), namespace, "--explain"), world.settings.eviction)
+        return Listener(pod_called(name, manifests.of(Pod), namespace, "--explain"), manifests.settings.eviction)
     except UnusableInputError as error:
         # The pod may be missing because it cannot be read.
-        raise UnusableInputError(*world.problems, *error.problems) from error
+        raise UnusableInputError(*manifests.problems, *error.problems) from error
 
 
 @contextmanager

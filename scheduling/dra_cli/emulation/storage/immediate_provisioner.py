@@ -8,9 +8,10 @@ from itertools import cycle, product
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.storage.volume_controller import bound_pair
 from dra_cli.manifests.identity import with_uid
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import (
@@ -29,21 +30,22 @@ TopologySegment = tuple[tuple[str, str], ...]
 """Label keys and values. An empty one is accessible from every node."""
 
 
-def with_immediate_volumes(world: World) -> World:
-    """Return the world with a bound volume for each unbound claim of an Immediate class that has a provisioner."""
+@old_arguments(world="manifests")
+def with_immediate_volumes(manifests: LoadedManifests) -> LoadedManifests:
+    """Return the manifests with a bound volume for each unbound claim of an Immediate class that has a provisioner."""
     provisioners = {
-        one.metadata.name: (one.provisioner, cycle(sorted(set(_segments(world, one))) or [()]))
-        for one in world.of(StorageClass)
+        one.metadata.name: (one.provisioner, cycle(sorted(set(_segments(manifests, one))) or [()]))
+        for one in manifests.of(StorageClass)
         if one.can_provision and one.volume_binding_mode == IMMEDIATE
     }
     objects: list[KubernetesObject] = []
-    for value in world.objects:
+    for value in manifests.objects:
         if isinstance(value, PersistentVolumeClaim) and value.storage_class in provisioners and _is_waiting(value):
             driver, segments = provisioners[value.storage_class]
             objects += bound_pair(value, _volume(value, driver, next(segments)))
         else:
             objects.append(value)
-    return replace(world, objects=tuple(objects))
+    return replace(manifests, objects=tuple(objects))
 
 
 def _is_waiting(claim: PersistentVolumeClaim) -> bool:
@@ -51,14 +53,14 @@ def _is_waiting(claim: PersistentVolumeClaim) -> bool:
     return not claim.spec.volume_name and claim.spec.selector is None and not claim.metadata.is_deleting
 
 
-def _segments(world: World, storage_class: StorageClass) -> Iterator[TopologySegment]:
+def _segments(manifests: LoadedManifests, storage_class: StorageClass) -> Iterator[TopologySegment]:
     """Yield the class's allowed topologies, or without any, those of the nodes that run its driver."""
     for term in storage_class.allowed_topologies:
         yield from product(*([(one.key, value) for value in one.values] for one in term.match_label_expressions))
     if storage_class.allowed_topologies:
         return
-    nodes = {node.name: node.metadata.labels for node in world.of(Node)}
-    for csi_node in world.of(CSINode):
+    nodes = {node.name: node.metadata.labels for node in manifests.of(Node)}
+    for csi_node in manifests.of(CSINode):
         labels = nodes.get(csi_node.metadata.name, {})
         for driver in csi_node.spec.drivers:
             if driver.name == storage_class.provisioner and labels.keys() >= set(driver.topology_keys):

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.manifests.identity import with_uid
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.job_replay.options import AmountChange
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted
@@ -39,7 +39,7 @@ Terms = TypeVar("Terms", QueueResource, DeviceQuota)
 SHOWN = 6
 
 
-def overlaid(base: Loaded, overlay: Loaded, namespace: str) -> Loaded:
+def overlaid(base: RawManifests, overlay: RawManifests, namespace: str) -> RawManifests:
     """Return the manifests of both. One of the overlay replaces one of the same kind and name."""
 
     def identity(manifest: Manifest) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 import msgspec
 
 from dra_cli.manifests.input_limits import MOST_JOBS
-from dra_cli.manifests.load import EXPECTED_TIME, Loaded
+from dra_cli.manifests.load import EXPECTED_TIME, RawManifests
 from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobRow, JobTable, broken_limit
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -52,7 +52,7 @@ class _LeftOutError(Exception):
     pass
 
 
-def finished_jobs(file: str, loaded: Loaded, gpu: DeviceResource) -> JobTable:
+def finished_jobs(file: str, loaded: RawManifests, gpu: DeviceResource) -> JobTable:
     """Return one row for each Job that has completed or failed. Raises `UnusableInputError`."""
     if sum(one.raw.get("kind") == "Job" for one in loaded.manifests) > MOST_JOBS:
         raise UnusableInputError(InputProblem(file, "", "", f"expected at most {MOST_JOBS:,} Jobs"))

@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.ignored_input import ignored_parts
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import World, subject_of
-from dra_cli.manifests.load import Loaded
+from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
+from dra_cli.manifests.load import RawManifests
 from dra_cli.reports.host_tables import claims_table
 from dra_cli.reports.simulation_result import devices_text
-from dra_cli.simulation.simulate import simulate, world_of
+from dra_cli.simulation.simulate import manifests_of, simulate
 from dra_cli.simulation.whatif.question_and_answer import (
     PASTED,
     OtherPod,
@@ -39,44 +39,47 @@ MOST_TRIES = 50_000
 SHOWN = 5
 
 
-def answers(question: WhatIfQuestion, loaded: Loaded) -> Iterator[WhatIfAnswer]:
+def answers(question: WhatIfQuestion, loaded: RawManifests) -> Iterator[WhatIfAnswer]:
     """Yield answers, each more complete than the one before, since the budget may end at any time.
 
     Raises `UnusableInputError`.
     """
-    world = _world(question, loaded)
-    if problems := [one for one in world.problems if one.file == PASTED]:
+    manifests = _manifests(question, loaded)
+    if problems := [one for one in manifests.problems if one.file == PASTED]:
         raise UnusableInputError(*problems)
     own, waiting = [], []
-    for pod in world.of(Pod):
-        if world.files.get(subject_of(pod)) == PASTED:
+    for pod in manifests.of(Pod):
+        if manifests.files.get(subject_of(pod)) == PASTED:
             own.append(pod)
-        elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in world.settings.scheduler_names:
+        elif (
+            not (pod.spec.node_name or pod.is_finished)
+            and pod.spec.scheduler_name in manifests.settings.scheduler_names
+        ):
             waiting.append(pod)
     if own and waiting:
-        yield _Played(world, own, waiting).answer(WhatIfDepth.AHEAD, len(waiting))
-        if len(waiting) * len(world.of(Node)) > MOST_TRIES and not question.schedules_waiting:
+        yield _Played(manifests, own, waiting).answer(WhatIfDepth.AHEAD, len(waiting))
+        if len(waiting) * len(manifests.of(Node)) > MOST_TRIES and not question.schedules_waiting:
             return
-    played = _Played(world, own)
+    played = _Played(manifests, own)
     if not waiting and not played.simulation.evictions:
         yield played.answer(WhatIfDepth.COMPARED, 0)
         return
     yield played.answer(WhatIfDepth.IN_LINE, len(waiting))
-    before = _Played(_world(question, Loaded(stored=loaded.stored)), ())
+    before = _Played(_manifests(question, RawManifests(stored=loaded.stored)), ())
     yield played.answer(WhatIfDepth.COMPARED, len(waiting), before)
 
 
-def _world(question: WhatIfQuestion, loaded: Loaded) -> World:
+def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifests:
     flags = vars(question.arguments) | {"namespace": question.namespace, "now": question.now}
-    return world_of(loaded, Namespace(**flags))
+    return manifests_of(loaded, Namespace(**flags))
 
 
 class _Played:
     """One simulation. `own` are the pods of the manifest."""
 
-    def __init__(self, world: World, own: Sequence[Pod], passed_over: Sequence[Pod] = ()) -> None:
-        self._world, self._own = world, own
-        self.simulation = simulate(world, passed_over=passed_over)
+    def __init__(self, manifests: LoadedManifests, own: Sequence[Pod], passed_over: Sequence[Pod] = ()) -> None:
+        self._manifests, self._own = manifests, own
+        self.simulation = simulate(manifests, passed_over=passed_over)
         found = self.simulation
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}
@@ -95,7 +98,7 @@ class _Played:
             spared=searches[-1].spared if searches else {},
             node_claims=claims_table(claims, Catalogue(found.cluster)),
             others=others,
-            notes=tuple(_notes(self._world, self._own, found.cluster)),
+            notes=tuple(_notes(self._manifests, self._own, found.cluster)),
         )
 
     def _pods(self) -> tuple[PastedPods, ...]:
@@ -158,20 +161,20 @@ def _why_unseen(pod: Pod, cluster: Cluster) -> str:
     return "It is not pending: it has finished, is being deleted, or has no turn yet."
 
 
-def _notes(world: World, own: Sequence[Pod], cluster: Cluster) -> Iterator[str]:
+def _notes(manifests: LoadedManifests, own: Sequence[Pod], cluster: Cluster) -> Iterator[str]:
     """Yield what of the manifest has no effect on the answer, or would be refused by the API server."""
-    subjects = [subject for subject, file in world.files.items() if file == PASTED]
+    subjects = [subject for subject, file in manifests.files.items() if file == PASTED]
     part = replace(
-        world,
+        manifests,
         objects=tuple(own),
-        unknown=tuple(one for one in world.unknown if world.files.get(one.subject) == PASTED),
-        left_out=tuple(one for one in world.left_out if one.file == PASTED),
+        unknown=tuple(one for one in manifests.unknown if manifests.files.get(one.subject) == PASTED),
+        left_out=tuple(one for one in manifests.left_out if one.file == PASTED),
     )
-    yield from map(str, (*world.warnings, *(one for one in world.stored_anyway if one.file == PASTED)))
+    yield from map(str, (*manifests.warnings, *(one for one in manifests.stored_anyway if one.file == PASTED)))
     yield from map(str, ignored_parts(part, cluster))
-    if world.ignored:
-        yield f"Ignored, since the scheduler does not read them: {in_short(list(world.ignored), SHOWN)}"
-    known = {subject.key.name for subject in world.files if subject.kind == "Namespace"}
+    if manifests.ignored:
+        yield f"Ignored, since the scheduler does not read them: {in_short(list(manifests.ignored), SHOWN)}"
+    known = {subject.key.name for subject in manifests.files if subject.kind == "Namespace"}
     if known and (missing := sorted({one.key.namespace for one in subjects} - known - {""})):
         yield f"The cluster has no namespace {in_short(missing, SHOWN)}."
     if any(one.kind == KIND_NAMES[DeviceTaintRule] for one in subjects):

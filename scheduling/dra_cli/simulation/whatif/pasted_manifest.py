@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, complete, subject_of
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.identity import Names
-from dra_cli.manifests.load import Loaded, load_text
+from dra_cli.manifests.load import RawManifests, load_text
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfQuestion
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -24,7 +24,7 @@ _NEVER_SHARED = (Pod, PodGroup, ResourceClaim, Node, *CONTROLLERS)
 """Of the other kinds, a manifest often repeats what the cluster has: a template, a class, a queue."""
 
 
-def pasted_objects(question: WhatIfQuestion) -> Loaded:
+def pasted_objects(question: WhatIfQuestion) -> RawManifests:
     """Return the objects of the text. Raises `UnusableInputError` for all that is wrong in any cluster."""
     text = question.text.encode(errors="replace").decode("utf-8-sig").replace("\r\n", "\n")
     loaded, settings = load_text(PASTED, text), simulated_settings(**given_settings(question.arguments))
@@ -36,7 +36,7 @@ def pasted_objects(question: WhatIfQuestion) -> Loaded:
     return loaded
 
 
-def beside(loaded: Loaded, namespace: str, stored: Sequence[KubernetesObject]) -> Loaded:
+def beside(loaded: RawManifests, namespace: str, stored: Sequence[KubernetesObject]) -> RawManifests:
     """Return the cluster with the pasted objects that it lacks. Raises `UnusableInputError` if a name is taken."""
     cluster, names = _Existing(stored), Names(namespace)
     new, problems = [], list[InputProblem]()

@@ -6,7 +6,7 @@ from dra_bench.busy_cluster import busy_cluster
 from dra_cases import cases
 from dra_cases.web_sites import site_of_files, site_of_objects
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.reports.explain.explain_pod import class_of
 from dra_cli.reports.explain.node_rows import folded, node_groups, view_of
 from dra_cli.reports.explain.shared_cache import KeptFindings
@@ -20,7 +20,7 @@ def of_cases():
     for case in cases():
         if sum(raw.get("kind") == "Node" for raw in case.objects) > 1:
             yield cluster_of(
-                complete(Loaded(manifests=tuple(Manifest(file=case.name, raw=raw) for raw in case.objects)))
+                complete(RawManifests(manifests=tuple(Manifest(file=case.name, raw=raw) for raw in case.objects)))
             )
 
 

@@ -13,9 +13,9 @@ from dra_cli.commands.simulate.job_replay.json_output import replay_json
 from dra_cli.commands.simulate.job_replay.progress_bar import progress_bar
 from dra_cli.commands.simulate.job_replay.text_output import replay_blocks
 from dra_cli.emulation.ignored_input import mention_ignored
-from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.simulated_settings import FOR_JOBS, simulated_settings
-from dra_cli.manifests.load import Loaded, load
+from dra_cli.manifests.load import RawManifests, load
 from dra_cli.simulation.job_replay.changed_cluster import (
     overlaid,
     with_nodes,
@@ -28,7 +28,7 @@ from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.simulation.job_replay.result import ReplayResult, run_seconds
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobTable
-from dra_cli.simulation.simulate import world_of
+from dra_cli.simulation.simulate import manifests_of
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.escaping import EscapingStream
 from dra_cli.terminal.output import counted, emit
@@ -42,7 +42,7 @@ from dra_scheduling.nodeclaims.termination import is_tied_to_node
 from dra_scheduling.wire import KubernetesObject
 
 
-def print_replay(loaded: Loaded, arguments: argparse.Namespace) -> bool:
+def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
     """Print what comes of the jobs in each run, and return whether a job could not finish in one.
 
     Raises `UnusableInputError` before anything is played, if any input of any run cannot be used.
@@ -81,31 +81,33 @@ def _played(replay: JobReplay, name: str) -> ReplayResult:
         raise
 
 
-def _replay(loaded: Loaded, table: JobTable, run: argparse.Namespace, name: str, notes: dict[str, None]) -> JobReplay:
+def _replay(
+    loaded: RawManifests, table: JobTable, run: argparse.Namespace, name: str, notes: dict[str, None]
+) -> JobReplay:
     is_first = name == AS_GIVEN
-    world = world_of(overlaid(loaded, load(run.overlays), run.namespace), run, FOR_JOBS)
-    if world.problems:
-        raise UnusableInputError(*world.problems)
+    manifests = manifests_of(overlaid(loaded, load(run.overlays), run.namespace), run, FOR_JOBS)
+    if manifests.problems:
+        raise UnusableInputError(*manifests.problems)
     if is_first or run.overlays:
-        mention_ignored(world)
+        mention_ignored(manifests)
     rows = (
         replace(row, time_limit=None, duration=run_seconds(row)) if run.no_time_limits else row for row in table.rows
     )
     try:
-        objects = _objects(world, run)
-        settings = world.settings
-        if not world.of(NodePool):
+        objects = _objects(manifests, run)
+        settings = manifests.settings
+        if not manifests.of(NodePool):
             settings = replace(settings, plan=None, disruption_seconds=None)
-        replay = JobReplay(rows, objects, settings, _options(run, world), file=table.file)
+        replay = JobReplay(rows, objects, settings, _options(run, manifests), file=table.file)
     except UnusableInputError as error:
         of_run = "" if is_first else f" (in the run {name!r})"
         raise UnusableInputError(*(one._replace(message=one.message + of_run) for one in error.problems)) from error
-    notes.update(dict.fromkeys(_notes(world, run, replay)))
+    notes.update(dict.fromkeys(_notes(manifests, run, replay)))
     return replay
 
 
-def _objects(world: World, run: argparse.Namespace) -> list[KubernetesObject]:
-    objects = list(world.objects)
+def _objects(manifests: LoadedManifests, run: argparse.Namespace) -> list[KubernetesObject]:
+    objects = list(manifests.objects)
     for change in run.nodes:
         objects = with_nodes(objects, change)
     objects = without_nodes(objects, run.without_node)
@@ -116,7 +118,7 @@ def _objects(world: World, run: argparse.Namespace) -> list[KubernetesObject]:
     return [one for one in objects if not (run.no_queues and isinstance(one, Queue | QueueUsage))]
 
 
-def _options(run: argparse.Namespace, world: World) -> ReplayOptions:
+def _options(run: argparse.Namespace, manifests: LoadedManifests) -> ReplayOptions:
     return ReplayOptions(
         checkpoint_seconds=DEFAULT_OPTIONS.checkpoint_seconds if run.checkpoint is None else run.checkpoint,
         annotates_checkpoints=run.annotate_checkpoints,
@@ -129,13 +131,13 @@ def _options(run: argparse.Namespace, world: World) -> ReplayOptions:
         failure_seed=run.failure_seed or 0,
         mend_seconds=run.mend_time or DEFAULT_OPTIONS.mend_seconds,
         hang_seconds=DEFAULT_OPTIONS.hang_seconds if run.hang_time is None else run.hang_time,
-        now=seconds_of(world.now),
+        now=seconds_of(manifests.now),
     )
 
 
-def _notes(world: World, run: argparse.Namespace, replay: JobReplay) -> Iterator[str]:
+def _notes(manifests: LoadedManifests, run: argparse.Namespace, replay: JobReplay) -> Iterator[str]:
     """Yield what has no effect on the result, although somebody may expect one."""
-    running = [pod for pod in world.of(Pod) if pod.spec.node_name and not (pod.is_finished or is_tied_to_node(pod))]
+    running = [pod for pod in manifests.of(Pod) if pod.spec.node_name and not (pod.is_finished or is_tied_to_node(pod))]
     if running and not run.keep_pods:
         yield f"the replay starts without the {counted(len(running), 'running pod')} of the files: see --keep-pods"
     if run.failure_rate and any(map(is_explicit_name, replay.shapes.classes.values())):
