@@ -8,7 +8,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, fold, one_line, read_lin
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.nodes import nomination_messages as messages
 from dra_scheduling.cycle.nodes.nomination_messages import Awaited, stored_nomination
-from dra_scheduling.cycle.status.queue_positions import line_condition, read_position
+from dra_scheduling.cycle.status.queue_positions import position_condition, read_position
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient, stored_shortage
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
@@ -17,7 +17,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import bindrequests as binds
 from dra_scheduling.model.crds.holds import MOVE, Hold, HoldSet, HoldSetSpec, gang_move_reason
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.device_faults import GuardState
 from dra_scheduling.model.eviction_events import (
     PREEMPTED,
@@ -99,9 +99,9 @@ def test_a_failed_bind_request_gives_back_the_victim():
     assert binds.BindRequest(ObjectMeta(), spec, status).refused_victim == (victim.key, "403 a/b: no")
 
 
-@pytest.mark.parametrize("position", [LinePlace(1), LinePlace(12, "2026-01-01T00:00:00Z", ("a", "b"))])
+@pytest.mark.parametrize("position", [QueuePosition(1), QueuePosition(12, "2026-01-01T00:00:00Z", ("a", "b"))])
 def test_a_condition_gives_back_the_queue_position(position):
-    assert read_position(line_condition(position)) == position
+    assert read_position(position_condition(position)) == position
 
 
 def test_a_condition_gives_back_the_reached_minimums():

@@ -36,7 +36,8 @@ from dra_operator.api_resources import (
 )
 from dra_operator.logs import log
 from dra_operator.settings import BindRequestsMode, Role, Settings
-from dra_scheduling.jobs.owners.owner_kinds import OwnerKind, watched_owners
+from dra_scheduling.jobs.families.family import OwnerKind
+from dra_scheduling.jobs.owners.owner_kinds import watched_owners
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
 from dra_scheduling.model.shards import DEFAULT_SHARD

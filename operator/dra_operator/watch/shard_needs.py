@@ -5,8 +5,7 @@ from typing import Any
 
 from dra_kube.resources import Kind
 from dra_operator.watch.cache import Cache
-from dra_scheduling.jobs.owners.owner_shards import owner_id
-from dra_scheduling.jobs.shard_scope import ShardScope, group_id
+from dra_scheduling.jobs.shard_scope import ShardScope, group_id, owner_id
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import HoldSet

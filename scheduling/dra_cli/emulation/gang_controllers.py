@@ -7,10 +7,9 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.pod_templates import WorkloadPodTemplate, count_in
 from dra_cli.manifests.identity import uid_of
-from dra_scheduling.grouping.gang_shapes import RAY_HEAD
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.families import jobset, leader_worker_set
-from dra_scheduling.jobs.families.ray import REPLICA_NAME
+from dra_scheduling.jobs.families.ray import RAY_HEAD, REPLICA_NAME
 from dra_scheduling.jobs.owners import owner_kinds as kinds
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey

@@ -20,7 +20,7 @@ USUAL_LABELS = (
 
 
 class NodeRack(NamedTuple):
-    """`name` has the values of all levels down to `label`. Both are empty for a node without any."""
+    """A rack: `name` has the values of all levels down to `label`. Both are empty for a node without any."""
 
     label: str = ""
     name: str = ""
@@ -35,7 +35,7 @@ def node_racks(snapshot: Snapshot) -> Mapping[str, NodeRack]:
 
 
 class _KeptRacks:
-    """Nodes change all the time, their labels hardly ever."""
+    """A cache of racks. Nodes change all the time, their labels hardly ever."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self.racks: dict[str, NodeRack] | None = None

@@ -108,7 +108,7 @@ def is_reserved_by(hold: Hold, entry: DeviceEntry) -> bool:
 
 
 class DeviceTracker:
-    """Follows a snapshot. Pools and the ledger have stamps that change with them; other changes are noted."""
+    """The cache of a report. Pools and the ledger have stamps that change with them; other changes are noted."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self._snapshot, self._cluster = snapshot, snapshot.cluster

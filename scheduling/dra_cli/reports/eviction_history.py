@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.jobs.failed_starts import NEVER_READY
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, POD_GROUP, Job, JobKey
+from dra_scheduling.jobs.ready_backoff import NEVER_READY
 from dra_scheduling.jobs.staleness import MOVED, STALE
 from dra_scheduling.model import eviction_events as events
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, FAILED, PENDING, PREEMPT, RECLAIM, BindRequest
@@ -64,7 +64,7 @@ class Eviction(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class EvictionHistory:
-    """Follows a snapshot: `snapshot.kept(EvictionHistory)`."""
+    """The known evictions, which follow a snapshot: `snapshot.kept(EvictionHistory)`."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self._snapshot = snapshot

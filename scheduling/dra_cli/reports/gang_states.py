@@ -12,7 +12,7 @@ from dra_cli.sources.written_state import written_reason, written_state
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED, is_about_same_faults
-from dra_scheduling.cycle.status.group_status import BEING_BOUND, NO_PODS, PENDING, SCHEDULED, group_report
+from dra_scheduling.cycle.status.group_status import BEING_BOUND, NO_PODS, PENDING, SCHEDULED, UNDECIDED, group_report
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.conditions import condition_of
@@ -65,10 +65,10 @@ def gang_states(cluster: Cluster, waiting: Mapping[ObjectKey, PodCondition]) -> 
 
 def state_of_pods(cluster: Cluster, job: Job, pending: Sequence[Pod]) -> GangState:
     """Return a waiting job that has no PodGroup: a lone pod, or pods that only share an owner."""
-    member, why = cluster.jobs.membership(pending[0]), written_reason(pending)
+    member, why = cluster.jobs.membership(pending[0]), written_reason(pending) or UNDECIDED
     owner = member.owner if member else pending[0].metadata.controller
     return replace(
-        _state(job.key, job, *((why.reason, why.message) if why else (PENDING, "no decision yet"))),
+        _state(job.key, job, why.reason, why.message),
         owner=f"{owner.kind}/{owner.name}" if owner and owner.name else "",
         placed=len(cluster.jobs.places(job)),
         pending=len(pending),

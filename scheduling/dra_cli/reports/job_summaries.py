@@ -48,7 +48,7 @@ class CauseTotal(NamedTuple):
 
 
 class JobSummaries:
-    """Follows the jobs of our scheduler in a snapshot. `job_summaries` returns it up to date."""
+    """The summaries of our scheduler's jobs in a snapshot. `job_summaries` returns them up to date."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self._snapshot, self._cluster = snapshot, snapshot.cluster

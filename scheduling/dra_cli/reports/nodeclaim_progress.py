@@ -6,7 +6,7 @@ from datetime import datetime
 import msgspec
 
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.reports.host_tables import types_of
+from dra_cli.reports.instance_type_tables import types_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -38,7 +38,7 @@ PLANNED, FAILED, DELETING = "Planned", "Failed", "Deleting"
 UNITS = ((86_400, "d"), (3_600, "h"), (60, "m"))
 NOTHING_MISSING = "nothing is missing, and whoever looks after it has not said so yet"
 ENOUGH = 2
-"""So many of a unit are told in it: 100 minutes are 100m, 130 are 2h."""
+"""A unit is used from so many of it on: 100 minutes are 100m, 130 are 2h."""
 
 
 class NodeClaimProgress(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -196,7 +196,7 @@ def gate_of(snapshot: Snapshot, claim: NodeClaim) -> dict[str, str]:
     drivers = gate_drivers(claim, _launched_type(snapshot, claim))
     if state is None:
         return dict.fromkeys(drivers, "the node is not registered")
-    return {one: shut.message if (shut := gate_reason((one,), state.node.name, slices)) else "" for one in drivers}
+    return {one: reason.message if (reason := gate_reason((one,), state.node.name, slices)) else "" for one in drivers}
 
 
 def _launched_type(snapshot: Snapshot, claim: NodeClaim) -> Expanded | None:

@@ -4,8 +4,15 @@ from collections.abc import Iterator
 
 import msgspec
 
-from dra_cli.reports.host_tables import SERVES, called, group_in_plain_values, price_text, reasons_text, types_of
-from dra_cli.reports.host_views import Surveyor, TypeGroup, grouped
+from dra_cli.reports.instance_type_tables import (
+    SERVES,
+    called,
+    group_in_plain_values,
+    price_text,
+    reasons_text,
+    types_of,
+)
+from dra_cli.reports.instance_type_views import Surveyor, TypeGroup, grouped
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, NODE_POOL_LABEL

@@ -1,4 +1,4 @@
-"""Places in line, expected starts and reservations in the listings of `dra`."""
+"""Queue positions, expected starts and reservations in the listings of `dra`."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -12,39 +12,39 @@ from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.expected_starts import Forecast
-from dra_scheduling.cycle.status.queue_positions import LinePlaces, line_places, place_of, stored_place
-from dra_scheduling.cycle.status.waiting_jobs import waiting_line
+from dra_scheduling.cycle.status.queue_positions import QueuePositions, find_positions, position_of, stored_position
+from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order
 from dra_scheduling.gangs.stand_ins import standing_in
-from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
 COMMAND_STEPS = 200_000
-"""A command holds up no scheduling, so it plays a longer line than the operator."""
+"""A command holds up no scheduling, so it forecasts more jobs than the operator."""
 PAGE_STEPS, LEAST_STEPS = 12_000, 6_000
 """Each pod and node counts as a step: a forecast first asks every running pod when it ends."""
 FORECAST_SECONDS = 30
-SHOWN_IN_LINE = 10
+SHOWN_PER_QUEUE = 10
 SHOWN_NODES = 2
 
 
-def places_in(cluster: Cluster, now: str, steps: int = COMMAND_STEPS) -> LinePlaces:
-    """Return the places of all waiting jobs at a time (RFC 3339), by the operator's default settings."""
-    return line_places(cluster, seconds_of(now), DEFAULT_RESERVATION_SECONDS, steps)
+def positions_in(cluster: Cluster, now: str, steps: int = COMMAND_STEPS) -> QueuePositions:
+    """Return the positions of all waiting jobs at a time (RFC 3339), by the operator's default settings."""
+    return find_positions(cluster, seconds_of(now), DEFAULT_RESERVATION_SECONDS, steps)
 
 
-def places_of(snapshot: Snapshot, steps: int = COMMAND_STEPS) -> LinePlaces:
-    """Return the places of the waiting jobs; for a user who may not see the whole line, the stored ones."""
+def positions_of(snapshot: Snapshot, steps: int = COMMAND_STEPS) -> QueuePositions:
+    """Return the positions of the waiting jobs; for a user who may not see all of them, the stored ones."""
     cluster = snapshot.cluster
     if snapshot.is_partial:
-        line = waiting_line(cluster)
-        return LinePlaces(line, {key: one for key in line if (one := stored_place(cluster, key))}, Forecast())
+        jobs = jobs_in_queue_order(cluster)
+        return QueuePositions(jobs, {key: one for key in jobs if (one := stored_position(cluster, key))}, Forecast())
     # A leader starts only with room for the pods that are created after it.
     with standing_in(cluster, cluster.pending()):
-        return places_in(cluster, snapshot.now, steps)
+        return positions_in(cluster, snapshot.now, steps)
 
 
-def bounded_places(snapshot: Snapshot) -> LinePlaces:
-    """Return the places in the time that a web page has. Starts beyond a short forecast are those that are stored."""
+def bounded_positions(snapshot: Snapshot) -> QueuePositions:
+    """Return the positions in the time that a web page has. Starts beyond a short forecast are the stored ones."""
     kept, period = snapshot.kept(_by_period, object), int(seconds_of(snapshot.now) // FORECAST_SECONDS)
     if period not in kept:
         kept.clear()
@@ -52,28 +52,28 @@ def bounded_places(snapshot: Snapshot) -> LinePlaces:
     return kept[period]
 
 
-def _by_period(_: Snapshot) -> dict[int, LinePlaces]:
+def _by_period(_: Snapshot) -> dict[int, QueuePositions]:
     return {}
 
 
-def _bounded(snapshot: Snapshot) -> LinePlaces:
+def _bounded(snapshot: Snapshot) -> QueuePositions:
     cluster = snapshot.cluster
     steps = PAGE_STEPS - len(cluster.placements.pods) - len(cluster.nodes)
     if snapshot.is_partial or steps >= LEAST_STEPS:
-        found = places_of(snapshot, steps)
+        found = positions_of(snapshot, steps)
     else:
-        line, now = waiting_line(cluster), seconds_of(snapshot.now)
-        places = {key: place_of(cluster, one, {}, now) for key, one in line.items()}
-        found = LinePlaces(line, places, Forecast({}, is_cut=True))
+        jobs, now = jobs_in_queue_order(cluster), seconds_of(snapshot.now)
+        places = {key: position_of(cluster, one, {}, now) for key, one in jobs.items()}
+        found = QueuePositions(jobs, places, Forecast({}, is_cut=True))
     for key, place in found.places.items() if found.forecast.is_cut else ():
-        if not place.expected_start and (stored := stored_place(cluster, key)):
+        if not place.expected_start and (stored := stored_position(cluster, key)):
             found.places[key] = replace(place, expected_start=stored.expected_start)
     return found
 
 
-def place_fields(place: LinePlace | None) -> dict[str, object]:
-    """Return a place as JSON has it."""
-    known = place or LinePlace()
+def position_fields(place: QueuePosition | None) -> dict[str, object]:
+    """Return a position as JSON has it."""
+    known = place or QueuePosition()
     return {
         "position": known.position or None,
         "expectedStart": known.expected_start or None,
@@ -81,7 +81,7 @@ def place_fields(place: LinePlace | None) -> dict[str, object]:
     }
 
 
-def place_columns(records: Sequence[Mapping[str, Any]], now: str) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
+def position_columns(records: Sequence[Mapping[str, Any]], now: str) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
     """Return the headers, and the cells of each record with `place_fields`. The last two only if they say anything."""
     columns = {
         "POSITION": [str(one["position"] or "") for one in records],

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.reports.host_tables import claims_table, price_text
+from dra_cli.reports.instance_type_tables import claims_table, price_text
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.reasons import Refusal, one_line

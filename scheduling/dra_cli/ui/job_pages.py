@@ -6,8 +6,8 @@ from typing import NamedTuple
 from dra_cli.reports.eviction_history import Eviction, EvictionHistory, recent_evictions
 from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
-from dra_cli.reports.explain.request_cells import count_cells
-from dra_cli.reports.host_tables import SERVES, price_text
+from dra_cli.reports.explain.request_counts import count_cells
+from dra_cli.reports.instance_type_tables import SERVES, price_text
 from dra_cli.reports.job_summaries import job_summaries
 from dra_cli.reports.volume_claims import volume_rows
 from dra_cli.sources.snapshots import Snapshot

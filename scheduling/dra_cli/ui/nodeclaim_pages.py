@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from dra_cli.reports.host_tables import types_of
+from dra_cli.reports.instance_type_tables import types_of
 from dra_cli.reports.nodeclaim_progress import DELETING, FAILED, PLANNED, concerns, gate_of, phase_of, progress_of
 from dra_cli.reports.nominated_pods import fate_of, fate_rows
 from dra_cli.sources.snapshots import Snapshot

@@ -11,7 +11,7 @@ from dra_cli.reports.device_usage import recorded_usage, summed_hours
 from dra_cli.reports.job_summaries import PHASES, CauseTotal, JobSummaries, JobSummary, cause_totals, job_summaries
 from dra_cli.reports.jobs_of_model import jobs_of_model
 from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import bounded_places
+from dra_cli.reports.queue_positions import bounded_positions
 from dra_cli.reports.queue_states import (
     AS_WRITTEN,
     UNSEEN_QUEUES,
@@ -23,7 +23,7 @@ from dra_cli.reports.queue_states import (
 )
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering
-from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
 
@@ -57,7 +57,7 @@ class JobLine(NamedTuple):
     job: JobSummary
     age: str
     devices: str
-    place: LinePlace = LinePlace()
+    place: QueuePosition = QueuePosition()
     wait: str = ""
 
 
@@ -165,7 +165,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
         "tree": request.paged(_tree(snapshot, request, waiting), parameter="tree"),
         "loans": request.paged(loans, SHORT_ROWS, "loans"),
         "line": _waiting_jobs(snapshot, request, waiting),
-        "is_cut": bool(waiting) and bounded_places(snapshot).forecast.is_cut,
+        "is_cut": bool(waiting) and bounded_positions(snapshot).forecast.is_cut,
         "hours": request.paged(hours, SHORT_ROWS, "hours"),
         "most_hours": hours[0].hours if hours else 0,
         "usage": usage,
@@ -218,8 +218,8 @@ def _scale(some: Sequence[QueueAmounts], snapshot: Snapshot) -> int:
 
 def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
     """Return the fronts of all queues first. Where jobs are hidden, only groups know their position."""
-    places = bounded_places(snapshot).places if waiting else {}
-    placed = ((places.get(one.key, LinePlace()), one) for one in waiting)
+    places = bounded_positions(snapshot).places if waiting else {}
+    placed = ((places.get(one.key, QueuePosition()), one) for one in waiting)
     order = sorted(placed, key=lambda one: (one[0].position or INFINITE, one[1].queue, one[1].since, one[1].key))
     paged = request.paged(order, LINE_ROWS)
     rows = [

@@ -38,12 +38,12 @@ from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory
-from dra_scheduling.jobs.failed_starts import FailedStarts
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums
+from dra_scheduling.jobs.ready_backoff import FailedStarts
 from dra_scheduling.jobs.repairs import Repairs
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest

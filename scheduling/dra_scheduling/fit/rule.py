@@ -22,8 +22,8 @@ from dra_scheduling.fit.ranking.node_ranking import OnlyNodes
 from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import RuleScore
-from dra_scheduling.jobs.failed_starts import FailedStarts
 from dra_scheduling.jobs.gang_nodes import GangNodes
+from dra_scheduling.jobs.ready_backoff import FailedStarts
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort

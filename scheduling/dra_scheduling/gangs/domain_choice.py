@@ -1,4 +1,9 @@
-"""The order in which a group tries topology domains, and in which its members fill a domain."""
+"""The order in which a group tries topology domains, and in which its members fill a domain.
+
+The domains of promised, planned and running members come first. Then the fullest domain that holds the group is tried
+(best fit), so that large ones stay free: from the preferred level out to the required one, and with room for the
+surplus before room for the minimum alone. Within a domain, each member goes as near to the last one as it can.
+"""
 
 from collections.abc import Iterator, Sequence
 from functools import partial

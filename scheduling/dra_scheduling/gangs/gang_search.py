@@ -51,7 +51,7 @@ class _Select(NamedTuple):
 
 
 class _Place(NamedTuple):
-    """Place these `pods` of one kind of a leaf. It was last put off when `deferred_at` members were placed."""
+    """Place these `pods` of one kind of a leaf. It was last deferred when `deferred_at` members were placed."""
 
     group: Shortfall
     scope: NodeScope
@@ -64,7 +64,7 @@ Goals = tuple[_Satisfy | _Select | _Place, ...]
 
 
 class GangSearch:
-    """One pass. Unless it `is_cut` short, a failure is a proof."""
+    """One pass of the search. Unless it `is_cut` short, a failure is a proof."""
 
     def __init__(self, gang: PartialGang, mode: SearchPass) -> None:
         self._gang, self._mode = gang, mode

@@ -1,6 +1,11 @@
-"""Places a job in an open statement: what it lacks to its minimum, or nothing."""
+"""Places a job in an open statement: what it lacks to its minimum, or nothing.
 
-from collections.abc import Callable, Collection, Sequence
+A gang first gets a quick search, which honours preferred levels and leaves a domain after a few retries. If members of
+one kind found no room after others, it starts over with those in front. Only then comes the complete search, whose
+failure is a proof. A gang that was placed on the first devices that fit gets its preferred ones in the end.
+"""
+
+from collections.abc import Callable, Collection, Iterator, Sequence
 
 import msgspec
 from msgspec.structs import replace
@@ -8,14 +13,15 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, decide_pod, no_hints, waiting
-from dra_scheduling.cluster.pod_refusals import present_class
-from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, assignment_of, decide_pod, no_hints, waiting
+from dra_scheduling.cluster.pod_refusals import class_of, present_class, usable_claims
+from dra_scheduling.cluster.statement import Checkpoint, Statement
+from dra_scheduling.fit.evaluate import NodePlacement, find_placement
+from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSearch, SearchPass
 from dra_scheduling.gangs.partial_gang import PartialGang
-from dra_scheduling.gangs.preferred_members import with_preferred_devices
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
@@ -104,9 +110,9 @@ def room_check(
 
 
 def may_ignore_room(cluster: Cluster, pods: Sequence[Pod], wake: ClusterEvent) -> bool:
-    """Whether a job that the nodes refuse until `wake` is spared a turn when a pod without devices ends.
+    """Whether a job that the nodes refuse until `wake` is spared an attempt when a pod without devices ends.
 
-    That happens all the time, and the turns of large gangs or of many promised jobs would fill the loop.
+    That happens all the time, and the attempts of large gangs or of many promised jobs would fill the loop.
     """
     if wake & ClusterEvent.ROOM or len(pods) + len(cluster.placements.plans.victims) < MANY_PODS:
         return False
@@ -214,3 +220,37 @@ def _refusal(gang: PartialGang) -> Unschedulable:
     is_tied_to_plan = any(kind.only is not None for kind in gang.step.kinds)
     wake = wake | ClusterEvent.SUPPLY if is_tied_to_plan else wake
     return Unschedulable(pod=pods[0], message=reason.message, reasons=(reason, *folded), wake=wake, gang=cause)
+
+
+def with_preferred_devices(
+    cluster: Cluster, trial: Statement, start: Checkpoint, placed: Sequence[Assignment]
+) -> tuple[Assignment, ...]:
+    """Return the members that were assumed since `start`, assumed again on the same nodes with preferred devices.
+
+    If one of them would then not fit, or would get another alternative, all keep the devices that they had.
+    """
+    trial.rollback(start)
+    better: list[Assignment] = []
+    for first in placed:
+        again = _on_same_node(cluster, first)
+        if again is None or list(_requests(again)) != list(_requests(first)):
+            trial.rollback(start)
+            for one in placed:
+                trial.assume(one)
+            return tuple(placed)
+        trial.assume(again)
+        better.append(again)
+    return tuple(better)
+
+
+def _on_same_node(cluster: Cluster, first: Assignment) -> Assignment | None:
+    resolved = usable_claims(cluster, first.pod)
+    if isinstance(resolved, Refusal) or isinstance(pod_class := class_of(cluster, first.pod, resolved), Refusal):
+        return None
+    devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+    found = find_placement(pod_class, cluster.nodes[first.node], devices)
+    return assignment_of(cluster, first.pod, first.node, resolved, found) if isinstance(found, NodePlacement) else None
+
+
+def _requests(assignment: Assignment) -> Iterator[str]:
+    return (result.request for claim in assignment.claims for result in claim.allocation.devices.results)

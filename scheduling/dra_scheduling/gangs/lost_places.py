@@ -1,7 +1,7 @@
 """Makes the hold for the replacement of a gang's member: of the place that it leaves, or of one like it."""
 
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 
 from msgspec.structs import replace
 
@@ -10,7 +10,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, only_devices, place_hold
 from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
 from dra_scheduling.devices.ledger import holder_of
-from dra_scheduling.gangs.stand_ins import with_claims
+from dra_scheduling.gangs.stand_ins import applied, with_claims
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
@@ -20,7 +20,6 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.model.volume_sources import Volume
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.wire import key_of
 
 _REPLACEMENT_OF = "replacement of "
 
@@ -51,18 +50,9 @@ def found_place(cluster: Cluster, job: Job, pod: Pod) -> Hold | None:
         return _hold_of(cluster, job, pod, replace(place, pod=pod), stand_in)
 
 
-@contextmanager
-def standing_in(cluster: Cluster, lost: Iterable[Pod]) -> Iterator[list[Pod]]:
+def standing_in(cluster: Cluster, lost: Iterable[Pod]) -> AbstractContextManager[list[Pod]]:
     """Let a pending pod like each of these be in the cluster within the block, and yield them."""
-    stand_ins = [with_claims(cluster, _replacement_of(pod)) for pod in lost]
-    objects = [value for one in stand_ins for value in one.objects]
-    for value in objects:
-        cluster.apply(value)
-    try:
-        yield [one.pod for one in stand_ins]
-    finally:
-        for value in reversed(objects):
-            cluster.remove(type(value), key_of(value))
+    return applied(cluster, [with_claims(cluster, _replacement_of(pod)) for pod in lost])
 
 
 def member_name(pod: Pod) -> str:

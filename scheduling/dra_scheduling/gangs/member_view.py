@@ -1,4 +1,4 @@
-"""What the nodes say to one member in one state of a search: the best node, and the room for pods like it."""
+"""The nodes for one member in one state of a search: the best one, and the room for pods like it."""
 
 from collections.abc import Iterator
 
@@ -28,7 +28,7 @@ class SearchEffort:
 
 
 class MemberView:
-    """Valid until the statement changes, and again after a rollback to that state if `expire` is called."""
+    """The nodes for one member. It is valid until the statement changes, and again after a rollback and `expire`."""
 
     def __init__(
         self,

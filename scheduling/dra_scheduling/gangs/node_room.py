@@ -26,7 +26,7 @@ KEPT_COPIES = 1_024
 
 
 class PodRoom(NamedTuple):
-    """At most `pods` fit; `limit` names the resource that runs out."""
+    """A bound: at most `pods` fit, and `limit` names the resource that runs out."""
 
     pods: int
     limit: str

@@ -25,7 +25,7 @@ from dra_scheduling.topology.node_sets import NodeMask
 
 
 class PartialGang:
-    """Assumes members in a statement and takes them back, last in, first out."""
+    """A gang during a search. Members are assumed in a statement and taken back, last in, first out."""
 
     def __init__(
         self, cluster: Cluster, trial: Statement, step: NextStep, root: Shortfall, budget: SearchBudget

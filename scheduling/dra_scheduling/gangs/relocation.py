@@ -1,4 +1,8 @@
-"""Finds new places for a gang, or for the subgroups of it, that cannot be made whole where they run."""
+"""Finds new places for a gang, or for the subgroups of it, that cannot be made whole where they run.
+
+The innermost subgroups with a loss are tried first, then ever larger parts, so that as few pods move as possible. Only
+free room counts, and only pods move that their controller replaces at no cost.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -42,7 +46,7 @@ def find_relocation(cluster: Cluster, job: Job, pending: Sequence[Pod], budget: 
     reached = cluster.reached_minimums.get(job.key)
     parts = stale_parts(jobs, job, running_members(jobs, job), reached)
     broken = [one for one in job.root.walk() if one.name in parts]
-    # A move passes the line, and a gang must not grow that way.
+    # A move jumps the queue, and a gang must not grow that way.
     if not broken or (
         reached and any(one.minimum > reached.minimums.get(one.name, one.minimum) for one in job.root.walk())
     ):

@@ -124,7 +124,7 @@ class NextStep:
         if refusal := self._incomplete(self.pods):
             return refusal
         usable = self._resolve_claims()
-        # The gang has a turn whenever a member's claim arrives, so this comes before the costly part.
+        # The gang is attempted whenever a member's claim arrives, so this comes before the costly part.
         if self.unready and (refusal := self._incomplete(usable)):
             return refusal
         if self._levels or job.root.children:

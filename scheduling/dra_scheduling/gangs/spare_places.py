@@ -23,7 +23,7 @@ from dra_scheduling.state.assignments import Assignment, Refused
 
 
 class SpareTrial:
-    """All lost members are placed together, as their replacements will be. Those with a good place try it first."""
+    """A trial of all lost members together, like that of their replacements. A member tries its held place first."""
 
     def __init__(self, cluster: Cluster, job: Job, holds: Sequence[Hold], pods: Sequence[Pod]) -> None:
         self._cluster, self.job, self._pods = cluster, job, pods

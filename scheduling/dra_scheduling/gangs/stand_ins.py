@@ -10,7 +10,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
@@ -74,13 +74,20 @@ def stand_ins_of(cluster: Cluster, job: Job) -> list[StandIn]:
 def standing_in(cluster: Cluster, pending: Iterable[Pod]) -> Iterator[None]:
     """Let the stand-ins of these pods' groups exist within the block, in a cluster that no loop keeps."""
     jobs = {job.key: job for pod in pending if (job := cluster.jobs.get(cluster.jobs.job_of(pod).key))}
-    later = [value for job in jobs.values() for one in stand_ins_of(cluster, job) for value in one.objects]
-    for value in later:
+    with applied(cluster, [one for job in jobs.values() for one in stand_ins_of(cluster, job)]):
+        yield
+
+
+@contextmanager
+def applied(cluster: Cluster, stand_ins: Sequence[StandIn]) -> Iterator[list[Pod]]:
+    """Let the stand-ins and their claims exist within the block, and yield their pods."""
+    objects = [value for one in stand_ins for value in one.objects]
+    for value in objects:
         cluster.apply(value)
     try:
-        yield
+        yield [one.pod for one in stand_ins]
     finally:
-        for value in reversed(later):
+        for value in reversed(objects):
             cluster.remove(type(value), value.key)
 
 

@@ -5,41 +5,30 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.jobs.families.family import (
-    MOST_DIGITS,
-    MOST_SUBGROUPS,
     GangShape,
     GroupedBy,
     ShapeInput,
-    UngroupableError,
     WorkloadFamily,
-    annotated_shape,
 )
-from dra_scheduling.jobs.families.grove import GROVE_TOPOLOGY
-from dra_scheduling.jobs.families.leader_worker_set import LWS_SIZE
-from dra_scheduling.jobs.families.ray import RAY_HEAD
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.members.member_counts import Roster, Seat, state_of
+from dra_scheduling.jobs.members.member_counts import MemberCounts, Seat, state_of
 from dra_scheduling.jobs.owners.owner_kinds import FAMILIES
 from dra_scheduling.jobs.sources.kai_podgroups import spec_of, tree_of
 from dra_scheduling.jobs.stages import Stages
 from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, SubGroup
 
-__all__ = [
-    "GROVE_TOPOLOGY", "LWS_SIZE", "MOST_DIGITS", "MOST_SUBGROUPS", "RAY_HEAD", "SHAPES", "GangShape", "ShapeInput",
-    "UngroupableError", "annotated_shape",
-]  # fmt: skip
-
 
 def _shape_now(family: WorkloadFamily, given: ShapeInput) -> GangShape:
-    shape, roster = family.describe(given), Roster()
+    shape, members = family.describe(given), MemberCounts()
     if not shape.subgroups:
         return shape
     for pod in given.pods:
         if (place := family.place(pod.metadata, given.terms)) and (state := state_of(pod)):
-            roster.set_seat(pod.key, Seat(place, state))
+            members.set_seat(pod.key, Seat(place, state))
     job = Job(key=JobKey("", ""), root=tree_of(spec_of(shape, NO_CONSTRAINT)), segments=shape.segments)
-    job = Stages(job, shape.description, family).of(job, roster).now
+    job = Stages(job, shape.description, family).of(job, members).now
     subgroups = (
         SubGroup(
             one.name,
@@ -61,3 +50,6 @@ SHAPES: Mapping[str, Callable[[ShapeInput], GangShape]] = {
     if one.grouped_by is GroupedBy.SPEC
 }
 """By kind, for all that are grouped by their spec. Each may raise `UngroupableError`."""
+
+
+keep_old_names(__name__)

@@ -7,16 +7,22 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.times import duration_of
-from dra_scheduling.jobs.families.family import GangShape, ShapeInput, UngroupableError, annotated_shape
+from dra_scheduling.jobs.families.family import (
+    GangShape,
+    GroupedBy,
+    OwnerKind,
+    ShapeInput,
+    UngroupableError,
+    annotated_shape,
+)
 from dra_scheduling.jobs.ignored_topology import ignored_levels, required_levels
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.membership import (
     Grouping,
     GroupSource,
     Membership,
-    class_name,
     gang_by_owners,
     group_key,
     is_relay,
@@ -25,15 +31,8 @@ from dra_scheduling.jobs.members.membership import (
 )
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE, OwnerIndex
-from dra_scheduling.jobs.owners.owner_kinds import (
-    WATCHED_OWNERS,
-    GroupedBy,
-    OwnerKind,
-    default_class,
-    family_of,
-    group_and_kind,
-    owner_kind,
-)
+from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS, default_class, family_of, group_and_kind, owner_kind
+from dra_scheduling.jobs.priority_classes import class_name
 from dra_scheduling.jobs.run_time_annotations import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import SEGMENTS_ANNOTATION, job_of_group, spec_of
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
@@ -76,7 +75,7 @@ class _Wanted(NamedTuple):
 
 
 class PodGrouper:
-    """The methods that take in a change return the groups that it may concern."""
+    """The PodGroups that workloads call for. The methods that take in a change return those that it may concern."""
 
     def __init__(
         self,
@@ -260,9 +259,7 @@ class PodGrouper:
 
     def _link(self, key: JobKey) -> None:
         for name in self._sources.pop(key, ()):
-            self._dependents[name].remove(key)
-            if not self._dependents[name]:
-                del self._dependents[name]
+            move_member(self._dependents, key, name, None)
         for name in dict.fromkeys(self._lineage(key)):
             self._sources.setdefault(key, []).append(name)
             self._dependents.setdefault(name, set()).add(key)

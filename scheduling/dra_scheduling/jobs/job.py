@@ -104,7 +104,7 @@ class LaterMembers(msgspec.Struct, frozen=True):
 
 
 class Job(msgspec.Struct, frozen=True, kw_only=True):
-    """What scheduling knows of a job, apart from its members. Times are RFC 3339 text, durations seconds."""
+    """A job as scheduling knows it, without its members. Times are RFC 3339 text, durations seconds."""
 
     key: JobKey
     uid: str = ""

@@ -5,20 +5,19 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, LONE_POD, Job, JobKey, LaterMembers
-from dra_scheduling.jobs.kept_queues import KeptQueues
-from dra_scheduling.jobs.members.later_members import later_members
+from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.members.membership import (
     Grouping,
     GroupSource,
     Membership,
     gang_by_owners,
-    group_key,
     has_completed,
     is_relay,
     lone_job,
@@ -33,11 +32,11 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import is_vital
 from dra_scheduling.jobs.pod_replacements import evictions_survived, replacement_of, seconds_until_replaced
+from dra_scheduling.jobs.priority_classes import with_priority
 from dra_scheduling.jobs.run_time_annotations import TimeTerms, deadline_terms, time_terms
-from dra_scheduling.jobs.sources.composite_podgroups import KubernetesTrees
 from dra_scheduling.jobs.sources.kai_podgroups import job_of_group
-from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
-from dra_scheduling.jobs.workload_lifecycle import WorkloadLives
+from dra_scheduling.jobs.sources.kubernetes_podgroups import KubernetesTrees
+from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import (
     POD_GROUP_ANNOTATION,
@@ -59,22 +58,20 @@ from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import BatchJob, Deployment, MetadataObject, OwnerObject
 from dra_scheduling.state.commitments import Commitments
 
-__all__ = ["JobIndex", "JobWatcher", "has_completed"]
-
 JobWatcher = Callable[[Sequence[Pod]], object]
 KEPT_LONE_JOBS = 4_096
 
 
 class JobIndex:
-    """Groups and their members. The state of members is read from the placements, so it follows an open statement."""
+    """The index of groups and their members. Their state is read from the placements, so it follows a statement."""
 
     def __init__(self, placements: Commitments, grouping: Grouping = Grouping.SNAPSHOT) -> None:
         self._grouping = grouping
         self._owners = OwnerIndex(self._keep_queues, self._retimed)
         self.kept_queues = KeptQueues()
-        self._lives = WorkloadLives(awaits_confirmation=grouping is Grouping.WATCHED)
+        self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self._siblings = Siblings()
-        self.raised = RaisedMinimums(self._lives, self.tally)
+        self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self._has_queues = False
         self.groups: dict[JobKey, PodGroup | KubernetesGroup] = {}
         self.kubernetes = KubernetesTrees()
@@ -97,7 +94,7 @@ class JobIndex:
         self._tallies: dict[JobKey, MemberTally] = {}
         self._stand_ins: dict[JobKey, set[ObjectKey]] = {}
         self._lone_jobs: dict[str, tuple[Pod, Lineage, Job]] = {}
-        """By pod name, with what each was derived from. One turn asks for its job a dozen times."""
+        """By pod name, with what each was derived from. One attempt asks for its job a dozen times."""
         placements.pod_watchers.append(self._touch_member)
 
     def __iter__(self) -> Iterator[Job]:
@@ -134,7 +131,7 @@ class JobIndex:
         """Return the queue that a pending pod keeps once it is bound."""
         membership = self.membership(pod)
         # Otherwise the pods of a rolling update to another queue would inherit the old one.
-        return (self._lone_job(pod) if membership and _is_loose(membership) else self.job_of(pod)).queue
+        return (self._lone_job(pod) if membership and is_loose(membership) else self.job_of(pod)).queue
 
     def leaf_of(self, job: Job, pod: Pod) -> str:
         """Return the name of the leaf that a member belongs to; the job may have no leaf of that name."""
@@ -176,7 +173,7 @@ class JobIndex:
                 self._tallies[job.key] = tally
         tally.job = job
         tally.refresh(self._counted)
-        tally.set_gone(self._lives.roster(job.key).gone)
+        tally.set_gone(self._lifecycles.members_of(job.key).gone)
         return tally
 
     def completed(self, job: Job) -> Counter[str]:
@@ -188,14 +185,14 @@ class JobIndex:
     def completed_and_gone(self, job: Job) -> Counter[str]:
         """Return, by leaf, the completed members that only the status of their Jobs knows of."""
         found = Counter[str]()
-        for subgroup, count in self._lives.roster(job.key).gone.items():
+        for subgroup, count in self._lifecycles.members_of(job.key).gone.items():
             found[job.leaf_at(subgroup, 0, "")] += count
         return found
 
     def is_left_over(self, pod: Pod) -> bool:
         """Whether the pod is of an earlier run of its workload, so that it no longer counts towards the minimum."""
         member = self._memberships.get(pod.key)
-        return member is not None and not self._lives.roster(member.job).is_current(member.place)
+        return member is not None and not self._lifecycles.members_of(member.job).is_current(member.place)
 
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
@@ -221,11 +218,11 @@ class JobIndex:
 
     def replacement_seconds(self, pod: Pod) -> float:
         """Return how long the pod's owner may wait before it creates a replacement."""
-        return seconds_until_replaced(pod, self._lives.batch_jobs)
+        return seconds_until_replaced(pod, self._lifecycles.batch_jobs)
 
     def retries_left(self, pod: Pod) -> float:
         """Return how many of its pods the pod's owner can lose to evictions before it fails."""
-        return evictions_survived(pod, self._lives.batch_jobs)
+        return evictions_survived(pod, self._lifecycles.batch_jobs)
 
     def is_vital(self, pod: Pod) -> bool:
         """Whether the pod's workload cannot lose it: a driver, a head or a launcher."""
@@ -233,14 +230,11 @@ class JobIndex:
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""
-        stage, stages = self._lives.stages.get(job.key), self._lives.described(job.key)
-        if stage is None or stages is None or not stage.late:
-            return ()
-        return list(later_members(stage, stages, self._lives.roster(job.key), self._placements.pods))
+        return self._lifecycles.later_members(job.key, self._placements.pods)
 
     def whole(self, job: Job) -> Job:
         """Return the job with its `later_members` in the minimum, and an exclusive topology as a required level."""
-        stage = self._lives.stages.get(job.key)
+        stage = self._lifecycles.stages.get(job.key)
         return job if stage is None else stage.whole
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
@@ -258,13 +252,13 @@ class JobIndex:
         membership = membership_of(pod, lineage, self._grouping)
         if membership is None and not (self._memberships and pod.key in self._memberships):
             return ClusterEvent.NOTHING
-        membership = membership and self._by_kept_queue(pod, lineage, membership)
+        membership = membership and self.kept_queues.regrouped(pod, lineage, membership)
         membership = self._with_siblings(pod, lineage, membership and self.kubernetes.in_tree(membership))
         if self._memberships.get(pod.key) != membership:
             self._leave(pod.key)
         if membership is not None:
             self._join(pod, membership)
-        self._lived(self._lives.set_pod(pod.key, pod, membership))
+        self._follow_counts(self._lifecycles.set_pod(pod.key, pod, membership))
         is_newly_bound = pod.spec.node_name and not (before and before.spec.node_name)
         return ClusterEvent.MEMBERS if membership is not None and is_newly_bound else ClusterEvent.NOTHING
 
@@ -277,7 +271,7 @@ class JobIndex:
         self.kubernetes.set_pod(key, "")
         if key in self._memberships:
             self._leave(key)
-            self._lived(self._lives.set_pod(key, None, None))
+            self._follow_counts(self._lifecycles.set_pod(key, None, None))
             self._siblings.follow(key, None)
             self._regroup_siblings(self._siblings.set_naming(key, None, None), key)
 
@@ -303,7 +297,7 @@ class JobIndex:
         self._settle(key)
 
     def apply(self, value: JobObject) -> ClusterEvent:
-        """Take over an object. Only the watchers are told, since it concerns no pods but the members."""
+        """Take over an object. Only the watchers hear of it, since it concerns no pods but the members."""
         meta = value.metadata
         match value:
             case PodGroup():
@@ -352,10 +346,10 @@ class JobIndex:
         self._regroup(self._pods(self._owners.set_relay(key, relay or queue_relay(group))))
         if self._exchange_group(JobKey(*key), group) or group:
             job = job_of_group(group) if group else None
-            is_new = self._lives.set_group(JobKey(*key), group, job)
+            is_new = self._lifecycles.set_group(JobKey(*key), group, job)
             self.set_job(JobKey(*key), job)
             if is_new:
-                self._touch(JobKey(*key))
+                self.touch_group(JobKey(*key))
 
     def _exchange_group(
         self, key: JobKey, group: PodGroup | KubernetesGroup | None
@@ -377,7 +371,7 @@ class JobIndex:
             watcher(waiting)
 
     def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
-        self._lived(self._lives.set_batch_job(key, job), is_by_job=True)
+        self._follow_counts(self._lifecycles.set_batch_job(key, job), is_by_job=True)
         if job is None:
             self.set_owner(BatchJob, key, None)
             return
@@ -386,16 +380,16 @@ class JobIndex:
         )
         self._regroup(self._pods(self._owners.set_owner(BatchJob, key, job.metadata, deadline=deadline)))
 
-    def _lived(self, changed: Mapping[JobKey, bool], *, is_by_job: bool = False) -> None:
-        """Follow changes of rosters. Those of a Job can complete a minimum without any change of a pod."""
+    def _follow_counts(self, changed: Mapping[JobKey, bool], *, is_by_job: bool = False) -> None:
+        """Follow changes of member counts. Those of a Job can complete a minimum without any change of a pod."""
         for key, is_new_stage in changed.items():
             before = self._jobs.get(key)
             if is_new_stage and before is not None:
                 self._tallies.pop(key, None)
                 self._settle(key)
             if is_by_job and before is not None and self._jobs.get(key) is before:
-                self._touch(key)
-                if self._lives.roster(key).awaits_pods:
+                self.touch_group(key)
+                if self._lifecycles.members_of(key).awaits_pods:
                     self._notify(key)
 
     def _with_siblings(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
@@ -420,9 +414,9 @@ class JobIndex:
         member = None if is_gone else self._memberships.get(pod.key)
         if member is None or member.source is not GroupSource.OWNER:
             member = self._former_membership(pod)
-        stages, place = (self._lives.described(member.job), member.place) if member else (None, MemberPlace())
+        stages, place = (self._lifecycles.described(member.job), member.place) if member else (None, MemberPlace())
         is_lost = is_gone or pod.metadata.is_deleting or pod.is_finished
-        return replacement_of(pod, self._lives.batch_jobs, stages, place, is_lost=is_lost)
+        return replacement_of(pod, self._lifecycles.batch_jobs, stages, place, is_lost=is_lost)
 
     def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:
         self._exchange_group(key, group)
@@ -434,7 +428,7 @@ class JobIndex:
 
     def _describe(self, groups: Iterable[JobKey]) -> None:
         for key in sorted({one for group in groups for one in (group, self.kubernetes.root_of(group))}):
-            self._touch(key)
+            self.touch_group(key)
             self.set_job(key, self.kubernetes.job(key))
 
     def _lone_job(self, pod: Pod) -> Job:
@@ -455,16 +449,9 @@ class JobIndex:
             if queue != lone_job(pod, self._owners.lineage(pod), {}).queue:
                 self.kept_queues.keep(pod, group.queue if group and group.fault is None else queue)
 
-    def _by_kept_queue(self, pod: Pod, lineage: Lineage, membership: Membership) -> Membership:
-        """Part the pods of a relabelled owner from its new ones."""
-        kept = self.kept_queues.of(pod) if _is_loose(membership) else ""
-        if not kept or kept == lone_job(pod, lineage, {}).queue:
-            return membership
-        return membership._replace(job=group_key(pod.metadata.namespace, membership.owner, kept))
-
     def _join(self, pod: Pod, membership: Membership) -> None:
         key, alone = membership.job, self._lone_job(pod)
-        self._touch(key)
+        self.touch_group(key)
         created = alone.created if membership.source is GroupSource.MEMORY else ""
         implied = replace(alone, key=key, uid=membership.owner.uid, created=created)
         if membership.source is GroupSource.MEMORY and membership.place.gang:
@@ -488,7 +475,7 @@ class JobIndex:
         if membership is None:
             return
         key = membership.job
-        self._touch(key)
+        self.touch_group(key)
         if pod in self._stand_ins.get(key, ()):
             move_member(self._stand_ins, pod, key, None)
         implied, counts = self._members[key].pop(pod), self._implied[key]
@@ -561,7 +548,9 @@ class JobIndex:
             # The owner no longer asks for a gang, so nobody keeps this object up to date.
             self._jobs[key] = replace(in_memory, uid=group.metadata.uid)
         elif key in self._described:
-            self._jobs[key] = self._lives.now(self._completed(self._described[key], implied or Job(key=key)))
+            job, implied = self._described[key], implied or Job(key=key)
+            job = with_priority(job if job.queue else replace(job, queue=implied.queue), implied, self.priority_classes)
+            self._jobs[key] = self._lifecycles.now(job)
         elif in_memory:
             self._jobs[key] = in_memory
         else:
@@ -569,38 +558,21 @@ class JobIndex:
         if self._jobs.get(key) != before:
             self._notify(key)
 
-    def _completed(self, job: Job, implied: Job) -> Job:
-        job = job if job.queue else replace(job, queue=implied.queue)
-        if job.priority_class is None:
-            return job
-        named = self.priority_classes.get(job.priority_class)
-        # A ResourceQuota can keep a system class from pods, but not from groups.
-        if named is None or named.value >= SYSTEM_PRIORITY:
-            priority, policy = implied.priority, implied.preemption_policy
-        else:
-            priority, policy = named.value, named.preemption_policy
-        return replace(job, priority=priority, preemption_policy=job.preemption_policy or policy)
-
     def touch_group(self, key: JobKey) -> None:
-        """Tell the `group_watchers` that something else that is known of the group has changed."""
-        self._touch(key)
-
-    def _touch(self, key: JobKey) -> None:
+        """Report to the `group_watchers` that something about the group has changed."""
         for watcher in self.group_watchers:
             watcher(key)
 
     def _notify(self, key: JobKey) -> None:
-        self._touch(key)
+        self.touch_group(key)
         pods = self._pods(self._members.get(key, ()))
         for watcher in self.watchers:
             watcher(pods)
 
 
-def _is_loose(membership: Membership) -> bool:
-    """Whether the pods of the group only share an owner."""
-    return membership.source is GroupSource.MEMORY and not membership.place.gang
-
-
 def _precedence(job: Job) -> tuple[Rank, str, str, str, float]:
     """Order the definitions of members that disagree, so that their order of arrival does not matter."""
     return (job.rank, job.queue, job.preemptibility, job.preemption_policy, job.preemption_delay)
+
+
+keep_old_names(__name__)

@@ -1,11 +1,13 @@
 """The queues that bound pods keep when their owners are deleted, orphan them or get another label."""
 
+from dra_scheduling.jobs.members.membership import GroupSource, Membership, group_key, lone_job
+from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Pod
 
 
 class KeptQueues:
-    """A pod that this scheduler bound says so itself. For any other, the queue is remembered once it would change."""
+    """The kept queues. A pod that this scheduler bound carries its own; any other's is noted once it would change."""
 
     def __init__(self) -> None:
         self.remembered: dict[str, str] = {}
@@ -22,6 +24,18 @@ class KeptQueues:
         if pod.spec.node_name and not self.of(pod):
             self.remembered[pod.metadata.uid] = queue
 
+    def regrouped(self, pod: Pod, lineage: Lineage, membership: Membership) -> Membership:
+        """Return the pod's membership, which parts the pods of a relabelled owner from its new ones."""
+        kept = self.of(pod) if is_loose(membership) else ""
+        if not kept or kept == lone_job(pod, lineage, {}).queue:
+            return membership
+        return membership._replace(job=group_key(pod.metadata.namespace, membership.owner, kept))
+
     def forget(self, pod: Pod) -> None:
         """Forget a pod that is gone."""
         self.remembered.pop(pod.metadata.uid, None)
+
+
+def is_loose(membership: Membership) -> bool:
+    """Whether the pods of the group only share an owner."""
+    return membership.source is GroupSource.MEMORY and not membership.place.gang

@@ -11,7 +11,7 @@ from dra_scheduling.state.hold_book import HoldBook
 
 
 class Repairs:
-    """A gang that only grows is not under repair: anybody could raise a minimum to pass the line."""
+    """The gangs under repair. One that only grows is not: anybody could raise a minimum to jump the queue."""
 
     def __init__(self, jobs: JobIndex, holds: HoldBook, reached: Mapping[JobKey, ReachedMinimums]) -> None:
         self._jobs, self._holds, self._reached = jobs, holds, reached

@@ -6,16 +6,17 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.jobs.families.family import MemberPlace, WorkloadFamily, whole_number
 from dra_scheduling.jobs.job import Job, MemberGroup, replica_leaf
-from dra_scheduling.jobs.members.member_counts import Roster
+from dra_scheduling.jobs.members.member_counts import MemberCounts
 from dra_scheduling.jobs.sources.kai_podgroups import spec_of, tree_of
 from dra_scheduling.model.crds.podgroups import TopologyConstraint
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
 
 
 class PartState(Enum):
-    """Where a part is in its life."""
+    """Where a part is in its life cycle."""
 
     NOT_DUE = auto()
     """It is created when other parts have finished."""
@@ -45,43 +46,48 @@ class JobStage(NamedTuple):
 class Stages:
     """The stages of one described job."""
 
+    outlook = OldAttribute("signature")
+
     def __init__(self, job: Job, description: Description, family: WorkloadFamily) -> None:
         self.description, self.family = description, family
         self.parts = {one.name: one for one in description.parts}
         self._sizes = {one.name: max(one.lacking({}), 1) for one in job.root.children}
 
-    def outlook(self, roster: Roster, place: MemberPlace) -> Hashable:
+    def signature(self, members: MemberCounts, place: MemberPlace) -> Hashable:
         """Return all that the stage depends on, of what a pod or a Job in this place can change."""
         name, part = place.part, self.parts.get(place.part)
         return (
-            name in roster.alive,
-            name in roster.active_jobs,
-            name in roster.done,
-            name in roster.indexed,
-            self._is_done(roster, name),
-            part is not None and part.hosts > 1 and _has_leaf(roster, part, place.replica),
-            part is not None and part.exclusive_level and _pods_so_far(roster, place.subgroup),
+            name in members.alive,
+            name in members.active_jobs,
+            name in members.done,
+            name in members.indexed,
+            self._is_done(members, name),
+            part is not None and part.hosts > 1 and _has_leaf(members, part, place.replica),
+            part is not None and part.exclusive_level and _pods_so_far(members, place.subgroup),
         )
 
-    def of(self, job: Job, roster: Roster) -> JobStage:
+    @old_arguments(roster="members")
+    def of(self, job: Job, members: MemberCounts) -> JobStage:
         """Return the stage. Raises `UngroupableError` for pods that claim too large a size."""
-        shape = self.family.resized(self.description, roster.current.size) if roster.current.size else None
+        shape = self.family.resized(self.description, members.current.size) if members.current.size else None
         if shape is not None:
             job = replace(job, root=tree_of(spec_of(shape, job.root.constraint)), segments=shape.segments)
         job = replace(job, may_grow=self.description.may_grow)
-        return _Resolution(self, job, roster, self._states(roster)).stage() if job.root.children else JobStage(job, job)
+        return (
+            _Resolution(self, job, members, self._states(members)).stage() if job.root.children else JobStage(job, job)
+        )
 
-    def _is_done(self, roster: Roster, name: str) -> bool:
-        return name in self._sizes and roster.done[name] >= self._sizes[name]
+    def _is_done(self, members: MemberCounts, name: str) -> bool:
+        return name in self._sizes and members.done[name] >= self._sizes[name]
 
-    def _states(self, roster: Roster) -> dict[str, PartState]:
-        present = {*roster.alive, *roster.active_jobs}
-        begun = [one for one in self.parts.values() if one.name in present or one.name in roster.done]
+    def _states(self, members: MemberCounts) -> dict[str, PartState]:
+        present = {*members.alive, *members.active_jobs}
+        begun = [one for one in self.parts.values() if one.name in present or one.name in members.done]
         said = {one.name for one in self.parts.values() if one.is_finished}
         # A status that is older than a restart says nothing about the new run.
-        is_outdated = roster.current.attempt > self.description.attempt or not said.isdisjoint(roster.alive)
-        finished = {name for one in begun for name in one.after_complete} - roster.alive.keys()
-        finished |= {name for name in self._sizes if self._is_done(roster, name)} - present
+        is_outdated = members.current.attempt > self.description.attempt or not said.isdisjoint(members.alive)
+        finished = {name for one in begun for name in one.after_complete} - members.alive.keys()
+        finished |= {name for name in self._sizes if self._is_done(members, name)} - present
         finished |= set() if is_outdated else said - present
         # Parts that wait for the same are created together.
         reached = {(one.after_ready, one.after_complete) for one in begun}
@@ -103,11 +109,11 @@ class Stages:
 class _Resolution:
     """Builds the two trees of a stage."""
 
-    def __init__(self, stages: Stages, job: Job, roster: Roster, states: dict[str, PartState]) -> None:
+    def __init__(self, stages: Stages, job: Job, members: MemberCounts, states: dict[str, PartState]) -> None:
         self._description, self._parts = stages.description, stages.parts
-        self._job, self._roster, self._states = job, roster, states
+        self._job, self._members, self._states = job, members, states
         last = self._description.started_by
-        self._has_started = self._state(last) in {PartState.PRESENT, PartState.FINISHED} if last else roster.bound > 0
+        self._has_started = self._state(last) in {PartState.PRESENT, PartState.FINISHED} if last else members.bound > 0
         self._late: list[LateLeaf] = []
         self._replicated: set[str] = set()
 
@@ -146,7 +152,7 @@ class _Resolution:
         has_begun = state is PartState.PRESENT
         if part.exclusive_level:
             whole = replace(leaf, minimum=max(leaf.minimum, part.exclusive_size))
-            so_far = _pods_so_far(self._roster, leaf.name)
+            so_far = _pods_so_far(self._members, leaf.name)
             now = leaf if so_far is None else replace(leaf, minimum=min(leaf.minimum, so_far))
             has_begun &= so_far is None
         if part.after_ready or part.exclusive_level:
@@ -154,8 +160,8 @@ class _Resolution:
         return now if state is PartState.PRESENT else nothing, _within(whole, part.exclusive_level)
 
     def _in_replicas(self, leaf: MemberGroup, part: DescribedPart) -> MemberGroup:
-        expected = map(str, range(part.replicas if part.name in self._roster.indexed else 0))
-        present = (one for name, one in self._roster.replicas if name == part.name)
+        expected = map(str, range(part.replicas if part.name in self._members.indexed else 0))
+        present = (one for name, one in self._members.replicas if name == part.name)
         replicas = sorted((len(one), one) for one in {*expected, *present})
         if not any(one for _, one in replicas):
             return leaf
@@ -164,16 +170,16 @@ class _Resolution:
         return replace(leaf, minimum=-(-leaf.minimum // part.hosts), children=children)
 
 
-def _has_leaf(roster: Roster, part: DescribedPart, replica: str) -> bool:
+def _has_leaf(members: MemberCounts, part: DescribedPart, replica: str) -> bool:
     if whole_number(replica, part.replicas) < part.replicas:
-        return part.name in roster.indexed
-    return (part.name, replica) in roster.replicas
+        return part.name in members.indexed
+    return (part.name, replica) in members.replicas
 
 
-def _pods_so_far(roster: Roster, subgroup: str) -> int | None:
+def _pods_so_far(members: MemberCounts, subgroup: str) -> int | None:
     """Return how many pods an exclusive subgroup can have while the rest wait for its first; None if they need not."""
-    followers = roster.followers[subgroup]
-    return followers + 1 if subgroup in roster.waiting_firsts or not followers else None
+    followers = members.followers[subgroup]
+    return followers + 1 if subgroup in members.waiting_firsts or not followers else None
 
 
 def _within(group: MemberGroup, level: str) -> MemberGroup:

@@ -1,4 +1,4 @@
-"""Finds the pods that run in vain: their gang or subgroup was whole, lost a member, and awaits no replacement."""
+"""Finds stale pods: their gang or subgroup was whole, lost a member, and awaits no replacement."""
 
 import math
 from collections import Counter

@@ -1,30 +1,32 @@
-"""Follows the workload of each group through its life: its description, its roster, and the Jobs below it."""
+"""Follows the life cycle of each group's workload: its description, its members, its Jobs, and the pods to come."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.jobs.families.built_in import JOB, progress_of
-from dra_scheduling.jobs.families.family import MemberPlace, UngroupableError
-from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.members.member_counts import Roster, Seat, SeatedJob, state_of
+from dra_scheduling.jobs.families.family import GroupedBy, MemberPlace, UngroupableError
+from dra_scheduling.jobs.job import Job, JobKey, LaterMembers
+from dra_scheduling.jobs.members.member_counts import MemberCounts, Seat, SeatedJob, SeatState, state_of
 from dra_scheduling.jobs.members.membership import NOT_CREATED, GroupSource, Membership, group_key
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.owners.owner_kinds import GroupedBy, family_of, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import family_of, owner_kind
 from dra_scheduling.jobs.sources.kai_podgroups import description_of, invalid_group
-from dra_scheduling.jobs.stages import JobStage, Stages
-from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.jobs.stages import JobStage, LateLeaf, Stages
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, SUBGROUP_LABEL, PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.workload_descriptions import CONFIRMED_ANNOTATION
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workload_specs import MemberTemplate
 from dra_scheduling.model.workloads import BatchJob
 
-NO_ROSTER = Roster()
+NO_MEMBERS = MemberCounts()
 
 
 class _Written(NamedTuple):
@@ -43,26 +45,36 @@ class _Link(NamedTuple):
     uid: str
 
 
-class WorkloadLives:
-    """The methods that take in a change return the groups that it concerns, each with whether to settle it anew."""
+class WorkloadLifecycles:
+    """The stages and member counts of all groups.
+
+    The methods that take in a change return the groups that it concerns, each with whether to settle it anew.
+    """
+
+    roster = OldAttribute("members_of")
 
     def __init__(self, *, awaits_confirmation: bool) -> None:
         self._awaits_confirmation = awaits_confirmation
         self.batch_jobs: dict[ObjectKey, BatchJob] = {}
         self.stages: dict[JobKey, JobStage] = {}
         self._written: dict[JobKey, _Written] = {}
-        self._rosters: dict[JobKey, Roster] = {}
+        self._counts: dict[JobKey, MemberCounts] = {}
         self._seated: dict[ObjectKey, tuple[JobKey, _Link | None]] = {}
         self._links: dict[ObjectKey, Counter[_Link]] = {}
         self._groups_of_job: dict[ObjectKey, list[JobKey]] = {}
 
-    def roster(self, key: JobKey) -> Roster:
-        """Return the roster of a group."""
-        return self._rosters.get(key, NO_ROSTER)
+    def members_of(self, key: JobKey) -> MemberCounts:
+        """Return the member counts of a group."""
+        return self._counts.get(key, NO_MEMBERS)
 
     def described(self, key: JobKey) -> Stages | None:
         """Return what the group says of its workload, if anything."""
         return self._written[key].stages if key in self._written else None
+
+    def later_members(self, key: JobKey, pods: Mapping[ObjectKey, Pod]) -> Sequence[LaterMembers]:
+        """Return the pods of a group that its controller creates only once a leader is placed or ready."""
+        stage, stages = self.stages.get(key), self.described(key)
+        return list(later_members(stage, stages, self.members_of(key), pods)) if stage and stages and stage.late else ()
 
     def set_group(self, key: JobKey, group: PodGroup | None, job: Job | None) -> bool:
         """Take over a PodGroup and the job of its spec, or with None forget it; return if its description is new."""
@@ -79,18 +91,18 @@ class WorkloadLives:
 
     def now(self, job: Job) -> Job:
         """Return a described job as it is now, and keep its stage."""
-        written, roster = self._written.get(job.key), self.roster(job.key)
+        written, members = self._written.get(job.key), self.members_of(job.key)
         if written is None:
             return job
-        if self._is_unconfirmed(written, roster):
+        if self._is_unconfirmed(written, members):
             message = f"{job.key} is older than its pods; if this lasts, check that the role podgroups runs"
             job = replace(job, fault=Refusal(reason=NOT_CREATED, message=message, wake=ClusterEvent.POD))
         if written.stages is None:
             # The scheduler sees an edit of the annotation as soon as the role does.
-            asked = 0 if job.root.children else _asked(roster)
+            asked = 0 if job.root.children else _asked(members)
             return replace(job, root=replace(job.root, minimum=asked)) if asked > job.root.minimum else job
         try:
-            stage = written.stages.of(job, roster)
+            stage = written.stages.of(job, members)
         except UngroupableError as error:
             self.stages.pop(job.key, None)
             return replace(job, fault=invalid_group(job.key, str(error)))
@@ -108,7 +120,7 @@ class WorkloadLives:
         changed: dict[JobKey, bool] = {}
         if before is not None and (after is None or after[0] != before[0]):
             changed[before[0]] = self._set_seat(before[0], key, None)
-        if after is not None and self.roster(after[0]).seats.get(key) != seat:
+        if after is not None and self.members_of(after[0]).seats.get(key) != seat:
             changed[after[0]] = self._set_seat(after[0], key, seat)
         exchange(self._seated, key, after)
         for one, step in ((before, -1), (after, 1)) if before != after else ():
@@ -125,41 +137,41 @@ class WorkloadLives:
             changed.setdefault(group_key(key.namespace, OwnerReference(name=key.name, uid=before.metadata.uid)), False)
         return changed
 
-    def _is_unconfirmed(self, written: _Written, roster: Roster) -> bool:
+    def _is_unconfirmed(self, written: _Written, members: MemberCounts) -> bool:
         """Whether the gang is about to start, and none of its pods existed when the role last read its workload."""
-        is_starting = bool(roster.uids) and not roster.bound
-        return is_starting and bool(written.confirmed_for) and written.confirmed_for not in roster.uids
+        is_starting = bool(members.uids) and not members.bound
+        return is_starting and bool(written.confirmed_for) and written.confirmed_for not in members.uids
 
-    def _outlook(self, key: JobKey, roster: Roster, places: list[MemberPlace]) -> Hashable:
+    def _signature(self, key: JobKey, members: MemberCounts, places: list[MemberPlace]) -> Hashable:
         written = self._written.get(key)
         if written is None:
-            return roster.current
-        parts = [written.stages.outlook(roster, one) for one in places] if written.stages else [_asked(roster)]
-        return roster.current, roster.bound > 0, self._is_unconfirmed(written, roster), *parts
+            return members.current
+        parts = [written.stages.signature(members, one) for one in places] if written.stages else [_asked(members)]
+        return members.current, members.bound > 0, self._is_unconfirmed(written, members), *parts
 
     def _set_seat(self, group: JobKey, key: ObjectKey, seat: Seat | None) -> bool:
-        roster = self._rosters[group] if group in self._rosters else self._rosters.setdefault(group, Roster())
-        places = [one.place for one in (roster.seats.get(key), seat) if one is not None]
-        before = self._outlook(group, roster, places)
-        roster.set_seat(key, seat)
-        if not roster:
-            del self._rosters[group]
-        return before != self._outlook(group, roster, places)
+        members = self._counts[group] if group in self._counts else self._counts.setdefault(group, MemberCounts())
+        places = [one.place for one in (members.seats.get(key), seat) if one is not None]
+        before = self._signature(group, members, places)
+        members.set_seat(key, seat)
+        if not members:
+            del self._counts[group]
+        return before != self._signature(group, members, places)
 
     def _seat_job(self, key: ObjectKey) -> dict[JobKey, bool]:
         job = self.batch_jobs.get(key)
         wanted = {} if job is None else dict(self._seats_of(key, job))
         changed: dict[JobKey, bool] = {}
         for group in {*(exchange(self._groups_of_job, key, list(wanted) or None) or ()), *wanted}:
-            roster = self._rosters[group] if group in self._rosters else self._rosters.setdefault(group, Roster())
-            known, seated = roster.jobs.get(key.name), wanted.get(group)
+            members = self._counts[group] if group in self._counts else self._counts.setdefault(group, MemberCounts())
+            known, seated = members.jobs.get(key.name), wanted.get(group)
             if known != seated:
                 places = [one.place for one in (known, seated) if one is not None]
-                before = self._outlook(group, roster, places)
-                roster.set_job(key.name, seated)
-                changed[group] = before != self._outlook(group, roster, places)
-            if not roster:
-                del self._rosters[group]
+                before = self._signature(group, members, places)
+                members.set_job(key.name, seated)
+                changed[group] = before != self._signature(group, members, places)
+            if not members:
+                del self._counts[group]
         return changed
 
     def _seats_of(self, key: ObjectKey, job: BatchJob) -> Iterator[tuple[JobKey, SeatedJob]]:
@@ -195,6 +207,49 @@ def _seat_of(pod: Pod, membership: Membership) -> tuple[Seat | None, _Link | Non
     return seat, _Link(ObjectKey(meta.namespace, job.name), membership.job, place.subgroup, job.uid) if job else None
 
 
-def _asked(roster: Roster) -> int:
+def _asked(members: MemberCounts) -> int:
     """Return the least minimum that the annotations of pods and owners ask for, before the gang starts."""
-    return 0 if roster.bound else min((run.size for run in roster.runs), default=0)
+    return 0 if members.bound else min((run.size for run in members.runs), default=0)
+
+
+@old_arguments(roster="members")
+def later_members(
+    stage: JobStage, stages: Stages, members: MemberCounts, pods: Mapping[ObjectKey, Pod]
+) -> Iterator[LaterMembers]:
+    """Yield what each late leaf lacks, until one of its late pods is bound. After that, a missing pod is a loss."""
+    job = stage.now
+    late = [one for one in stage.late if _is_starting(one, members) and not stages.description.is_stopped]
+    counts, leaders = Counter(members.gone), dict[str, Pod]()
+    for key, seat in sorted(members.seats.items()) if late else ():
+        if members.is_current(seat.place) and key in pods:
+            counts[job.leaf_at(seat.place.subgroup, seat.place.ordinal, seat.place.replica)] += 1
+            if seat.state is not SeatState.COMPLETED:
+                leaders.setdefault("", pods[key])
+                leaders.setdefault(seat.place.subgroup, pods[key])
+    for one in late if leaders else ():
+        own = leaders.get(one.name) if one.part.exclusive_level else None
+        leader = own or next((leaders[name] for name in one.part.after_ready if name in leaders), leaders[""])
+        if counts[one.name] < one.size and (template := _template(one, leader, stages, is_own=bool(own))):
+            template = stages.family.later_pod(template, leader, one.name, stages.description)
+            metadata = ObjectMeta(
+                namespace=job.key.namespace,
+                labels=template.metadata.labels | {SUBGROUP_LABEL: one.name},
+                annotations={POD_GROUP_ANNOTATION: job.key.name},
+            )
+            yield LaterMembers(one.name, one.size - counts[one.name], Pod(metadata, template.spec))
+
+
+def _is_starting(leaf: LateLeaf, members: MemberCounts) -> bool:
+    part = leaf.part
+    is_running = leaf.name in members.bound_followers if part.exclusive_level else part.name in members.bound_parts
+    # Pods that return to a part that exists wait for no leader.
+    return not leaf.has_begun or (members.bound > 0 and not is_running)
+
+
+def _template(leaf: LateLeaf, leader: Pod, stages: Stages, *, is_own: bool) -> MemberTemplate | None:
+    """Return the described template, or the leader's where the pods are like it."""
+    if not is_own and leaf.part.template is not None:
+        return leaf.part.template
+    if is_own or stages.description.layout is not None:
+        return MemberTemplate(leader.metadata, replace(leader.spec, node_name=""))
+    return None

@@ -32,10 +32,8 @@ class ObstacleKind(StrEnum):
 
     ROOM = "room"
     """There is room for too few pods like the member; `detail` names the resource that runs out."""
-    BOUND = "bound"
-    """Another count proves that the gang does not fit, as `detail` says."""
     NODES = "nodes"
-    """Every node refuses the member, as `detail` says."""
+    """The nodes refuse the member, or another count proves that the gang does not fit, as `detail` says."""
     MEMBER = "member"
     """The member is refused whatever the node, as `detail` says."""
 
@@ -43,7 +41,7 @@ class ObstacleKind(StrEnum):
 class Obstacle(Value, frozen=True):
     """A dead end of the search. `member` is the name of a pod; there is room for `pods` of the `wanted` ones."""
 
-    kind: ObstacleKind = ObstacleKind.BOUND
+    kind: ObstacleKind = ObstacleKind.NODES
     detail: str = ""
     member: str = ""
     pods: int = 0

@@ -16,7 +16,7 @@ from dra_cli.reports.job_summaries import job_summaries
 from dra_cli.reports.wait_causes import cause_of
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup
+from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
@@ -103,7 +103,7 @@ def test_the_page_of_a_queue_has_the_queues_and_the_waiting_jobs_below_it(exampl
 def test_a_cluster_too_large_for_a_forecast_shows_the_stored_starts(example):
     site, start = copy_of(example), "2026-05-04T19:00:00Z"
     group = next(one for one in site.snapshot.of(PodGroup) if one.key.name == "world-model")
-    stored = LinePlace(9, start)
+    stored = QueuePosition(9, start)
     site.snapshot.add([replace(group, status=replace(group.status, line=stored))])
     other = read(
         {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p", "namespace": "x"}, "spec": {"containers": []}}

@@ -11,9 +11,10 @@ from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey, is_empty_relay
+from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME
 from dra_scheduling.jobs.job import POD_GROUP, DisruptionMode, Job
 from dra_scheduling.jobs.members.membership import Grouping
-from dra_scheduling.jobs.owners.owner_kinds import LWS_GROUP, LWS_NAME, OWNER_KINDS, watched_owners
+from dra_scheduling.jobs.owners.owner_kinds import OWNER_KINDS, watched_owners
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import MANAGED_BY, PodGroup, PodGroupSpec, PriorityClass
 from dra_scheduling.model.crds.queues import Queue

@@ -1,7 +1,7 @@
 """Which shard owners name while they come, go and are replaced by namesakes."""
 
 from dra_scheduling.jobs.members.membership import relay_key
-from dra_scheduling.jobs.owners.owner_shards import REMEMBERED, OwnerShards, owner_id
+from dra_scheduling.jobs.shard_scope import REMEMBERED, OwnerShards, owner_id
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import MANAGED_BY, PodGroup
 from dra_scheduling.model.shards import SHARD_LABEL, Shard

@@ -13,7 +13,7 @@ from dra_bench.report import Table
 from dra_bench.weeks import HOUR, JOBS, TRACE, Week, objects_of, rows_of, week_of
 from dra_cli.simulation.job_replay.player import JobReplay, play
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cycle.status.queue_positions import line_places
+from dra_scheduling.cycle.status.queue_positions import find_positions
 from dra_scheduling.jobs.job import JobKey
 
 ROWS = (2201, 9401, 3898)
@@ -49,7 +49,7 @@ class _Observer:
         if groups.keys() <= self.told.keys():
             return
         self._due, began = replay.time + INTERVAL, time.process_time()
-        places = line_places(replay.cluster, replay.time, replay.scheduler.settings.reservation_seconds).places
+        places = find_positions(replay.cluster, replay.time, replay.scheduler.settings.reservation_seconds).places
         self.cpu_seconds.append(time.process_time() - began)
         for index, group in groups.items():
             if (place := places.get(JobKey(*group.key))) is not None:

@@ -12,8 +12,8 @@ from dra_operator.watch.following import LISTED, METADATA, RECONNECT_SECONDS, fo
 from dra_operator.watch.following import WatchingApi as WatchingApi  # noqa: PLC0414  exported
 from dra_operator.watch.watches import BLIND_CHECKS
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
+from dra_scheduling.jobs.families.family import GroupedBy, OwnerKind
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.owners.owner_kinds import GroupedBy, OwnerKind
 from dra_scheduling.model.ids import ObjectKey
 
 ABSENT_SECONDS = 30.0

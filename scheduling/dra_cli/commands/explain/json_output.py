@@ -7,8 +7,8 @@ import msgspec
 from dra_cli.reports.explain.explain_pod import Explanation, NearestMiss
 from dra_cli.reports.explain.held_devices import HeldDevice
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, Served
-from dra_cli.reports.explain.request_cells import request_in_plain_values
-from dra_cli.reports.host_tables import supply_in_plain_values
+from dra_cli.reports.explain.request_counts import request_in_plain_values
+from dra_cli.reports.instance_type_tables import supply_in_plain_values
 from dra_scheduling.basics.reasons import FoldedReason
 
 

@@ -11,8 +11,8 @@ from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.identity import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
-from dra_cli.reports.explain.position_rows import ignored_times, written_line_row
-from dra_cli.reports.explain.shared_cache import kept_findings
+from dra_cli.reports.explain.position_rows import ignored_times, written_position_row
+from dra_cli.reports.explain.shared_cache import explain_cache
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
@@ -77,7 +77,7 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     if not pending:
         return _single(title, item, blocks)
     reported = (pod for pod in pending if written_reason([pod]))
-    chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(kept_findings(snapshot), pending)
+    chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
     explanation, more = _explained(snapshot, cluster, chosen)
     return _single(title, {**item, **explanation}, [*blocks, *more])
 
@@ -110,7 +110,7 @@ def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, li
 
 def _with_verdicts(snapshot: Snapshot, pod: Pod) -> tuple[Item, list[Block]]:
     cluster = snapshot.cluster
-    explanation = explain_with_supply(cluster, pod, snapshot.now, snapshot.settings.eviction, kept_findings(snapshot))
+    explanation = explain_with_supply(cluster, pod, snapshot.now, snapshot.settings.eviction, explain_cache(snapshot))
     explanation = replace(explanation, ignored=ignored_times(snapshot, cluster, pod, explanation.line))
     return explanation_as_json(explanation), explanation_blocks(explanation)
 
@@ -119,7 +119,7 @@ def _as_written(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, l
     """Return what the scheduler wrote on the pod, for a user who may not read what it decided from."""
     is_pending = cluster.is_pending(pod)
     found = Explanation(pod=pod) if is_pending else replace(explain(cluster, pod), volumes=())
-    line = written_line_row(cluster, pod, snapshot.now) if is_pending else None
+    line = written_position_row(cluster, pod, snapshot.now) if is_pending else None
     found = replace(found, line=line, ignored=ignored_times(snapshot, cluster, pod))
     written = None if pod.spec.node_name else written_reason([pod])
     condition = None if written is None else {"reason": written.reason, "message": written.message}

@@ -8,9 +8,9 @@ from dra_cli.reports.explain.held_devices import held_table
 from dra_cli.reports.explain.hold_rows import holds_table
 from dra_cli.reports.explain.job_rows import job_blocks
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, Served, group_title
-from dra_cli.reports.explain.request_cells import COUNT_HEADERS, count_cells
+from dra_cli.reports.explain.request_counts import COUNT_HEADERS, count_cells
 from dra_cli.reports.explain.score_rows import score_blocks
-from dra_cli.reports.host_tables import reasons_text, supply_blocks
+from dra_cli.reports.instance_type_tables import reasons_text, supply_blocks
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Table, paragraph
 from dra_scheduling.basics.reasons import one_line

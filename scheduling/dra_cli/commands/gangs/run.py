@@ -13,7 +13,7 @@ from dra_cli.reports.fault_rows import faults_table
 from dra_cli.reports.gang_states import GangState, as_seen, gang_states, state_of_pods
 from dra_cli.reports.gang_tables import HEADERS, SHOWN, GangRecord, gang_record, gang_tables, subgroup_table
 from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
+from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
@@ -23,9 +23,9 @@ from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
 from dra_scheduling.cycle.status.group_status import PENDING
-from dra_scheduling.cycle.status.queue_positions import LinePlaces
+from dra_scheduling.cycle.status.queue_positions import QueuePositions
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup
+from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -36,7 +36,7 @@ class _Listed(NamedTuple):
     """A job with its position in the queue. Only one without a PodGroup is known by its `first_pod`."""
 
     state: GangState
-    place: LinePlace | None
+    place: QueuePosition | None
     first_pod: str = ""
 
 
@@ -47,7 +47,7 @@ def run_gangs(arguments: argparse.Namespace) -> int:
 
 def _listing(snapshot: Snapshot) -> Listing:
     arguments, cluster = snapshot.arguments, snapshot.cluster
-    line, named = places_of(snapshot), Named(arguments.name)
+    line, named = positions_of(snapshot), Named(arguments.name)
     groups = {one.key: _Listed(as_seen(snapshot, one), line.places.get(one.key)) for one in gang_states(cluster, {})}
     # Programs take each record of the list for a group.
     is_for_program = chosen_format(arguments.output, sys.stdout) in {"json", "yaml"} and not arguments.name
@@ -76,7 +76,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     return Listing(items, blocks_of, [*hints, *other_schedulers(cluster)], [nothing])
 
 
-def _other_jobs(cluster: Cluster, line: LinePlaces, groups: Container[JobKey]) -> Iterator[tuple[JobKey, _Listed]]:
+def _other_jobs(cluster: Cluster, line: QueuePositions, groups: Container[JobKey]) -> Iterator[tuple[JobKey, _Listed]]:
     """Yield the waiting jobs that have no PodGroup."""
     for key, one in line.jobs.items():
         member = cluster.jobs.membership(one.pods[0])
@@ -87,12 +87,12 @@ def _other_jobs(cluster: Cluster, line: LinePlaces, groups: Container[JobKey]) -
 def _item(cluster: Cluster, one: _Listed) -> GangRecord:
     record, created = gang_record(one.state), {"created": one.state.created}
     record = record | created if one.state.key in cluster.jobs.groups else created | record
-    return record | ({"firstPod": one.first_pod} if one.first_pod else {}) | place_fields(one.place)
+    return record | ({"firstPod": one.first_pod} if one.first_pod else {}) | position_fields(one.place)
 
 
 def _gang_tables(gangs: Sequence[_Listed], now: str) -> tuple[Table, Table]:
     groups, reasons = gang_tables([one.state for one in gangs])
-    headers, places = place_columns([place_fields(one.place) for one in gangs], now)
+    headers, places = position_columns([position_fields(one.place) for one in gangs], now)
     rows = (
         (*row, *place, *_more_cells(one.state, now)) for row, place, one in zip(groups.rows, places, gangs, strict=True)
     )
@@ -101,12 +101,12 @@ def _gang_tables(gangs: Sequence[_Listed], now: str) -> tuple[Table, Table]:
 
 def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]:
     """Return the table of waiting jobs without a PodGroup: the front of each queue, or with `-o wide` all."""
-    most, now = None if snapshot.arguments.output == "wide" else SHOWN_IN_LINE, snapshot.now
+    most, now = None if snapshot.arguments.output == "wide" else SHOWN_PER_QUEUE, snapshot.now
     by_queue: dict[str, list[_Listed]] = {}
     for one in waiting:
         by_queue.setdefault(one.state.queue if snapshot.cluster.queues else "", []).append(one)
     shown = [one for queue in sorted(by_queue) for one in by_queue[queue][:most]]
-    headers, places = place_columns([place_fields(one.place) for one in shown], now)
+    headers, places = position_columns([position_fields(one.place) for one in shown], now)
     rows = (
         (pod, state.queue, str(state.priority), state.status, *place, *_more_cells(state, now)[:2])
         for place, (state, _, pod) in zip(places, shown, strict=True)

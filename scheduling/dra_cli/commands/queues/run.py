@@ -1,31 +1,39 @@
 """`dra queues`: shows the queues of a cluster or of files as a tree, and changes nothing."""
 
-import argparse
 from collections.abc import Sequence
-
-from dra_cli.commands.listings import Item, Listing, run_listing
+from dra_cli.commands.listings import Item
+from dra_cli.commands.listings import Listing
+from dra_cli.commands.listings import run_listing
 from dra_cli.commands.queues.device_hours import run_usage
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
-from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states
-from dra_cli.reports.queue_tables import (
-    QueueReport,
-    first_of,
-    queue_blocks,
-    queue_record,
-    tree_labels,
-    waiting_jobs,
-    waiting_records,
-)
-from dra_cli.sources.snapshots import ReadScope, Snapshot
+from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE
+from dra_cli.reports.queue_positions import not_shown
+from dra_cli.reports.queue_positions import position_columns
+from dra_cli.reports.queue_positions import position_fields
+from dra_cli.reports.queue_positions import positions_of
+from dra_cli.reports.queue_states import AS_WRITTEN
+from dra_cli.reports.queue_states import UNSEEN_QUEUES
+from dra_cli.reports.queue_states import seen_queue_states
+from dra_cli.reports.queue_tables import QueueReport
+from dra_cli.reports.queue_tables import first_of
+from dra_cli.reports.queue_tables import queue_blocks
+from dra_cli.reports.queue_tables import queue_record
+from dra_cli.reports.queue_tables import tree_labels
+from dra_cli.reports.queue_tables import waiting_jobs
+from dra_cli.reports.queue_tables import waiting_records
+from dra_cli.sources.snapshots import ReadScope
+from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.terminal.output import Block
+from dra_cli.terminal.output import Table
+from dra_cli.terminal.problems import InputProblem
+from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob
-from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
+import argparse
 
 NO_QUEUES = "No Queues: pods are scheduled by priority and age."
 
@@ -47,7 +55,7 @@ def _listing(snapshot: Snapshot) -> Listing:
         # What is left is no tree.
         labels = {name: name for name in labels if name in stored and arguments.selector.matches(stored[name].labels)}
     lines: dict[str, list[WaitingJob]] = {name: [] for name in labels}
-    found = places_of(snapshot)
+    found = positions_of(snapshot)
     for one in found.jobs.values():
         if one.job.queue in lines and arguments.namespace in {None, one.job.key.namespace}:
             lines[one.job.queue].append(one)
@@ -65,7 +73,7 @@ def _listing(snapshot: Snapshot) -> Listing:
 
     def blocks_of(names: Sequence[str]) -> list[Block]:
         ages = {name: age_text(states[name].created, snapshot.now) or "-" for name in names}
-        most = None if arguments.output == "wide" else SHOWN_IN_LINE
+        most = None if arguments.output == "wide" else SHOWN_PER_QUEUE
         shown = [one for name in names for one in lines[name][:most]]
         return [
             *queue_blocks(QueueReport([states[name] for name in names], labels, waiting), ages),
@@ -99,14 +107,14 @@ def _without_queues(snapshot: Snapshot) -> Listing:
     return Listing(items, blocks_of, [UNSEEN_QUEUES], ["No job waits.", UNSEEN_QUEUES])
 
 
-def _line_record(one: WaitingJob, place: LinePlace | None, snapshot: Snapshot) -> Item:
+def _line_record(one: WaitingJob, place: QueuePosition | None, snapshot: Snapshot) -> Item:
     # The PriorityClasses may be hidden from the user.
     priority = None if snapshot.is_partial else one.job.priority
-    return {**place_fields(place), "job": str(one.job.key), "priority": priority, "since": one.since}
+    return {**position_fields(place), "job": str(one.job.key), "priority": priority, "since": one.since}
 
 
 def _line_table(jobs: Sequence[WaitingJob], records: Sequence[Item], now: str) -> Table:
-    (position, *more), places = place_columns(records, now)
+    (position, *more), places = position_columns(records, now)
     rows = []
     for one, record, place in zip(jobs, records, places, strict=True):
         priority, age = "-" if record["priority"] is None else str(record["priority"]), age_text(one.since, now) or "-"

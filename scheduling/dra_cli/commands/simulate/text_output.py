@@ -7,7 +7,7 @@ from dra_cli.reports.device_census import plugin_totals
 from dra_cli.reports.eviction_rows import evictions_table, spared_table
 from dra_cli.reports.fault_rows import fault_records, faults_table
 from dra_cli.reports.gang_tables import gang_tables
-from dra_cli.reports.host_tables import claims_table
+from dra_cli.reports.instance_type_tables import claims_table
 from dra_cli.reports.queue_tables import first_of, queue_report
 from dra_cli.reports.simulation_result import Simulation, devices_text
 from dra_cli.reports.volume_claims import volumes_table

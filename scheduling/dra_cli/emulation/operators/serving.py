@@ -5,7 +5,7 @@ from typing import Any
 
 from dra_cli.emulation.operators.child_manifests import Raw, Runtimes, UnknownPodsError, child_of, overlaid
 from dra_cli.manifests.unknown_fields import pod_spec_of
-from dra_scheduling.grouping.gang_shapes import MOST_DIGITS
+from dra_scheduling.jobs.families.family import MOST_DIGITS
 from dra_scheduling.jobs.owners.job_labels import MIN_SCALE_ANNOTATION, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.workload_specs import Replicas

@@ -5,6 +5,7 @@ from contextlib import contextmanager, nullcontext
 from itertools import islice
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_cli.reports.explain.domain_rows import TermDomains, term_domains
 from dra_cli.reports.explain.held_devices import HeldDevice, held_by
@@ -12,18 +13,18 @@ from dra_cli.reports.explain.hold_rows import HoldRow, hold_rows
 from dra_cli.reports.explain.job_rows import JobExplanation, explain_job
 from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, node_groups
 from dra_cli.reports.explain.node_source import NodeSource, node_source
-from dra_cli.reports.explain.position_rows import LineRow, line_row
-from dra_cli.reports.explain.remedies import POD_REMEDIES
+from dra_cli.reports.explain.position_rows import PositionRow, position_row
+from dra_cli.reports.explain.remedies import POD_REMEDIES, single_changes
 from dra_cli.reports.explain.score_rows import ScoreGroup, score_groups
-from dra_cli.reports.explain.shared_cache import KeptFindings
-from dra_cli.reports.explain.tried_remedies import single_changes
-from dra_cli.reports.host_views import ProvisioningExplanation, explain_provisioning
+from dra_cli.reports.explain.shared_cache import ExplainCache
+from dra_cli.reports.instance_type_views import ProvisioningExplanation, explain_provisioning
 from dra_cli.reports.queue_tables import QueueReport, queue_report
 from dra_cli.reports.simulation_result import Simulation
 from dra_cli.reports.volume_claims import VolumeRow, volume_rows
 from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cluster import Cluster, pod_refusals
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
 from dra_scheduling.cycle.nodes.gang_batches import node_holds
@@ -38,9 +39,9 @@ from dra_scheduling.state.assignments import Assignment, Outcome
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 
 MOST_TRIED = 8
-"""Of so many kinds of nodes, the nearest ones, it is found out which single change would help."""
+"""Of so many groups of nodes, the nearest ones, it is found out which single change would help."""
 MOST_EQUIVALENT = 4
-"""And on so many nodes of a kind: what others hold there may differ, though all of them say the same."""
+"""And on so many nodes of a group: what others hold there may differ, though all of them say the same."""
 MOST_COMPARED = 8
 """Among so many different pending pods of a workload, one is looked for that no node takes."""
 
@@ -54,7 +55,7 @@ class NearestMiss(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Explanation(msgspec.Struct, frozen=True, kw_only=True):
-    """What stands against a pod as such, and what every node says at the moment when the pod is decided.
+    """The refusals of a pod as such, and those of every node, at the moment when the pod is decided.
 
     `outcome` is what became of the pod in the end, in words. There is no nearest miss where a node takes the pod.
     `supply` is what nodes to be say, where one could help. `devices` are those of a pod that is bound.
@@ -75,7 +76,7 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
     queues: QueueReport = QueueReport()
     lacks_nodes: bool = False
     source: NodeSource | None = None
-    line: LineRow | None = None
+    line: PositionRow | None = None
     ignored: tuple[str, ...] = ()
 
     @property
@@ -85,7 +86,7 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Listener:
-    """Listens for one pod while pods are decided; `explanation` is None until it came."""
+    """A listener for one pod while pods are decided; `explanation` is None until it came."""
 
     __slots__ = ("_eviction", "explanation", "pod")
 
@@ -95,9 +96,9 @@ class Listener:
         self.explanation: Explanation | None = None
 
     def in_the_end(self, simulation: Simulation) -> Explanation:
-        """Return the explanation once the simulation is over, also of a pod that never had a turn."""
+        """Return the explanation once the simulation is over, also of a pod that was never attempted."""
         found = self.explanation or _with_job(
-            KeptFindings(simulation.cluster), self.pod, self._eviction, simulation.start
+            ExplainCache(simulation.cluster), self.pod, self._eviction, simulation.start
         )
         evictions = [
             f"is evicted from node {one.pod.spec.node_name} ({one.reason}"
@@ -109,7 +110,7 @@ class Listener:
             return found
         is_replaced = found.pod.metadata.uid != self.pod.metadata.uid
         later = f"; its replacement: {found.outcome}" if is_replaced else ""
-        return msgspec.structs.replace(found, outcome=evictions[-1] + later)
+        return replace(found, outcome=evictions[-1] + later)
 
     def before(self, cluster: Cluster, pod: Pod, time: float) -> None:
         """Note what all nodes say to the pod just before it or its gang is decided."""
@@ -117,29 +118,27 @@ class Listener:
         if own is None or not cluster.is_pending(own):
             return
         job = cluster.jobs.group_of(own)
-        has_turn = pod.key == own.key or (job is not None and job.is_gang and cluster.jobs.group_of(pod) == job)
-        # The turn that chose the victims says more than the later ones, which only wait for them.
-        if has_turn and not (self.explanation and cluster.placements.promise_of(own.metadata.uid)):
-            self.explanation = _with_job(KeptFindings(cluster), own, self._eviction, time)
+        is_attempted = pod.key == own.key or (job is not None and job.is_gang and cluster.jobs.group_of(pod) == job)
+        # The attempt that chose the victims says more than the later ones, which only wait for them.
+        if is_attempted and not (self.explanation and cluster.placements.promise_of(own.metadata.uid)):
+            self.explanation = _with_job(ExplainCache(cluster), own, self._eviction, time)
 
     def after(self, outcome: Outcome) -> None:
         """Note how it ended."""
         if self.explanation is not None and outcome.pod.key == self.pod.key and isinstance(outcome, Assignment):
-            self.explanation = msgspec.structs.replace(self.explanation, outcome=f"goes to node {outcome.node}")
+            self.explanation = replace(self.explanation, outcome=f"goes to node {outcome.node}")
 
     def planning(self, cluster: Cluster, pods: Sequence[Pod], now: str) -> None:
         """Note what every instance type says to the pod just before nodes are planned."""
         if self.explanation is not None and any(pod.key == self.pod.key for pod in pods):
-            self.explanation = msgspec.structs.replace(
-                self.explanation, supply=explain_provisioning(cluster, self.pod, now)
-            )
+            self.explanation = replace(self.explanation, supply=explain_provisioning(cluster, self.pod, now))
 
     def planned(self, nominations: Sequence[Nomination]) -> None:
         """Note which node the pod waits for."""
         own = next((one for one in nominations if one.pod.key == self.pod.key), None)
         if self.explanation is not None and own is not None:
             waits = f"NodeClaim {own.node_claim}" if own.node_claim else f"pods to leave node {own.node}"
-            self.explanation = msgspec.structs.replace(self.explanation, outcome=f"waits for {waits}")
+            self.explanation = replace(self.explanation, outcome=f"waits for {waits}")
 
 
 def explain_with_supply(
@@ -147,22 +146,22 @@ def explain_with_supply(
     pod: Pod,
     now: str,
     eviction: EvictionSettings = DEFAULT_EVICTION,
-    kept: KeptFindings | None = None,
+    kept: ExplainCache | None = None,
 ) -> Explanation:
     """Return the explanation of a pod at this time (RFC 3339), nodes to be included. The cluster stays as it is."""
     with _as_the_loop_has_it(cluster, pod, seconds_of(now)):
-        explanation = _with_job(kept or KeptFindings(cluster), pod, eviction, seconds_of(now))
-        return _with_supply(cluster, msgspec.structs.replace(explanation, line=line_row(cluster, pod, now)), now)
+        explanation = _with_job(kept or ExplainCache(cluster), pod, eviction, seconds_of(now))
+        return _with_supply(cluster, replace(explanation, line=position_row(cluster, pod, now)), now)
 
 
-def explain_briefly(kept: KeptFindings, pod: Pod, now: str, eviction: EvictionSettings | None) -> Explanation:
-    """Return the same without scores, queues and line; without `eviction` also without gang and victims."""
+def explain_briefly(kept: ExplainCache, pod: Pod, now: str, eviction: EvictionSettings | None) -> Explanation:
+    """Return the same without scores, queues and position; without `eviction` also without gang and victims."""
     cluster = kept.cluster
     with _as_the_loop_has_it(cluster, pod, seconds_of(now)):
-        return _with_supply(cluster, _in_its_turn(kept, pod, eviction, seconds_of(now), is_scored=False), now)
+        return _with_supply(cluster, _in_its_attempt(kept, pod, eviction, seconds_of(now), is_scored=False), now)
 
 
-def most_telling(kept: KeptFindings, pending: Sequence[Pod]) -> Pod:
+def most_telling(kept: ExplainCache, pending: Sequence[Pod]) -> Pod:
     """Return a pod that no node takes, else the first: a launcher that fits says nothing about its workers."""
     kinds: dict[str, Pod] = {}
     for pod in pending:
@@ -203,12 +202,12 @@ def _with_supply(cluster: Cluster, explanation: Explanation, now: str) -> Explan
         if nominated is not None and (answer := launch_answer(nominated)):
             outcome += f", which is not launched yet: {answer}"
         supply = explain_provisioning(cluster, pod, now)
-        explanation = msgspec.structs.replace(explanation, outcome=outcome, supply=supply)
-    return msgspec.structs.replace(explanation, source=node_source(cluster, pod, explanation.supply))
+        explanation = replace(explanation, outcome=outcome, supply=supply)
+    return replace(explanation, source=node_source(cluster, pod, explanation.supply))
 
 
-def _in_its_turn(
-    kept: KeptFindings, pod: Pod, eviction: EvictionSettings | None, time: float, *, is_scored: bool
+def _in_its_attempt(
+    kept: ExplainCache, pod: Pod, eviction: EvictionSettings | None, time: float, *, is_scored: bool
 ) -> Explanation:
     """Return what nodes and job say while all that is held or promised for the pod is free."""
     cluster = kept.cluster
@@ -220,25 +219,25 @@ def _in_its_turn(
         with cluster.without_nomination(pod) if has_promise else nullcontext():
             explanation = _of_nodes(kept, pod, is_scored=is_scored)
         job = None if eviction is None else explain_job(kept, pod, eviction, time)
-    return msgspec.structs.replace(explanation, holds=holds, job=job)
+    return replace(explanation, holds=holds, job=job)
 
 
-def _with_job(kept: KeptFindings, pod: Pod, eviction: EvictionSettings, time: float) -> Explanation:
-    cluster, explanation = kept.cluster, _in_its_turn(kept, pod, eviction, time, is_scored=True)
+def _with_job(kept: ExplainCache, pod: Pod, eviction: EvictionSettings, time: float) -> Explanation:
+    cluster, explanation = kept.cluster, _in_its_attempt(kept, pod, eviction, time, is_scored=True)
     if (job := explanation.job) is None:
         return explanation
     path = {name: name for name in reversed(cluster.queues.path(job.queue))} if job.queue else {}
     # The scores of one pod do not say where its gang goes.
     scores = () if job.gang else explanation.scores
-    return msgspec.structs.replace(explanation, scores=scores, queues=queue_report(cluster, path))
+    return replace(explanation, scores=scores, queues=queue_report(cluster, path))
 
 
 def explain(cluster: Cluster, pod: Pod) -> Explanation:
     """Return the explanation of a pod, as the cluster is now; nothing is changed by asking."""
-    return _of_nodes(KeptFindings(cluster), pod, is_scored=True)
+    return _of_nodes(ExplainCache(cluster), pod, is_scored=True)
 
 
-def _of_nodes(kept: KeptFindings, pod: Pod, *, is_scored: bool) -> Explanation:
+def _of_nodes(kept: ExplainCache, pod: Pod, *, is_scored: bool) -> Explanation:
     cluster = kept.cluster
     volumes = tuple(volume_rows(cluster.volumes, pod))
     if not cluster.is_pending(pod):
@@ -261,8 +260,7 @@ def _of_nodes(kept: KeptFindings, pod: Pod, *, is_scored: bool) -> Explanation:
 
 def class_of(cluster: Cluster, pod: Pod) -> PodClass | Refusal:
     """Return what the pod needs of nodes, or why none is asked."""
-    resolved = pod_refusals.usable_claims(cluster, pod)
-    pod_class = resolved if isinstance(resolved, Refusal) else pod_refusals.class_of(cluster, pod, resolved)
+    pod_class = present_class(cluster, pod)
     # Answers are kept in a class of their own: what is only explained must not save scheduling a search, nor its steps.
     return pod_class if isinstance(pod_class, Refusal) else pod_class.apart(pod)
 
@@ -296,4 +294,4 @@ def _nearest_miss(cluster: Cluster, pod_class: PodClass, groups: tuple[NodeGroup
 def _equivalent(group: NodeGroup) -> Iterator[NodeView]:
     yield group.view
     others = (name for name in group.names if name != group.view.node)
-    yield from (msgspec.structs.replace(group.view, node=name) for name in others)
+    yield from (replace(group.view, node=name) for name in others)

@@ -11,11 +11,11 @@ from dra_cli.reports.explain.explain_pod import Explanation, class_of, explain_b
 from dra_cli.reports.explain.hold_rows import HoldRow, held_for
 from dra_cli.reports.explain.job_rows import promise_text
 from dra_cli.reports.explain.node_rows import queries_of
-from dra_cli.reports.explain.position_rows import LineRow, ignored_times, line_row, written_line_row
-from dra_cli.reports.explain.shared_cache import KeptFindings, kept_findings
+from dra_cli.reports.explain.position_rows import PositionRow, ignored_times, position_row, written_position_row
+from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
 from dra_cli.reports.gang_states import GangState, job_state
-from dra_cli.reports.queue_positions import bounded_places
+from dra_cli.reports.queue_positions import bounded_positions
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.reasons import Refusal
@@ -65,7 +65,7 @@ class JobReport(msgspec.Struct, frozen=True, kw_only=True):
     evicted_for: tuple[Eviction, ...]
     record: EvictionRecordSpec | None
     waiting: Pod | None = None
-    line: LineRow | None = None
+    line: PositionRow | None = None
     written: PodCondition | None = None
     promise: str = ""
     explanation: Explanation | None = None
@@ -122,9 +122,9 @@ def _report(snapshot: Snapshot, key: JobKey, job: Job | None, pods: Sequence[Pod
     return _with_wait(snapshot, report, pending) if pending else report
 
 
-def _prepared(snapshot: Snapshot) -> KeptFindings:
-    """Return findings that know what the waiting pods select by, since each new attribute sorts all nodes again."""
-    cluster, kept = snapshot.cluster, kept_findings(snapshot)
+def _prepared(snapshot: Snapshot) -> ExplainCache:
+    """Return a cache that knows what the waiting pods select by, since each new attribute sorts all nodes again."""
+    cluster, kept = snapshot.cluster, explain_cache(snapshot)
     different = {pod.spec.resource_claims: pod for pod in cluster.pending()}
     for pod_class in (class_of(cluster, pod) for pod in islice(different.values(), MOST_PREPARED)):
         if not isinstance(pod_class, Refusal):
@@ -136,12 +136,12 @@ def _with_wait(snapshot: Snapshot, report: JobReport, pending: Sequence[Pod]) ->
     cluster, now, kept = snapshot.cluster, snapshot.now, snapshot.kept(_prepared)
     is_small = len(cluster.placements.pods) + len(cluster.nodes) <= MOST_SEARCHED_OBJECTS
     is_searched = is_small and not snapshot.is_partial
-    told = (pod for pod in pending if written_reason([pod]))
-    pod = most_telling(kept, pending) if is_searched else next(told, pending[0])
+    reported = (pod for pod in pending if written_reason([pod]))
+    pod = most_telling(kept, pending) if is_searched else next(reported, pending[0])
     if snapshot.is_partial:
-        line, explanation = written_line_row(cluster, pod, now), None
+        line, explanation = written_position_row(cluster, pod, now), None
     else:
-        line = line_row(cluster, pod, now, bounded_places(snapshot))
+        line = position_row(cluster, pod, now, bounded_positions(snapshot))
         explanation = explain_briefly(kept, pod, now, snapshot.settings.eviction if is_searched else None)
     return msgspec.structs.replace(
         report,

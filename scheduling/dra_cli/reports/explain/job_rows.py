@@ -4,7 +4,7 @@ from collections.abc import Collection, Sequence
 from itertools import islice
 
 from dra_cli.reports.eviction_rows import SHOWN, VictimChoice, choice_of, choice_text, job_title, spared_table
-from dra_cli.reports.explain.shared_cache import KeptFindings
+from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
@@ -48,7 +48,7 @@ class JobExplanation(Value, frozen=True, kw_only=True):
     victims: VictimChoice | None
 
 
-def explain_job(kept: KeptFindings, pod: Pod, settings: EvictionSettings, now: float) -> JobExplanation | None:
+def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: float) -> JobExplanation | None:
     """Return the job's state at a time in seconds since 1970; None if no queue, group or victim concerns the pod."""
     cluster = kept.cluster
     placements, job = cluster.placements, cluster.jobs.job_of(pod)
@@ -76,7 +76,7 @@ def _tried(cluster: Cluster, pods: Sequence[Pod], nodes: Collection[str] | None 
         return place_job(cluster, trial, pods, by_steps(), nodes)
 
 
-def _search(kept: KeptFindings, tried: JobPlacement, settings: EvictionSettings, now: float) -> SearchResult:
+def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings, now: float) -> SearchResult:
     cluster = kept.cluster
     refused = refused_among(cluster, tried.refusals)
     preemptor = preemptor_of(cluster, refused) if refused and settings.mode is not EvictionMode.OFF else None

@@ -6,7 +6,7 @@ from enum import StrEnum
 import msgspec
 
 from dra_cli.reports.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
-from dra_cli.reports.explain.shared_cache import KeptFindings
+from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
@@ -34,7 +34,7 @@ class ResourceServer(StrEnum):
 class Served(msgspec.Struct, frozen=True, kw_only=True):
     """An extended resource of the pod, and who serves it on a node: the node itself by device plugin, or a class.
 
-    `free` is what the node has left, 0 where DRA serves: that is told by the request.
+    `free` is what the node has left, 0 where DRA serves: the request shows that.
     """
 
     resource: str
@@ -45,7 +45,7 @@ class Served(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class NodeView(msgspec.Struct, frozen=True, kw_only=True):
-    """What stands against the pod on a node: of the node itself (`obstacles`) and of its devices (`shortage`).
+    """The refusals of one node: of the node itself (`obstacles`) and of its devices (`shortage`).
 
     `steps` is what it took to find out.
     """
@@ -105,7 +105,7 @@ def view_of(cluster: Cluster, pod_class: PodClass, state: NodeState, budget: Sea
     return _NodeAsker(cluster, pod_class, budget).view(state, tuple(refusals(pod_class.checks, state)))
 
 
-def node_groups(kept: KeptFindings, pod_class: PodClass) -> tuple[NodeGroup, ...]:
+def node_groups(kept: ExplainCache, pod_class: PodClass) -> tuple[NodeGroup, ...]:
     """Return what `folded` makes of the views of all nodes. Of nodes in the same state only the first is searched."""
     cluster = kept.cluster
     queries = queries_of(cluster, pod_class)

@@ -4,7 +4,7 @@ from enum import StrEnum
 
 import msgspec
 
-from dra_cli.reports.host_views import ProvisioningExplanation
+from dra_cli.reports.instance_type_views import ProvisioningExplanation
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP

@@ -16,6 +16,21 @@ from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.pod_class import PodClass
 
+COUNT_HEADERS = (
+    "CLAIM",
+    "REQUEST",
+    "CLASS",
+    "WANTED",
+    "REACHABLE",
+    "MATCH CLASS",
+    "MATCH SELECTORS",
+    "FREE",
+    "MISSING",
+    "EXCLUDED",
+)
+"""Devices that the node reaches, those of them that the class selects, and those that each further selector leaves."""
+
+
 TAKEN, NO_ROOM, NO_COUNTERS = "taken", "no room", "no counters"
 
 
@@ -27,7 +42,7 @@ class Sieve(msgspec.Struct, frozen=True, kw_only=True):
     failed: int
 
 
-class RequestCount(msgspec.Struct, frozen=True, kw_only=True):
+class RequestCount(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     """The devices of a node as one request (or one alternative of it) sees them.
 
     It is `called` by its name, or by the container whose extended resource it is for.
@@ -156,3 +171,40 @@ def _kept_in(pool: PoolOnNode, free_devices: FreeDevices, ledger: Ledger, mask: 
         else:
             kept[NO_ROOM if free_devices.free >> number & 1 else NO_COUNTERS] += 1
     return kept
+
+
+def count_cells(count: RequestCount) -> tuple[str, ...]:
+    """Return the cells of a request under `COUNT_HEADERS`."""
+    return (
+        count.claim,
+        count.called,
+        count.device_class,
+        "all" if count.wanted is None else str(count.wanted),
+        str(count.reachable),
+        str(count.of_class),
+        " > ".join(str(sieve.left) for sieve in count.selectors) or "-",
+        str(count.available),
+        str(count.missing or "-"),
+        ", ".join(_excluded(count)) or "-",
+    )
+
+
+def _excluded(count: RequestCount) -> Iterator[str]:
+    for number, words in (
+        (max((sieve.failed for sieve in count.selectors), default=0), "fail a selector's evaluation"),
+        (count.lacking_capacity, "too small"),
+        (count.needing_feature, "need a feature that is off"),
+        (count.tainted, "tainted"),
+        (count.taken, "taken"),
+        (count.without_room, "full"),
+        (count.without_counters, "out of counters"),
+        (count.pool_not_ready, "in a pool not ready"),
+    ):
+        if number:
+            yield f"{number} {words}"
+
+
+def request_in_plain_values(each: RequestCount) -> dict[str, object]:
+    """Return the counts as JSON has them."""
+    fields = {name: value for name, value in msgspec.to_builtins(each).items() if name not in {"place", "called"}}
+    return {**fields, "selectors": list(fields["selectors"]), "missing": each.missing}

@@ -11,7 +11,7 @@ from dra_scheduling.fit.ranking.node_signatures import MOST_READ
 from dra_scheduling.victims.occupants import Occupants
 
 
-class KeptFindings:
+class ExplainCache:
     """Caches that follow the changes of a cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -38,10 +38,10 @@ class KeptFindings:
         return self._states
 
 
-def kept_findings(snapshot: Snapshot) -> KeptFindings:
+def explain_cache(snapshot: Snapshot) -> ExplainCache:
     """Return those of the snapshot's cluster."""
     return snapshot.kept(_of_snapshot)
 
 
-def _of_snapshot(snapshot: Snapshot) -> KeptFindings:
-    return KeptFindings(snapshot.cluster)
+def _of_snapshot(snapshot: Snapshot) -> ExplainCache:
+    return ExplainCache(snapshot.cluster)

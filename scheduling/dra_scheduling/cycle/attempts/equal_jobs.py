@@ -14,7 +14,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.prechecks import PrecheckResult, Prechecks
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.order import JobPositions
-from dra_scheduling.cycle.pending.equivalence import equivalence_key_of, owners_of, told_to
+from dra_scheduling.cycle.pending.equivalence import equivalence_key_of, owners_of, refusal_of_equal
 from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
@@ -125,7 +125,7 @@ class EqualJobs:
         for uid, entries in equal.jobs.items():
             if uid not in told:
                 pods = [one.pod for one in entries]
-                said = told_to(outcome, job, own, (job_of(pods[0]), pods)) if job.is_gang else outcome
+                said = refusal_of_equal(outcome, job, own, (job_of(pods[0]), pods)) if job.is_gang else outcome
                 yield from (replace(said, pod=pod) for pod in pods)
 
     def _seat(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetSeat | None:

@@ -19,7 +19,7 @@ from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.gangs.lost_places import former_of, found_place, has_bad_device, is_alive, is_doomed, left_place
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key

@@ -20,8 +20,8 @@ from dra_scheduling.cycle.holds.lent_holds import lent_to
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.gangs.group_holds import hold_for, holds_of, needed_holds
 from dra_scheduling.gangs.job_placement import place_job
+from dra_scheduling.gangs.leader_holds import hold_for, holds_of, needed_holds
 from dra_scheduling.gangs.stand_ins import StandIn, active_members, stand_ins_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in

@@ -20,7 +20,7 @@ from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.holds.held_moves import is_moving
 from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
 from dra_scheduling.jobs.staleness import Losses, grace_of, noted_since, stale_message
 from dra_scheduling.model.base import Value

@@ -18,10 +18,10 @@ from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.part import ObservedChange
-from dra_scheduling.jobs.failed_starts import group_of_record
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.readiness import has_been_ready
+from dra_scheduling.jobs.ready_backoff import group_of_record
 from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, GangReadiness

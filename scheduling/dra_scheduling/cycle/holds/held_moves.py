@@ -29,7 +29,7 @@ class HeldMove(Value, frozen=True):
 
 
 class HeldMoves:
-    """Makes the holds of moves."""
+    """The holds of moves. `lend`, `take_back` and `expire` serve only programs that have no loop."""
 
     def __init__(self, cluster: Cluster, state: Iterable[HeldMove] = ()) -> None:
         self._cluster, self._book = cluster, cluster.holds
@@ -50,7 +50,7 @@ class HeldMoves:
         self._book.put(*map(self._hold_of, moves))
 
     def lend(self, pods: Sequence[Pod]) -> list[Hold]:
-        """Free the places that are held for these pods, and return them for `take_back` after the pods' turn."""
+        """Free the places that are held for these pods, and return them for `take_back` after the pods' attempt."""
         lent = list(places_for(self._cluster, pods).values())
         self._book.lift(lent)
         return lent
@@ -60,10 +60,7 @@ class HeldMoves:
         return take_back(self._cluster, moves, pods)
 
     def expire(self, now: float) -> bool:
-        """Free the places whose time is up or whose victims stay after all; return whether there were any.
-
-        This is for a cluster without a loop. In a loop, `HoldEnds` does it.
-        """
+        """Free the places whose time is up or whose victims stay after all; return whether there were any."""
         moves = self._book.of_kind(MOVE)
         self._book.end(*needless_moves(self._cluster))
         self._book.expire(now)

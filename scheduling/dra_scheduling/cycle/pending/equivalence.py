@@ -31,7 +31,7 @@ def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]
 
 
 def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> EquivalenceKey | None:
-    """Return what the pods of one turn have in common with equal jobs; None if their case is their own."""
+    """Return what the pods of one attempt have in common with equal jobs; None if their case is their own."""
     jobs = cluster.jobs
     if job.claims or job.preemption_delay or cluster.failed_starts.of(job) or (job.is_gang and jobs.tally(job).counts):
         return None
@@ -39,10 +39,10 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     members = [_member(cluster, job, pod) for pod in pods]
     if None in members or any(hold.pod is not None for hold in holds):
         return None
-    # Its other pods are no victims for it, and decide its place in the line.
+    # Its other pods are no victims for it, and decide its queue position.
     own = job.key if holds or (not job.is_gang and jobs.size(job) > 1) else None
     policies = job.preemption_policy, sorted({pod.spec.preemption_policy for pod in pods})
-    # A pod's class does not tell whether others use the same claim, and so need no further devices.
+    # A pod's class does not show whether others use the same claim, and so need no further devices.
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
     return EquivalenceKey(
@@ -53,7 +53,9 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
     )
 
 
-def told_to(outcome: Unschedulable, job: Job, pods: Sequence[Pod], other: tuple[Job, Sequence[Pod]]) -> Unschedulable:
+def refusal_of_equal(
+    outcome: Unschedulable, job: Job, pods: Sequence[Pod], other: tuple[Job, Sequence[Pod]]
+) -> Unschedulable:
     """Return the refusal of a gang with the names of another one, which is equal to it."""
     pairs = zip(sorted(pods, key=member_rank), sorted(other[1], key=member_rank), strict=True)
     names = {own.metadata.name: new.metadata.name for own, new in pairs}

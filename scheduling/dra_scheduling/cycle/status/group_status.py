@@ -12,18 +12,17 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.kai_conditions import reason_details, scheduling_condition
-from dra_scheduling.cycle.status.queue_positions import IN_LINE, line_condition
+from dra_scheduling.cycle.status.queue_positions import IN_LINE, position_condition
 from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs import staleness
-from dra_scheduling.jobs.failed_starts import NEVER_READY
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
-from dra_scheduling.jobs.job_index import has_completed
-from dra_scheduling.jobs.members.membership import NOT_CREATED
+from dra_scheduling.jobs.members.membership import NOT_CREATED, has_completed
 from dra_scheduling.jobs.members.reached_minimums import REACHED, reached_minimums
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.sources.composite_podgroups import object_of
+from dra_scheduling.jobs.ready_backoff import NEVER_READY
+from dra_scheduling.jobs.sources.kubernetes_podgroups import object_of
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
-from dra_scheduling.model.crds.podgroups import GroupResources, LinePlace, PodGroupStatus, ReasonDetails
+from dra_scheduling.model.crds.podgroups import GroupResources, PodGroupStatus, QueuePosition, ReasonDetails
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
@@ -39,7 +38,7 @@ UNDECIDED = Condition(SCHEDULED, "False", PENDING, "no decision yet")
 
 
 class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
-    """The numbers are pods. The conditions have no times; `disruption` is set once the group is chosen as a victim."""
+    """The state of a group, in pods. The conditions have no times; `disruption` is set once it is a victim."""
 
     key: JobKey
     uid: str
@@ -54,8 +53,8 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     reached: Condition | None = None
     fault: Condition | None = None
     never_ready: Condition | None = None
-    line: LinePlace | None = None
-    """Of a waiting group; None as long as its place has not been worked out."""
+    line: QueuePosition | None = None
+    """Of a waiting group; None as long as its position has not been worked out."""
 
     @property
     def is_waiting(self) -> bool:
@@ -169,15 +168,11 @@ def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> P
     conditions = with_condition(before.conditions, replace(report.scheduled, last_transition_time=now))
     noted = condition_of(conditions, staleness.STALE)
     # The grace period of the whole gang does not start with that of a subgroup.
-    if noted is not None and (report.stale is None or staleness.part_of(report.stale) != staleness.part_of(noted)):
+    if noted is not None and report.stale is not None and staleness.part_of(report.stale) != staleness.part_of(noted):
         conditions = without_condition(conditions, staleness.STALE)
-    if report.stale is not None:
-        conditions = with_condition(conditions, replace(report.stale, last_transition_time=now))
-    if report.reached is None:
-        conditions = without_condition(conditions, REACHED)
-    else:
-        conditions = with_condition(conditions, replace(report.reached, last_transition_time=now))
-    conditions = _with_place(_with_fault(conditions, report, now), report, now)
+    conditions = _with(conditions, staleness.STALE, report.stale, now)
+    conditions = _with(conditions, REACHED, report.reached, now)
+    conditions = _with_common(conditions, report, now)
     if not report.is_waiting:
         return PodGroupStatus(conditions, (), report.resources)
     why = condition_of(conditions, SCHEDULED) or report.scheduled
@@ -185,21 +180,18 @@ def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> P
     return PodGroupStatus(conditions, (unschedulable,), report.resources, report.line or before.line)
 
 
-def _with_fault(conditions: tuple[Condition, ...], report: GroupReport, now: str) -> tuple[Condition, ...]:
-    for kind, found in ((DEVICE_FAULT, report.fault), (NEVER_READY, report.never_ready)):
-        if found is None:
-            conditions = without_condition(conditions, kind)
-        else:
-            conditions = with_condition(conditions, replace(found, last_transition_time=now))
-    return conditions
-
-
-def _with_place(conditions: tuple[Condition, ...], report: GroupReport, now: str) -> tuple[Condition, ...]:
+def _with_common(conditions: tuple[Condition, ...], report: GroupReport, now: str) -> tuple[Condition, ...]:
+    """Return the conditions with those that the groups of all APIs have. A position stays until another is known."""
+    conditions = _with(_with(conditions, DEVICE_FAULT, report.fault, now), NEVER_READY, report.never_ready, now)
     if not report.is_waiting:
         return without_condition(conditions, IN_LINE)
-    if report.line is None:
-        return conditions
-    return with_condition(conditions, replace(line_condition(report.line), last_transition_time=now))
+    return conditions if report.line is None else _with(conditions, IN_LINE, position_condition(report.line), now)
+
+
+def _with(conditions: tuple[Condition, ...], kind: str, new: Condition | None, now: str) -> tuple[Condition, ...]:
+    if new is None:
+        return without_condition(conditions, kind)
+    return with_condition(conditions, replace(new, last_transition_time=now))
 
 
 def kubernetes_conditions(
@@ -213,7 +205,7 @@ def kubernetes_conditions(
         reason = {SCHEDULED: SCHEDULED, "PodGroupInvalid": invalid}.get(report.scheduled.reason, UNSCHEDULABLE)
         new = replace(report.scheduled, type=kind, reason=reason, last_transition_time=now)
         conditions = with_condition(conditions, new)
-    conditions = _with_place(_with_fault(conditions, report, now), report, now)
+    conditions = _with_common(conditions, report, now)
     if report.disruption is not None:
         return with_condition(conditions, replace(report.disruption, last_transition_time=now))
     return without_condition(conditions, DISRUPTION_TARGET) if report.scheduled.is_true else conditions

@@ -1,71 +1,73 @@
-"""What each waiting job is told: its place in line, its expected start and its reservation."""
+"""The queue position of each waiting job, with its expected start and its reservation."""
 
 import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.expected_starts import FORECAST_STEPS, Forecast, forecast
-from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, waiting_line
+from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, jobs_in_queue_order
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.conditions import Condition, condition_of
-from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup
+from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 
 IN_LINE, RESERVED, UNRESERVED = "InLine", "RoomReserved", "NoRoomReserved"
 SHOWN_NODES = 5
 TOLERANCE, LEAST_SHIFT = 0.2, 300.0
-"""A place is told again once its position, or the wait that is left, has changed by a fifth; a time by five minutes."""
+"""A position is reported again once it, or the wait that is left, has changed by a fifth; a time by five minutes."""
 _MESSAGE = re.compile(
     r"position ([0-9]{1,9}) in line(?:; expected to start by ([^;]+))?(?:; has reserved (.+?)(?: and [0-9]+ more)?)?"
 )
 
 
-class LinePlaces(NamedTuple):
-    """The waiting jobs, the place of each, and the forecast that their times are from."""
+class QueuePositions(NamedTuple):
+    """The waiting jobs, the position of each, and the forecast that their times are from."""
 
     jobs: dict[JobKey, WaitingJob]
-    places: dict[JobKey, LinePlace]
+    places: dict[JobKey, QueuePosition]
     forecast: Forecast
 
 
-def line_places(cluster: Cluster, now: float, reserve_after: float, steps: int = FORECAST_STEPS) -> LinePlaces:
-    """Return the place of every waiting job. The arguments are those of `forecast`."""
-    line = waiting_line(cluster)
-    found = forecast(cluster, line.values(), now, reserve_after, steps)
+def find_positions(cluster: Cluster, now: float, reserve_after: float, steps: int = FORECAST_STEPS) -> QueuePositions:
+    """Return the position of every waiting job. The arguments are those of `forecast`."""
+    jobs = jobs_in_queue_order(cluster)
+    found = forecast(cluster, jobs.values(), now, reserve_after, steps)
     starts = found.starts or {}
-    return LinePlaces(line, {key: place_of(cluster, one, starts, now) for key, one in line.items()}, found)
+    return QueuePositions(jobs, {key: position_of(cluster, one, starts, now) for key, one in jobs.items()}, found)
 
 
-def place_of(cluster: Cluster, waiting: WaitingJob, starts: Mapping[ObjectKey, float], now: float) -> LinePlace:
-    """Return the place of one job, given the `starts` of a forecast."""
+def position_of(cluster: Cluster, waiting: WaitingJob, starts: Mapping[ObjectKey, float], now: float) -> QueuePosition:
+    """Return the position of one job, given the `starts` of a forecast."""
     reservation = cluster.reservations.of(waiting.job.key)
     start = min((starts[pod.key] for pod in waiting.pods if pod.key in starts), default=None)
     if reservation is not None and reservation.free_at is not None:
         start = max(reservation.free_at, now)
     nodes = () if reservation is None else reservation.nodes
-    return LinePlace(waiting.position, "" if start is None else time_of(start), nodes)
+    return QueuePosition(waiting.position, "" if start is None else time_of(start), nodes)
 
 
-def is_outdated(told: LinePlace | None, place: LinePlace, now: float) -> bool:
-    """Whether a place differs enough from the one that was told to be worth a write.
+@old_arguments(reported="reported")
+def is_outdated(reported: QueuePosition | None, place: QueuePosition, now: float) -> bool:
+    """Whether a position differs enough from the one that was reported to be worth a write.
 
-    Each start moves the whole line up by one. So a job that begins at position n is told O(log n) positions.
+    Each start moves all later jobs up by one. So a job that begins at position n gets O(log n) writes.
     """
-    if told is None or told.reserved_nodes != place.reserved_nodes:
+    if reported is None or reported.reserved_nodes != place.reserved_nodes:
         return True
-    if abs(told.position - place.position) >= TOLERANCE * told.position:
+    if abs(reported.position - place.position) >= TOLERANCE * reported.position:
         return True
-    if not (told.expected_start and place.expected_start):
-        return told.expected_start != place.expected_start
-    before, start = seconds_of(told.expected_start), seconds_of(place.expected_start)
+    if not (reported.expected_start and place.expected_start):
+        return reported.expected_start != place.expected_start
+    before, start = seconds_of(reported.expected_start), seconds_of(place.expected_start)
     return abs(start - before) > max(TOLERANCE * (min(before, start) - now), LEAST_SHIFT)
 
 
-def line_condition(place: LinePlace) -> Condition:
-    """Return the place as a condition, which the groups of Kubernetes and the CRDs of KAI can store."""
+def position_condition(place: QueuePosition) -> Condition:
+    """Return the position as a condition, which the groups of Kubernetes and the CRDs of KAI can store."""
     parts = [f"position {place.position} in line"]
     if place.expected_start:
         parts.append(f"expected to start by {place.expected_start}")
@@ -74,14 +76,16 @@ def line_condition(place: LinePlace) -> Condition:
     return Condition(IN_LINE, "True", RESERVED if place.reserved_nodes else UNRESERVED, "; ".join(parts))
 
 
-def read_position(stored: Condition) -> LinePlace | None:
+def read_position(stored: Condition) -> QueuePosition | None:
     """Return the position in such a condition, with the first few of its nodes; None if it cannot be read."""
     found = _MESSAGE.fullmatch(stored.message)
-    return LinePlace(int(found[1]), found[2] or "", tuple(found[3].split(", ")) if found[3] else ()) if found else None
+    return (
+        QueuePosition(int(found[1]), found[2] or "", tuple(found[3].split(", ")) if found[3] else ()) if found else None
+    )
 
 
-def stored_place(cluster: Cluster, key: JobKey) -> LinePlace | None:
-    """Return the place in a group's status. Where only the condition was stored, the first few nodes are known."""
+def stored_position(cluster: Cluster, key: JobKey) -> QueuePosition | None:
+    """Return the position in a group's status. Where only the condition was stored, the first few nodes are known."""
     group = cluster.jobs.groups.get(key)
     if isinstance(group, PodGroup) and group.status.line is not None:
         return group.status.line

@@ -22,7 +22,7 @@ class WaitingJob(NamedTuple):
         return min(pod.metadata.creation_timestamp for pod in self.pods)
 
 
-def waiting_line(cluster: Cluster) -> dict[JobKey, WaitingJob]:
+def jobs_in_queue_order(cluster: Cluster) -> dict[JobKey, WaitingJob]:
     """Return the jobs that have pending pods; those of one queue are in the order of their positions."""
     positions, lengths = JobPositions(cluster), dict[str, int]()
     pending = (pod for pod in cluster.placements.pods.values() if cluster.is_pending(pod) and not is_stand_in(pod))
@@ -30,18 +30,18 @@ def waiting_line(cluster: Cluster) -> dict[JobKey, WaitingJob]:
     for pod in sorted(pending, key=lambda pod: _within_its_queue(positions.sort_key(pod, 0.0))):
         job = cluster.jobs.job_of(pod)
         if job.key not in found:
-            queue = line_of(cluster, job)
+            queue = ordering_queue(cluster, job)
             lengths[queue] = lengths.get(queue, 0) + 1
             found[job.key] = WaitingJob(job, lengths[queue], [])
         found[job.key].pods.append(pod)
     return found
 
 
-def line_of(cluster: Cluster, job: Job) -> str:
-    """Return the queue in whose line the job waits. Without Queues there is one line, which has no name."""
+def ordering_queue(cluster: Cluster, job: Job) -> str:
+    """Return the queue in which the job has its position. Without Queues, all jobs are in one without a name."""
     return job.queue if cluster.queues else NO_QUEUE
 
 
-def _within_its_queue(turn: JobSortKey) -> tuple[object, ...]:
-    # Pods for which a node was made have no queue in their turn, and so come first.
-    return (turn.queue != NO_QUEUE, *turn[1:])
+def _within_its_queue(key: JobSortKey) -> tuple[object, ...]:
+    # Pods for which a node was made have no queue in their sort key, and so come first.
+    return (key.queue != NO_QUEUE, *key[1:])

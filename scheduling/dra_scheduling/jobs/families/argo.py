@@ -4,7 +4,7 @@ from dra_scheduling.jobs.families.family import GroupedBy, Kinds, OwnerKind, Wor
 
 
 class Argo(WorkloadFamily):
-    """Each step is a job of its own. One whose pod is deleted ends in Error, so no replacement is counted on.
+    """Workflows, each step a job of its own. One whose pod is deleted ends in Error, so it counts as not replaced.
 
     A `retryStrategy` for errors would bring it back, but only the metadata of a Workflow is watched.
     """

@@ -28,7 +28,7 @@ _IGNORE, _COUNT, _FAIL = "Ignore", "Count", "FailJob"
 
 
 class BuiltIn(WorkloadFamily):
-    """They are gangs only by an annotation."""
+    """Kubernetes' own workloads, which are gangs only by an annotation."""
 
     kinds: Kinds = (
         DEPLOYMENT,

@@ -70,7 +70,7 @@ class UngroupableError(ValueError):
 
 
 class GangShape(msgspec.Struct, frozen=True):
-    """`minimum` counts pods, or direct subgroups if there are any; None is all of those. It holds for the start."""
+    """A gang at its start. `minimum` counts pods, or direct subgroups if there are any; None is all of those."""
 
     minimum: int | None = None
     subgroups: tuple[SubGroup, ...] = ()
@@ -123,7 +123,7 @@ class MemberPlace(NamedTuple):
 
 
 class WorkloadFamily:
-    """The defaults are those of an owner of which nothing is known."""
+    """The rules for one family of workloads. The defaults are those of an owner of which nothing is known."""
 
     kinds: Kinds = ()
     label: ClassVar[str] = ""

@@ -26,7 +26,7 @@ GROVE_GANG = OwnerKind(
 
 
 class Grove(WorkloadFamily):
-    """Grove ends a gang that stays below its minimum itself, after its `terminationDelay`."""
+    """Grove's PodGangs. Grove ends a gang that stays below its minimum itself, after its `terminationDelay`."""
 
     kinds: Kinds = (
         OwnerKind("grove.io", "PodCliqueSet", GroupedBy.OWNER, "podcliquesets", ("v1alpha1",), ends_broken_gangs=True),

@@ -39,7 +39,7 @@ NODE_SELECTOR_STRATEGY = "alpha.jobset.sigs.k8s.io/node-selector"
 
 
 class JobSets(WorkloadFamily):
-    """The rules are those of JobSet 0.12."""
+    """JobSets, by the rules of JobSet 0.12."""
 
     kinds: Kinds = (JOBSET, OwnerKind("trainer.kubeflow.org", "TrainJob", GroupedBy.OWNER, "trainjobs", ("v1alpha1",)))
 

@@ -45,7 +45,7 @@ def _kind(kind: str, versions: tuple[str, ...] = ("v1",)) -> OwnerKind:
 
 
 class Kubeflow(WorkloadFamily):
-    """The minimum is `minAvailable`, else `elasticPolicy.minReplicas`, else all replicas."""
+    """Kubeflow's jobs. The minimum is `minAvailable`, else `elasticPolicy.minReplicas`, else all replicas."""
 
     kinds: Kinds = (
         _kind("PyTorchJob"),

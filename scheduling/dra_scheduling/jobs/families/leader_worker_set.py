@@ -41,7 +41,7 @@ _TOGETHER, _GANG = "replica", "group-"
 
 
 class LeaderWorkerSets(WorkloadFamily):
-    """The rules are those of LeaderWorkerSet 0.10."""
+    """LeaderWorkerSets, by the rules of LeaderWorkerSet 0.10."""
 
     kinds: Kinds = (
         OwnerKind(

@@ -29,7 +29,7 @@ RAY_HEAD = "headgroup"
 
 
 class Ray(WorkloadFamily):
-    """The rules are those of KubeRay 1.8."""
+    """Ray's workloads, by the rules of KubeRay 1.8."""
 
     kinds: Kinds = (
         OwnerKind(

@@ -10,7 +10,7 @@ KNATIVE_SERVICE = OwnerKind(
 
 
 class Serving(WorkloadFamily):
-    """They are gangs only by Knative's annotation `min-scale`."""
+    """Inference services, which are gangs only by Knative's annotation `min-scale`."""
 
     kinds: Kinds = (
         OwnerKind("serving.knative.dev", "Revision", GroupedBy.POD, priority_class=INFERENCE),

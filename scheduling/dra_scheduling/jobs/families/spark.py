@@ -13,7 +13,7 @@ DRIVER = "driver"
 
 
 class Spark(WorkloadFamily):
-    """An application is one job with a minimum of 1: its driver. The operator copies its labels to the pods."""
+    """Spark applications, each one job with a minimum of 1: its driver. The operator copies its labels to the pods."""
 
     kinds: Kinds = (OwnerKind("sparkoperator.k8s.io", "SparkApplication"),)
     label = SPARK_APPLICATION

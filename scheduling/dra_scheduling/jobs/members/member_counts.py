@@ -13,7 +13,7 @@ from dra_scheduling.model.pods import Pod
 
 
 class SeatState(Enum):
-    """A pod that is terminating or has failed has no seat."""
+    """The state of a member. A pod that is terminating or has failed has none."""
 
     PENDING = auto()
     BOUND = auto()
@@ -43,8 +43,8 @@ class SeatedJob(NamedTuple):
     progress: JobProgress
 
 
-class Roster:
-    """The counts leave out what is left over from an earlier run. A change costs the same in a group of any size."""
+class MemberCounts:
+    """The counts of one group, without what is left of an earlier run. A change costs the same at any size."""
 
     def __init__(self) -> None:
         self.seats: dict[ObjectKey, Seat] = {}

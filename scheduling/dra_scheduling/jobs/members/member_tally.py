@@ -20,7 +20,7 @@ class CountedMember(NamedTuple):
 
 
 class MemberTally:
-    """Touched members are read again before the next question. A rollback touches them too, so it needs no inverse."""
+    """The counts of one job. Touched members are read again before the next question, also after a rollback."""
 
     __slots__ = (
         "_gone", "_members", "being_bound", "bound", "bound_by_leaf", "counts", "followers", "job", "nodes", "touched",

@@ -6,12 +6,12 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
-from dra_scheduling.jobs.families.family import MemberPlace, subgroup_name
-from dra_scheduling.jobs.families.leader_worker_set import LEADER, WORKERS
+from dra_scheduling.jobs.families.family import GroupedBy, MemberPlace
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
-from dra_scheduling.jobs.owners.owner_kinds import GroupedBy, family_of, is_vital, labelled_family, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import family_of, is_vital, labelled_family, owner_kind
+from dra_scheduling.jobs.priority_classes import class_name
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import (
     DEFAULT_QUEUE,
@@ -24,12 +24,6 @@ from dra_scheduling.model.crds.podgroups import (
 )
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, Rank
-
-__all__ = [
-    "GROUP_PREFIX", "LAST_TASK", "LEADER", "LONGEST_OWNER_NAME", "NOT_CREATED", "WORKERS", "GroupSource", "Grouping",
-    "Membership", "class_name", "gang_by_owners", "group_key", "has_completed", "is_relay", "lone_job", "member_rank",
-    "membership_of", "missing_group", "queue_relay", "relay_key", "subgroup_name", "task_order",
-]  # fmt: skip
 
 LONGEST_OWNER_NAME = 200
 """This leaves room for a UID and an index within the 253 characters of a name."""
@@ -167,17 +161,12 @@ def _without_gang(pod: Pod, lineage: Lineage, terms: OwnerTerms) -> Membership |
     owner, meta = lineage.subject, pod.metadata
     if (family := labelled_family(meta)) is not None and (application := family.application(pod, terms)):
         return Membership(JobKey(meta.namespace, application), GroupSource.MEMORY, place=MemberPlace(gang=application))
-    # Such a group only orders turns and victims within a queue. Pods that name no queue stay as cheap as they were.
+    # Such a group only orders attempts and victims within a queue. Pods that name no queue stay as cheap as they were.
     if not terms.queue:
         return None
     if owner is not None and lineage.kind.grouped_by is GroupedBy.OWNER:
         return Membership(group_key(meta.namespace, owner), GroupSource.MEMORY, owner)
     return None
-
-
-def class_name(pod: Pod, terms: OwnerTerms, default: str) -> str:
-    """Return the PriorityClass that replaces the pod's own priority if it exists; empty if none does."""
-    return terms.priority_class or ("" if pod.spec.priority_class_name or pod.spec.priority else default)
 
 
 def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -> Job:

@@ -9,9 +9,10 @@ from typing import NamedTuple, Protocol
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.member_tally import MemberTally
-from dra_scheduling.jobs.workload_lifecycle import WorkloadLives
+from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 
 
 class ReachedByGroup(Protocol):
@@ -30,10 +31,11 @@ class _Lowered(NamedTuple):
 
 
 class RaisedMinimums:
-    """The owner of the records puts them in `reached`."""
+    """A cache of jobs with lowered minimums. The owner of the records puts them in `reached`."""
 
-    def __init__(self, lives: WorkloadLives, tally: Callable[[Job], MemberTally]) -> None:
-        self._lives, self._tally = lives, tally
+    @old_arguments(lives="lifecycles")
+    def __init__(self, lifecycles: WorkloadLifecycles, tally: Callable[[Job], MemberTally]) -> None:
+        self._lifecycles, self._tally = lifecycles, tally
         self.reached: Mapping[JobKey, ReachedByGroup] = {}
         self._known: dict[JobKey, _Lowered] = {}
 
@@ -50,14 +52,14 @@ class RaisedMinimums:
         lowered = job if reached is None else self._lowered(job, reached)
         if lowered is job or not (tally := self._tally(job)).bound:
             return job
-        stages = self._lives.described(job.key)
+        stages = self._lifecycles.described(job.key)
         is_elastic = stages is not None and stages.description.is_elastic
         return lowered if is_elastic or not lowered.root.is_satisfied(tally.bound_by_leaf) else job
 
     def _lowered(self, job: Job, reached: ReachedByGroup) -> Job:
         known = self._known.get(job.key)
         if known is None or known.job is not job or known.reached is not reached:
-            stage = self._lives.stages.get(job.key)
+            stage = self._lifecycles.stages.get(job.key)
             # What a stage reached before all its pods were created is no earlier minimum.
             late = {one.name for one in stage.late} if stage else ()
             root = _as_reached(job.root, reached.minimums, late) if stage is None or job.may_grow else job.root

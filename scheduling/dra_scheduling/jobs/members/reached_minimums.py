@@ -25,7 +25,7 @@ _ROOT, _DONE, _MOST_DIGITS = "*", "done", 9
 
 
 class ReachedMinimums(Value, frozen=True):
-    """By subgroup, the minimum that it last met; the root has no name. In `completed` leaves a member has succeeded."""
+    """The minimum that each subgroup last met; the root has no name. In `completed` leaves a member has succeeded."""
 
     minimums: dict[str, int] = {}  # noqa: RUF012  msgspec copies it
     completed: tuple[str, ...] = ()
@@ -119,7 +119,7 @@ def _members(group: MemberGroup, counts: Mapping[str, int]) -> int:
 
 
 def _first_seen(job: Job, counts: Mapping[str, int]) -> Iterator[tuple[str, int]]:
-    """Yield what was reached, as far as the members tell. If the minimum may have grown, nothing counts as lost."""
+    """Yield what was reached, as far as the members show. If the minimum may have grown, nothing counts as lost."""
     replicas = {leaf.name for one in job.root.walk() if one.name in job.replicated for leaf in one.children}
     for one in job.root.walk():
         there = sum(bool(_members(child, counts)) for child in one.children) or _members(one, counts)

@@ -8,7 +8,7 @@ FIRST_STATUS_SECONDS = 10.0
 
 
 def has_been_ready(pod: Pod) -> bool:
-    """Whether a bound pod is ready or shows that it was. In doubt it was, as when it runs without the condition."""
+    """Whether a bound pod is ready or shows that it was. One that runs without the condition counts as ready."""
     status = pod.status
     ready = next((one for one in status.conditions if one.type == POD_READY), None)
     if ready is None or status.phase == "Succeeded":

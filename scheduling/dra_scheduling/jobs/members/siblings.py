@@ -19,7 +19,7 @@ class _Named(NamedTuple):
 
 
 class Siblings:
-    """All is kept by the group that the owners of a pod would put it in."""
+    """An index of the groups that pods name, by the group that their owners would put them in."""
 
     def __init__(self) -> None:
         self._named: dict[JobKey, Counter[_Named]] = {}

@@ -1,4 +1,4 @@
-"""Tells stand-ins from real pods. A stand-in is a pending pod in memory, for a member that is not created yet."""
+"""Recognizes stand-ins. A stand-in is a pending pod in memory, for a member that is not created yet."""
 
 from dra_scheduling.model.pods import Pod
 

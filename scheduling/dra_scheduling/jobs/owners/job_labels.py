@@ -49,7 +49,7 @@ _NO_GANG = frozenset({"", "0", "1"})
 
 
 class OwnerTerms(msgspec.Struct, frozen=True):
-    """The values as they were written; empty means unset."""
+    """The settings of a job in labels and annotations, as they were written; empty means unset."""
 
     queue: str = ""
     project: str = ""

@@ -9,14 +9,13 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.jobs.families.built_in import DEPLOYMENT
+from dra_scheduling.jobs.families.family import TRAIN, GroupedBy, OwnerKind
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import (
-    DEPLOYMENT,
     FAMILIES,
-    TRAIN,
     UNKNOWN_OWNER,
-    GroupedBy,
-    OwnerKind,
     default_class,
     group_and_kind,
     owner_kind,
@@ -219,9 +218,7 @@ class OwnerIndex:
 
     def _unlink(self, family: _Family) -> None:
         for key in family.read:
-            self._readers[key].remove(family.controller)
-            if not self._readers[key]:
-                del self._readers[key]
+            move_member(self._readers, family.controller, key, None)
 
     def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, frozenset[OwnerKey], TimeTerms]:
         chain: dict[OwnerKey, OwnerReference] = {}

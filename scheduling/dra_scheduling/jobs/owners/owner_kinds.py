@@ -3,25 +3,17 @@
 from collections.abc import Iterable, Mapping
 
 from dra_scheduling.jobs.families.argo import Argo
-from dra_scheduling.jobs.families.built_in import DEPLOYMENT, BuiltIn
-from dra_scheduling.jobs.families.family import BUILD, INFERENCE, TRAIN, GroupedBy, OwnerKind, WorkloadFamily
-from dra_scheduling.jobs.families.grove import GROVE_GANG, POD_CLIQUE, POD_GANG, Grove
-from dra_scheduling.jobs.families.jobset import JOB_INDEX, REPLICATED_JOB, JobSets
-from dra_scheduling.jobs.families.kubeflow import JOB_ROLE, REPLICA_INDEX, REPLICA_TYPE, Kubeflow
-from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_WORKER, LeaderWorkerSets
-from dra_scheduling.jobs.families.ray import RAY_GROUP, Ray
-from dra_scheduling.jobs.families.serving import KNATIVE_SERVICE, KNATIVE_SERVICE_LABEL, Serving
-from dra_scheduling.jobs.families.spark import SPARK_APPLICATION, Spark
+from dra_scheduling.jobs.families.built_in import BuiltIn
+from dra_scheduling.jobs.families.family import TRAIN, OwnerKind, WorkloadFamily
+from dra_scheduling.jobs.families.grove import Grove
+from dra_scheduling.jobs.families.jobset import JobSets
+from dra_scheduling.jobs.families.kubeflow import Kubeflow
+from dra_scheduling.jobs.families.leader_worker_set import LeaderWorkerSets
+from dra_scheduling.jobs.families.ray import Ray
+from dra_scheduling.jobs.families.serving import Serving
+from dra_scheduling.jobs.families.spark import Spark
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.pods import Pod
-
-__all__ = [
-    "BUILD", "DEPLOYMENT", "FAMILIES", "FURTHER_KIND", "GROVE_GANG", "INFERENCE", "JOB_INDEX", "JOB_ROLE",
-    "KNATIVE_SERVICE", "KNATIVE_SERVICE_LABEL", "LWS_GROUP", "LWS_NAME", "LWS_WORKER", "OWNER_KINDS", "POD_CLIQUE",
-    "POD_GANG", "RAY_GROUP", "REPLICATED_JOB", "REPLICA_INDEX", "REPLICA_TYPE", "SPARK_APPLICATION", "TRAIN",
-    "UNKNOWN_OWNER", "WATCHED_OWNERS", "GroupedBy", "OwnerKind", "default_class", "family_of", "group_and_kind",
-    "is_vital", "labelled_family", "owner_kind", "parent_of", "watched_owners",
-]  # fmt: skip
 
 FAMILIES = (BuiltIn(), JobSets(), LeaderWorkerSets(), Ray(), Kubeflow(), Spark(), Argo(), Serving(), Grove())
 OWNER_KINDS = tuple(kind for family in FAMILIES for kind in family.kinds)

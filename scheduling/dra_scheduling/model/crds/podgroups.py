@@ -109,7 +109,7 @@ class GroupResources(Value, frozen=True):
     allocated_non_preemptible: dict[str, Quantity] = {}
 
 
-class LinePlace(Value, frozen=True):
+class QueuePosition(Value, frozen=True):
     """Where a job waits: `position` counts from 1 in its queue. `expected_start` is RFC 3339 text, empty if unknown."""
 
     position: int = 0
@@ -123,7 +123,7 @@ class PodGroupStatus(Value, frozen=True):
     conditions: tuple[Condition, ...] = ()
     scheduling_conditions: tuple[SchedulingCondition, ...] = ()
     resources_status: GroupResources = GroupResources()
-    line: LinePlace | None = None
+    line: QueuePosition | None = None
 
 
 class PodGroup(NamespacedObject, frozen=True):

@@ -9,7 +9,7 @@ from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.reports.explain.explain_pod import class_of
 from dra_cli.reports.explain.node_rows import folded, node_groups, view_of
-from dra_cli.reports.explain.shared_cache import KeptFindings
+from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.simulation.simulate import cluster_of
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
@@ -35,7 +35,7 @@ SOURCES = {
 def test_groups_are_those_of_all_views(source):
     compared = 0
     for cluster in SOURCES[source]():
-        kept = KeptFindings(cluster)
+        kept = ExplainCache(cluster)
         for pod_class in (class_of(cluster, pod) for pod in cluster.pending()[:20]):
             if not isinstance(pod_class, Refusal):
                 each = folded(view_of(cluster, pod_class, state, SearchBudget()) for state in cluster.nodes.values())

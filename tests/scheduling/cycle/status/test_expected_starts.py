@@ -19,10 +19,10 @@ from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.status.queue_positions import is_outdated, line_places
+from dra_scheduling.cycle.status.queue_positions import find_positions, is_outdated
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
 CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
@@ -32,20 +32,20 @@ CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 def test_each_job_is_told_its_start(case: Json) -> None:
     cluster = cluster_of(timed(case))
 
-    line = line_places(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS))
+    line = find_positions(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS))
 
     times = {key.name: seconds_of(one.expected_start) for key, one in line.places.items()}
     assert {name: (time - NOW) / HOUR if time else None for name, time in times.items()} == case["starts"]
     assert "quotas" in case or [one.position for one in line.places.values()] == list(range(1, len(times) + 1))
     assert "quotas" in case or list(times) == list(case["starts"])
-    assert line_places(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS)).places == line.places
+    assert find_positions(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS)).places == line.places
 
 
 def test_a_long_line_has_times_at_its_front_and_positions_throughout() -> None:
     pods = {"run": {"gpus": 1, "runs": "n", "hours": 1}, "p": {"gpus": 1, "hours": 1, "count": 300}}
     cluster = cluster_of(timed({"nodes": {"n": {"gpus": 1}}, "pods": pods}))
 
-    line = line_places(cluster, NOW, DEFAULT_RESERVATION_SECONDS, steps=3_000)
+    line = find_positions(cluster, NOW, DEFAULT_RESERVATION_SECONDS, steps=3_000)
 
     starts = [one.expected_start for one in line.places.values()]
     told = starts.index("")
@@ -68,12 +68,12 @@ def decided(world: Json, *minutes: float) -> Scheduler:
 def test_a_job_with_a_reservation_is_told_its_nodes_and_their_time() -> None:
     loop = decided(CASES["a gang reserves, and only a short job passes it"], 0, 20)
 
-    places = line_places(loop.cluster, NOW + 1200, DEFAULT_RESERVATION_SECONDS).places
+    places = find_positions(loop.cluster, NOW + 1200, DEFAULT_RESERVATION_SECONDS).places
 
     assert list(places.values()) == [
-        LinePlace(1, time_of(NOW + 4 * HOUR), ("n-00", "n-01")),
-        LinePlace(2, time_of(NOW + 5 * HOUR)),
-        LinePlace(3, time_of(NOW + HOUR)),
+        QueuePosition(1, time_of(NOW + 4 * HOUR), ("n-00", "n-01")),
+        QueuePosition(2, time_of(NOW + 5 * HOUR)),
+        QueuePosition(3, time_of(NOW + HOUR)),
     ]
 
 
@@ -85,7 +85,7 @@ def test_a_job_with_victims_starts_after_their_grace_period() -> None:
     }
     loop = decided({"nodes": {"n": {"gpus": 1}}, "pods": pods}, 0)
 
-    places = line_places(loop.cluster, NOW, DEFAULT_RESERVATION_SECONDS).places
+    places = find_positions(loop.cluster, NOW, DEFAULT_RESERVATION_SECONDS).places
 
     assert [seconds_of(one.expected_start) - NOW for one in places.values()] == [120, 120 + HOUR]
 
@@ -115,7 +115,7 @@ def test_with_exact_run_times_and_no_arrivals_jobs_start_as_told() -> None:
 
         def watch(replay: JobReplay, told: dict[int, float] = told) -> None:
             if not told and replay.time >= replay.start + 30:
-                places = line_places(replay.cluster, replay.time, DEFAULT_RESERVATION_SECONDS).places
+                places = find_positions(replay.cluster, replay.time, DEFAULT_RESERVATION_SECONDS).places
                 starts = {index: places[JobKey(*group.key)].expected_start for index, group in replay.waiting().items()}
                 told |= {index: seconds_of(start) - replay.start for index, start in starts.items()}
 
@@ -135,7 +135,7 @@ def test_forecasts_change_nothing_that_the_loop_decides_or_remembers(teams: tupl
 
         def watch(replay: JobReplay) -> None:
             if forecasts and len(seen) % 4 == 0:
-                line_places(replay.cluster, replay.time, DEFAULT_RESERVATION_SECONDS)
+                find_positions(replay.cluster, replay.time, DEFAULT_RESERVATION_SECONDS)
             # A trial may change the order in which these are listed.
             state = replay.scheduler.state
             seen.append(replace(state, promises=sorted(state.promises, key=lambda one: one.assignment.pod.key)))
@@ -160,17 +160,17 @@ def test_a_forecast_changes_no_placement_where_nodes_are_ranked_by_kinds() -> No
             for name in names.values():
                 world.end(name)
             if forecasts and turn == 3:
-                line_places(world.scheduler.cluster, world.now, DEFAULT_RESERVATION_SECONDS)
+                find_positions(world.scheduler.cluster, world.now, DEFAULT_RESERVATION_SECONDS)
         return found
 
     assert places(forecasts=True) == places(forecasts=False)
 
 
 def test_a_job_that_moves_up_a_long_line_is_told_few_positions() -> None:
-    told = [LinePlace(1000)]
+    told = [QueuePosition(1000)]
     for position in range(999, 0, -1):
-        if is_outdated(told[-1], LinePlace(position), NOW):
-            told.append(LinePlace(position))
+        if is_outdated(told[-1], QueuePosition(position), NOW):
+            told.append(QueuePosition(position))
 
     assert len(told) < 32
     assert [one.position for one in told[-4:]] == [4, 3, 2, 1]
@@ -181,7 +181,7 @@ def test_a_job_that_moves_up_a_long_line_is_told_few_positions() -> None:
     [(600, 660, False), (600, 750, True), (600, 450, True), (2, 6, False), (-4, 2, True), (600, None, True)],
 )
 def test_a_time_is_told_again_once_it_has_moved_enough(told: int, expected: int | None, *, is_written: bool) -> None:
-    before = LinePlace(3, time_of(NOW + 60 * told))
+    before = QueuePosition(3, time_of(NOW + 60 * told))
     place = replace(before, expected_start="" if expected is None else time_of(NOW + 60 * expected))
 
     assert is_outdated(before, place, NOW) is is_written

@@ -8,9 +8,9 @@ from dra_deprecated.old_members import OldAttribute
 from dra_operator.host import cpu_seconds
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.status.queue_positions import is_outdated, line_places, stored_place
+from dra_scheduling.cycle.status.queue_positions import find_positions, is_outdated, stored_position
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.crds.podgroups import QueuePosition
 
 FIRST_SECONDS = 5.0
 """A group that starts sooner gets no position."""
@@ -22,7 +22,7 @@ MOST_REPORTED = 100
 FEW_PODS = 100
 """With more pods, or after a long round, the round is run in the background."""
 POLL_SECONDS, LONGEST_WAIT = 1.0, 300.0
-_Round = tuple[dict[JobKey, LinePlace], float]
+_Round = tuple[dict[JobKey, QueuePosition], float]
 """The places that are worth a write, and the CPU seconds."""
 
 
@@ -42,7 +42,7 @@ class LineSampler:
         self._ended: _Round | None = None
         self._took, self._tried_since = 0.0, math.inf
         self._cluster, self._reserve_after, self._cpu_seconds = cluster, reserve_after, cpu_seconds
-        self.reported: dict[JobKey, LinePlace | None] = {}
+        self.reported: dict[JobKey, QueuePosition | None] = {}
         """For each waiting group, the place that its status is to show; None until the first round."""
         self._due, self._rest_until = math.inf, 0.0
 
@@ -51,7 +51,7 @@ class LineSampler:
         """When the next round is."""
         return max(self._due, self._rest_until) if self.reported else math.inf
 
-    def note(self, key: JobKey, now: float, *, is_waiting: bool) -> LinePlace | None:
+    def note(self, key: JobKey, now: float, *, is_waiting: bool) -> QueuePosition | None:
         """Follow whether a group waits, and return its place."""
         if not is_waiting:
             self.reported.pop(key, None)
@@ -60,7 +60,7 @@ class LineSampler:
                 self._ended, self._tried_since = None, math.inf
             self._due = min(self._due if self.reported else math.inf, now + FIRST_SECONDS)
             # What an earlier leader wrote may still hold.
-            self.reported[key] = stored_place(self._cluster, key)
+            self.reported[key] = stored_position(self._cluster, key)
         return self.reported.get(key)
 
     def run(self, now: float) -> list[JobKey]:
@@ -83,7 +83,7 @@ class LineSampler:
     def _round(self, now: float) -> _Round:
         began = self._cpu_seconds()
         try:
-            places = line_places(self._cluster, now, self._reserve_after).places
+            places = find_positions(self._cluster, now, self._reserve_after).places
         finally:
             self._took = self._cpu_seconds() - began
         outdated = (

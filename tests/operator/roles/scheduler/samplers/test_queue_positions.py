@@ -18,9 +18,9 @@ from dra_operator.roles.scheduler.samplers.queue_positions import (
 )
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.status.group_status import kubernetes_conditions, pod_group_status
-from dra_scheduling.cycle.status.queue_positions import line_condition, stored_place
+from dra_scheduling.cycle.status.queue_positions import position_condition, stored_position
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup, PodGroupStatus
+from dra_scheduling.model.crds.podgroups import PodGroup, PodGroupStatus, QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroupStatus
 from dra_scheduling.model.pods import Pod
@@ -67,10 +67,10 @@ def test_a_group_is_told_after_a_moment_and_no_more_once_it_has_started() -> Non
     assert (line.group("g000").status.line, line.next) == (None, FIRST_SECONDS)
 
     line.run(FIRST_SECONDS)
-    place = LinePlace(1, time_of(NOW + 2 * HOUR))
+    place = QueuePosition(1, time_of(NOW + 2 * HOUR))
     assert line.group("g000").status.line == place
     (report,) = line.reports.values()
-    assert kubernetes_conditions(report, KubernetesPodGroupStatus(), "v1beta1", "")[-1] == line_condition(place)
+    assert kubernetes_conditions(report, KubernetesPodGroupStatus(), "v1beta1", "")[-1] == position_condition(place)
 
     pod = line.cluster.pod(ObjectKey("default", "g000"))
     line.cluster.apply(replace(pod, spec=replace(pod.spec, node_name="n")))
@@ -100,9 +100,9 @@ def test_a_new_leader_writes_no_place_again_also_where_only_the_condition_is_sto
     line.restart()
 
     assert line.run(100) + line.run(line.next) == []
-    for place in (*told, LinePlace(7, "", ("a", "b"))):
-        line.cluster.apply(replace(line.group("g000"), status=PodGroupStatus((line_condition(place),))))
-        assert stored_place(line.cluster, JobKey("default", "g000")) == place
+    for place in (*told, QueuePosition(7, "", ("a", "b"))):
+        line.cluster.apply(replace(line.group("g000"), status=PodGroupStatus((position_condition(place),))))
+        assert stored_position(line.cluster, JobKey("default", "g000")) == place
 
 
 def test_rounds_that_take_long_are_rare() -> None:

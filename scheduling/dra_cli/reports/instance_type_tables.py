@@ -3,8 +3,9 @@
 from collections.abc import Iterator, Sequence
 
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.reports.explain.request_cells import COUNT_HEADERS, count_cells, request_in_plain_values
-from dra_cli.reports.host_views import ProvisioningExplanation, TypeGroup
+from dra_cli.reports.explain.node_rows import group_title
+from dra_cli.reports.explain.request_counts import COUNT_HEADERS, count_cells, request_in_plain_values
+from dra_cli.reports.instance_type_views import ProvisioningExplanation, TypeGroup
 from dra_cli.terminal.output import Block, Table, paragraph
 from dra_scheduling.basics.reasons import FoldedReason, fold
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
@@ -74,8 +75,7 @@ def supply_blocks(explanation: ProvisioningExplanation) -> list[Block]:
 
 def called(group: TypeGroup) -> str:
     """Return the cheapest type of the group, and how many are equivalent to it."""
-    others = len(group.names) - 1
-    return f"{group.view.name} (+{others:,} equivalent)" if others else group.view.name
+    return group_title(group.view.name, len(group.names))
 
 
 def price_text(price: float | None) -> str:
@@ -127,22 +127,19 @@ def reasons_text(reasons: Sequence[FoldedReason]) -> str:
 def supply_in_plain_values(explanation: ProvisioningExplanation) -> dict[str, object]:
     """Return the explanation as JSON has it."""
     miss = explanation.nearest_miss
+    nearest = miss and {
+        "nodePool": miss.view.node_pool,
+        "instanceType": miss.view.name,
+        "reasons": _reasons(miss.reasons),
+    }
     return {
         "nodeClaims": [
-            {"name": host.name, "fits": host.refusal is None, "reasons": _reasons(fold([host.refusal]))}
-            if host.refusal is not None
-            else {"name": host.name, "fits": True, "reasons": []}
+            {"name": host.name, "fits": host.refusal is None, "reasons": _reasons(fold(filter(None, [host.refusal])))}
             for host in explanation.hosts
         ],
         "instanceTypes": [group_in_plain_values(group) for group in explanation.groups],
         "refusals": _reasons(fold(explanation.refusals)),
-        "nearestMiss": None
-        if miss is None
-        else {
-            "nodePool": miss.view.node_pool,
-            "instanceType": miss.view.name,
-            "reasons": _reasons(miss.reasons),
-        },
+        "nearestMiss": nearest,
     }
 
 

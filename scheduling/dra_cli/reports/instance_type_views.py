@@ -33,7 +33,7 @@ PASSING = frozenset({"LimitReached", "DevicesNotPublished", "NoOffering"})
 
 
 class TypeView(msgspec.Struct, frozen=True, kw_only=True):
-    """What stands against the pod on a node of one type in a NodePool. `price` is the lowest that the pool can get.
+    """The refusals of a node of one type in a NodePool. `price` is the lowest that the pool can get.
 
     `is_foreign` types are none that the NodePool takes.
     """
@@ -93,7 +93,7 @@ class HostView(msgspec.Struct, frozen=True):
 
 
 class ProvisioningExplanation(msgspec.Struct, frozen=True, kw_only=True):
-    """What nodes to be say to a pod. `refusals` is why a plan makes no node for it, empty where it makes one."""
+    """What future nodes say to a pod. `refusals` is why a plan makes no node for it, empty where it makes one."""
 
     hosts: tuple[HostView, ...] = ()
     groups: tuple[TypeGroup, ...] = ()
@@ -143,7 +143,7 @@ class _OneType(InstanceTypesHost):
 
 
 class Surveyor:
-    """Asks for one pod; the cluster must not change meanwhile."""
+    """The evaluation of all hosts and instance types for one pod. The cluster must not change meanwhile."""
 
     __slots__ = ("_asked", "_cluster", "_limits", "_planner")
 
