@@ -8,17 +8,28 @@ from dra_scheduling.basics.reasons import ClusterEvent, fold, one_line, read_lin
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.nodes import nomination_messages as messages
 from dra_scheduling.cycle.nodes.nomination_messages import Awaited, stored_nomination
+from dra_scheduling.cycle.status.fault_messages import fault_condition, is_about_same_faults
 from dra_scheduling.cycle.status.queue_positions import position_condition, read_position
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient, stored_shortage
+from dra_scheduling.fit.plugins.reservation import is_stored_reservation, reserved_refusal
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
 from dra_scheduling.jobs.staleness import part_of, stale_condition
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import bindrequests as binds
-from dra_scheduling.model.crds.holds import MOVE, Hold, HoldSet, HoldSetSpec, gang_move_reason
+from dra_scheduling.model.crds.holds import (
+    MOVE,
+    RESERVATION,
+    Hold,
+    HoldSet,
+    HoldSetSpec,
+    ReservedRoom,
+    gang_move_reason,
+)
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.device_faults import GuardState
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.eviction_events import (
     PREEMPTED,
     EvictionEvent,
@@ -59,6 +70,26 @@ def test_a_refusal_of_devices_gives_back_its_reason(gpus, reason, short):
 
     assert stored_device_reason(refused.message) == refused.reason == reason
     assert without_subject(refused.message, has_one_request=True) == short
+
+
+def test_the_refusal_of_a_reserved_node_is_recognized():
+    hold = Hold(kind=RESERVATION, id="r", node="n", reason=f"for {GANG}")
+
+    assert is_stored_reservation(reserved_refusal(hold, ReservedRoom(), ClusterEvent.ROOM).message)
+    assert not is_stored_reservation(insufficient("cpu", 2, 1, ClusterEvent.ROOM).message)
+
+
+def test_a_fault_is_recognized_in_a_condition_that_also_says_why_its_pod_stays():
+    cluster = cluster_of({"nodes": {"n": {"gpus": 1}}, "pods": {"p": {"gpus": 1, "runs": "n"}}})
+    spec = {"deviceSelector": {}, "taint": {"key": "broken", "effect": "NoSchedule"}}
+    cluster.apply(read_as(DeviceTaintRule, {"metadata": {"name": "all"}, "spec": spec}))
+    (pod,) = cluster.placements.pods.values()
+    fault = fault_condition(cluster, [pod])
+
+    cluster.faults.judge(pod.key, spared=CALMING)
+
+    stored = fault_condition(cluster, [pod])
+    assert (stored != fault, is_about_same_faults(stored, fault)) == (True, True)
 
 
 def test_a_nomination_gives_back_what_it_awaits():

@@ -9,7 +9,11 @@ from dra_cli.emulation.pod_templates import WorkloadPodTemplate, count_in
 from dra_cli.manifests.identity import uid_of
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.families import jobset, leader_worker_set
-from dra_scheduling.jobs.families.ray import RAY_HEAD, REPLICA_NAME
+from dra_scheduling.jobs.families.grove import POD_CLIQUE, POD_GANG
+from dra_scheduling.jobs.families.jobset import JOB_INDEX
+from dra_scheduling.jobs.families.kubeflow import REPLICA_INDEX, REPLICA_TYPE
+from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_WORKER
+from dra_scheduling.jobs.families.ray import RAY_GROUP, RAY_HEAD, REPLICA_NAME
 from dra_scheduling.jobs.owners import owner_kinds as kinds
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
@@ -58,13 +62,13 @@ class GangController:
     def _kept_apart(self, pod: Pod, template: WorkloadPodTemplate) -> Pod:
         """Return the pod with the label and the affinity of an exclusive topology, if its workload has one."""
         notes, labels = _annotations(self._raw), pod.metadata.labels
-        if kinds.JOB_INDEX in labels:
+        if JOB_INDEX in labels:
             notes = {**notes, **_annotations(template.holders[1].get("template"))}
             level = None if jobset.NODE_SELECTOR_STRATEGY in notes else notes.get(jobset.EXCLUSIVE_TOPOLOGY)
-            key, group = JOB_KEY, f"{template.role}-{labels[kinds.JOB_INDEX]}"
+            key, group = JOB_KEY, f"{template.role}-{labels[JOB_INDEX]}"
         else:
-            level = notes.get(leader_worker_set.EXCLUSIVE_TOPOLOGY) if kinds.LWS_GROUP in labels else None
-            key, group = leader_worker_set.GROUP_KEY, labels.get(kinds.LWS_GROUP, "")
+            level = notes.get(leader_worker_set.EXCLUSIVE_TOPOLOGY) if LWS_GROUP in labels else None
+            key, group = leader_worker_set.GROUP_KEY, labels.get(LWS_GROUP, "")
         if not level or not isinstance(level, str):
             return pod
         value = uid_of(self._owner.uid, group)
@@ -75,19 +79,19 @@ class GangController:
         holders = template.holders
         match self._owner.kind:
             case "JobSet" if holders[1:]:
-                return {kinds.JOB_INDEX: str(index * _at_least_one(holders[1], "replicas") // template.count)}
+                return {JOB_INDEX: str(index * _at_least_one(holders[1], "replicas") // template.count)}
             case "LeaderWorkerSet":
                 group, worker = divmod(index, _per_replica(template))
                 has_leader = "leaderTemplate" in holders[-1] and ".workerTemplate." in template.path
-                return {kinds.LWS_GROUP: str(group), kinds.LWS_WORKER: str(worker + has_leader)}
+                return {LWS_GROUP: str(group), LWS_WORKER: str(worker + has_leader)}
             case "RayCluster" | "RayJob" | "RayService" if holders[1:]:
                 hosts = _at_least_one(holders[-1], "numOfHosts")
                 replica = {REPLICA_NAME: f"{template.role}-{index // hosts}"} if hosts > 1 else {}
-                return {kinds.RAY_GROUP: template.role or RAY_HEAD, **replica}
+                return {RAY_GROUP: template.role or RAY_HEAD, **replica}
             case "PodCliqueSet" if holders[1:]:
                 return self._in_pod_gang(template, index)
             case _ if "ReplicaSpecs." in template.path:
-                return {kinds.REPLICA_TYPE: template.role, kinds.REPLICA_INDEX: str(index)}
+                return {REPLICA_TYPE: template.role, REPLICA_INDEX: str(index)}
             case _:
                 return {}
 
@@ -109,7 +113,7 @@ class GangController:
         }
         if entry not in groups:
             groups.append(entry)
-        return {kinds.POD_GANG: gang, kinds.POD_CLIQUE: name}
+        return {POD_GANG: gang, POD_CLIQUE: name}
 
     def _create(self, version: str, kind: str, name: str, spec: Raw) -> Raw:
         owners = [write_value(self._owner)]

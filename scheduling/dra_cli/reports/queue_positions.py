@@ -82,7 +82,7 @@ def position_fields(place: QueuePosition | None) -> dict[str, object]:
 
 
 def position_columns(records: Sequence[Mapping[str, Any]], now: str) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
-    """Return the headers, and the cells of each record with `place_fields`. The last two only if they say anything."""
+    """Return the headers, and the cells of each record with `position_fields`. The last two only if not empty."""
     columns = {
         "POSITION": [str(one["position"] or "") for one in records],
         "EXPECTED START": [start_text(one["expectedStart"] or "", now) for one in records],

@@ -89,7 +89,7 @@ def test_a_gang_that_does_not_fit_leaves_the_room_to_others() -> None:
     assert world.groups() == [["z"]]
 
 
-def test_a_member_that_the_minimum_does_without_is_told_why_it_waits() -> None:
+def test_a_member_that_the_minimum_does_without_is_shown_why_it_waits() -> None:
     world = World(racks("2:a"), PAIR, {"pods": {"a": members("1x3")}})
 
     told = [one.pod.metadata.name for _ in range(3) for one in world.decide().outcomes]

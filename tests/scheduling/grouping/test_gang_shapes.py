@@ -1,25 +1,24 @@
 """From a workload's manifest to the tree of its job, with each pod in its leaf."""
 
 from collections import Counter
+from pathlib import Path
+
+import pytest
+
 from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.load import Manifest
-from dra_cli.manifests.load import RawManifests
+from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.grouping.gang_shapes import SHAPES
-from dra_scheduling.jobs.families.family import GroupedBy
-from dra_scheduling.jobs.families.family import ShapeInput
+from dra_scheduling.jobs.families.family import GroupedBy, ShapeInput
 from dra_scheduling.jobs.families.leader_worker_set import LWS_SIZE
 from dra_scheduling.jobs.job import MemberGroup
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS
 from dra_scheduling.jobs.owners.owner_kinds import OWNER_KINDS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import CustomWorkload
-from dra_scheduling.wire import read_as
-from dra_scheduling.wire import write_value
-from pathlib import Path
-import pytest
+from dra_scheduling.wire import read_as, write_value
 
 CASES = load_yaml(Path(__file__).with_name("workloads.yaml").read_text())
 

@@ -1,39 +1,31 @@
 """`dra queues`: shows the queues of a cluster or of files as a tree, and changes nothing."""
 
+import argparse
 from collections.abc import Sequence
-from dra_cli.commands.listings import Item
-from dra_cli.commands.listings import Listing
-from dra_cli.commands.listings import run_listing
+
+from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.queues.device_hours import run_usage
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.reports.nodeclaim_progress import age_text
-from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE
-from dra_cli.reports.queue_positions import not_shown
-from dra_cli.reports.queue_positions import position_columns
-from dra_cli.reports.queue_positions import position_fields
-from dra_cli.reports.queue_positions import positions_of
-from dra_cli.reports.queue_states import AS_WRITTEN
-from dra_cli.reports.queue_states import UNSEEN_QUEUES
-from dra_cli.reports.queue_states import seen_queue_states
-from dra_cli.reports.queue_tables import QueueReport
-from dra_cli.reports.queue_tables import first_of
-from dra_cli.reports.queue_tables import queue_blocks
-from dra_cli.reports.queue_tables import queue_record
-from dra_cli.reports.queue_tables import tree_labels
-from dra_cli.reports.queue_tables import waiting_jobs
-from dra_cli.reports.queue_tables import waiting_records
-from dra_cli.sources.snapshots import ReadScope
-from dra_cli.sources.snapshots import Snapshot
+from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
+from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states
+from dra_cli.reports.queue_tables import (
+    QueueReport,
+    first_of,
+    queue_blocks,
+    queue_record,
+    tree_labels,
+    waiting_jobs,
+    waiting_records,
+)
+from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.output import Block
-from dra_cli.terminal.output import Table
-from dra_cli.terminal.problems import InputProblem
-from dra_cli.terminal.problems import UnusableInputError
+from dra_cli.terminal.output import Block, Table
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
-import argparse
 
 NO_QUEUES = "No Queues: pods are scheduled by priority and age."
 

@@ -2,26 +2,27 @@
 
 from argparse import Namespace
 from collections import Counter
-from collections.abc import Collection
-from collections.abc import Iterator
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Sequence
+
+from msgspec.structs import replace
+
 from dra_cli.emulation.ignored_input import ignored_parts
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import LoadedManifests
-from dra_cli.emulation.loaded_manifests import subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
 from dra_cli.manifests.load import RawManifests
 from dra_cli.reports.instance_type_tables import claims_table
 from dra_cli.reports.simulation_result import devices_text
-from dra_cli.simulation.simulate import manifests_of
-from dra_cli.simulation.simulate import simulate
-from dra_cli.simulation.whatif.question_and_answer import OtherPod
-from dra_cli.simulation.whatif.question_and_answer import PASTED
-from dra_cli.simulation.whatif.question_and_answer import PastedPods
-from dra_cli.simulation.whatif.question_and_answer import PodProspect
-from dra_cli.simulation.whatif.question_and_answer import WhatIfAnswer
-from dra_cli.simulation.whatif.question_and_answer import WhatIfDepth
-from dra_cli.simulation.whatif.question_and_answer import WhatIfQuestion
-from dra_cli.simulation.whatif.question_and_answer import WhatIfVictim
+from dra_cli.simulation.simulate import manifests_of, simulate
+from dra_cli.simulation.whatif.question_and_answer import (
+    PASTED,
+    OtherPod,
+    PastedPods,
+    PodProspect,
+    WhatIfAnswer,
+    WhatIfDepth,
+    WhatIfQuestion,
+    WhatIfVictim,
+)
 from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
@@ -30,11 +31,8 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
-from dra_scheduling.model.pods import Node
-from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.state.assignments import Nominated
-from msgspec.structs import replace
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.assignments import Assignment, Nominated
 
 MOST_TRIES = 50_000
 """Waiting pods times nodes. Above this, scheduling them takes many times as long as the manifest alone."""

@@ -53,8 +53,8 @@ class Reservation(Rule[_Closed]):
         if state is None or not isinstance(need, ExtendedNeed):
             return None
         if (room.has_ports and prepared.wanted.ports) or _shares_pool(nodes, need, room, state):
-            return _refusal(hold, room, MAY_PASS)
-        return None if _is_left_over(need, room, state) else _refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
+            return reserved_refusal(hold, room, MAY_PASS)
+        return None if _is_left_over(need, room, state) else reserved_refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
 
 
 def _shares_pool(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
@@ -74,7 +74,8 @@ def _is_left_over(need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> b
     )
 
 
-def _refusal(hold: Hold, room: ReservedRoom, wake: ClusterEvent) -> Refusal:
+def reserved_refusal(hold: Hold, room: ReservedRoom, wake: ClusterEvent) -> Refusal:
+    """Return the refusal of a node that this hold reserves."""
     until = room.terms.lent_until
     lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
     return Refusal(reason=NODE_RESERVED, message=f"reserved {hold.reason}{lent}", wake=wake)

@@ -34,7 +34,7 @@ def test_every_node_gives_every_reason() -> None:
     }
 
 
-def test_nodes_that_look_the_same_are_told_of_once() -> None:
+def test_nodes_that_look_the_same_are_reported_once() -> None:
     told = story("every-node-says-why-not", "picky")["nodes"]
     assert [(node["node"], node["count"], node["names"]) for node in told] == [  # type: ignore[attr-defined]
         ("n5", 1, ["n5"]),
@@ -57,7 +57,7 @@ def test_nodes_speak_at_the_moment_when_the_pod_is_decided() -> None:
     assert told["nearestMiss"] is None
 
 
-def test_who_serves_an_extended_resource_is_told_node_by_node() -> None:
+def test_who_serves_an_extended_resource_is_shown_node_by_node() -> None:
     nodes = story("device-plugin-here-dra-there", "six")["nodes"]
     served = {node["node"]: node["extendedResources"] for node in nodes}  # type: ignore[attr-defined]
     resource = {"resource": "example.com/gpu", "wanted": 6}
@@ -67,13 +67,13 @@ def test_who_serves_an_extended_resource_is_told_node_by_node() -> None:
     }
 
 
-def test_a_resource_that_nobody_serves_is_told() -> None:
+def test_a_resource_that_nobody_serves_is_shown() -> None:
     nodes = story("name-without-class-is-plainly-insufficient", "trainer")["nodes"]
     served = [item["servedBy"] for node in nodes for item in node["extendedResources"]]  # type: ignore[attr-defined]
     assert served == ["nobody"]
 
 
-def test_room_that_devices_take_of_a_node_is_told() -> None:
+def test_room_that_devices_take_of_a_node_is_shown() -> None:
     words = "--explain", "second", "--feature-gates", "DRANodeAllocatableResources=true"
     told = json.loads(dra("simulate", case("devices-take-cpu-and-memory-of-their-node"), *words).out)["explanation"]
     assert [reason["reason"] for reason in told["nearestMiss"]["reasons"]] == ["InsufficientResource"]

@@ -50,7 +50,7 @@ def explained(*claims: dict[str, object], form: str) -> str:
     return dra("simulate", "-", "-o", form, "--explain", "p", text=text).out
 
 
-def test_every_device_is_told_with_its_claim_and_request_those_of_extended_resources_last() -> None:
+def test_every_device_is_shown_with_its_claim_and_request_those_of_extended_resources_last() -> None:
     claims = (
         claim("p-extended", "container-0-request-0", "gpu-2", **SPECIAL),
         claim("p-pair", "gpus", "gpu-0", "gpu-1"),

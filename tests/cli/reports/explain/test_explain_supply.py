@@ -73,11 +73,11 @@ NEVER: Json = {"name": "r", "where": ["false"]}
         ),
     ],
 )
-def test_every_reason_of_a_type_is_told(world: Json, name: str, reason: str) -> None:
+def test_every_reason_of_a_type_is_shown(world: Json, name: str, reason: str) -> None:
     assert reason in said(explained(world)["supply"])[name]
 
 
-def test_a_type_is_told_all_that_stands_against_it() -> None:
+def test_a_type_is_shown_all_that_stands_against_it() -> None:
     world = {
         "pools": {"default": {"taints": ["k:NoSchedule"], "limits": {"cpu": 4}}},
         "types": {"t": {"cpu": 5}},
@@ -109,7 +109,7 @@ def test_types_that_serve_come_first_and_there_is_no_miss() -> None:
     assert story["outcome"].startswith("waits for NodeClaim default-")
 
 
-def test_types_that_look_the_same_are_told_of_once() -> None:
+def test_types_that_look_the_same_are_reported_once() -> None:
     types: Json = {f"t{number}": {"price": 9 - number} for number in range(5)}
     (group,) = explained({"types": types, "pods": WANTS})["supply"]["instanceTypes"]
     assert (group["count"], group["instanceType"]) == (5, "t4")
@@ -126,7 +126,7 @@ def test_a_node_claim_on_its_way_says_why_the_pod_does_not_join_it() -> None:
     assert host["reasons"]
 
 
-def test_minimum_values_that_no_single_type_can_miss_are_told_of_the_pool() -> None:
+def test_minimum_values_that_no_single_type_can_miss_are_reported_of_the_pool() -> None:
     pool: Json = {"default": {"needs": {"type": {"operator": "Exists", "minValues": 2}}}}
     supply = explained({"pools": pool, "types": {"t": {}}, "pods": {"p": {}}})["supply"]
     assert [group["fits"] for group in supply["instanceTypes"]] == [True]

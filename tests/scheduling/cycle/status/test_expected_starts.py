@@ -29,7 +29,7 @@ CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_each_job_is_told_its_start(case: Json) -> None:
+def test_each_job_is_shown_its_start(case: Json) -> None:
     cluster = cluster_of(timed(case))
 
     line = find_positions(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS))
@@ -41,7 +41,7 @@ def test_each_job_is_told_its_start(case: Json) -> None:
     assert find_positions(cluster, NOW, case.get("reserve_after", DEFAULT_RESERVATION_SECONDS)).places == line.places
 
 
-def test_a_long_line_has_times_at_its_front_and_positions_throughout() -> None:
+def test_a_long_queue_has_times_at_its_front_and_positions_throughout() -> None:
     pods = {"run": {"gpus": 1, "runs": "n", "hours": 1}, "p": {"gpus": 1, "hours": 1, "count": 300}}
     cluster = cluster_of(timed({"nodes": {"n": {"gpus": 1}}, "pods": pods}))
 
@@ -65,7 +65,7 @@ def decided(world: Json, *minutes: float) -> Scheduler:
     return loop
 
 
-def test_a_job_with_a_reservation_is_told_its_nodes_and_their_time() -> None:
+def test_a_job_with_a_reservation_is_shown_its_nodes_and_their_time() -> None:
     loop = decided(CASES["a gang reserves, and only a short job passes it"], 0, 20)
 
     places = find_positions(loop.cluster, NOW + 1200, DEFAULT_RESERVATION_SECONDS).places
@@ -108,7 +108,7 @@ def burst(seed: int, teams: tuple[str, ...] = ("",)) -> Week:
     return Week(tuple(rows), nodes=4)
 
 
-def test_with_exact_run_times_and_no_arrivals_jobs_start_as_told() -> None:
+def test_with_exact_run_times_and_no_arrivals_jobs_start_as_forecast() -> None:
     errors: list[float] = []
     for seed in range(4):
         week, told = burst(seed), {}
@@ -166,7 +166,7 @@ def test_a_forecast_changes_no_placement_where_nodes_are_ranked_by_kinds() -> No
     assert places(forecasts=True) == places(forecasts=False)
 
 
-def test_a_job_that_moves_up_a_long_line_is_told_few_positions() -> None:
+def test_a_job_that_moves_up_a_long_queue_is_shown_few_positions() -> None:
     told = [QueuePosition(1000)]
     for position in range(999, 0, -1):
         if is_outdated(told[-1], QueuePosition(position), NOW):
@@ -180,7 +180,7 @@ def test_a_job_that_moves_up_a_long_line_is_told_few_positions() -> None:
     ("told", "expected", "is_written"),
     [(600, 660, False), (600, 750, True), (600, 450, True), (2, 6, False), (-4, 2, True), (600, None, True)],
 )
-def test_a_time_is_told_again_once_it_has_moved_enough(told: int, expected: int | None, *, is_written: bool) -> None:
+def test_a_time_is_shown_again_once_it_has_moved_enough(told: int, expected: int | None, *, is_written: bool) -> None:
     before = QueuePosition(3, time_of(NOW + 60 * told))
     place = replace(before, expected_start="" if expected is None else time_of(NOW + 60 * expected))
 

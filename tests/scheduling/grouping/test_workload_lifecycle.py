@@ -22,7 +22,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import read
 
-CASES = load_yaml(Path(__file__).with_name("lives.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("workload_lifecycle.yaml").read_text())
 PHASES = {"pending": "Pending", "running": "Running", "done": "Succeeded"}
 
 
