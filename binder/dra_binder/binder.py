@@ -19,9 +19,7 @@ from dra_binder.progress import Progress
 from dra_binder.rollback import Leftover, leftover_of, release, release_group_claims
 from dra_binder.settings import ATTEMPTS, DEFAULTS, BinderSettings, limit_of
 from dra_binder.startup_sweep import unneeded
-from dra_binder.steps import (
-    read_pod,
-)
+from dra_binder.steps import read_pod
 from dra_binder.volume_steps import release_volumes
 from dra_deprecated.old_ports import adapt_old_ports
 from dra_kube.errors import ApiError, ConflictError, MissingError
@@ -143,10 +141,10 @@ class _Run:
     async def _succeed(self, end: Bound) -> Ending:
         if self.progress.member is not None:
             self.progress.member.commit()
-        told = await self._insist(lambda: self.progress.write_status(SUCCEEDED, ""))
-        if isinstance(told, ApiError):
+        result = await self._insist(lambda: self.progress.write_status(SUCCEEDED, ""))
+        if isinstance(result, ApiError):
             return Unfinished(
-                f"the pod is bound, but its BindRequest does not say so yet: {told}", after=ATTEMPTS.longest
+                f"the pod is bound, but its BindRequest does not say so yet: {result}", after=ATTEMPTS.longest
             )
         self.log.info("bound", claims=[str(claim.key) for claim in self.progress.claims])
         if self.progress.pod is not None:
@@ -194,9 +192,9 @@ class _Run:
         return pod
 
     async def _fail(self, reason: str, pod: Pod | None) -> Ending:
-        told = await self._insist(lambda: self.progress.write_status(FAILED, reason))
-        if isinstance(told, ApiError):
-            return Unfinished(f"{reason}; undone, but the BindRequest does not say so yet: {told}", ATTEMPTS.longest)
+        result = await self._insist(lambda: self.progress.write_status(FAILED, reason))
+        if isinstance(result, ApiError):
+            return Unfinished(f"{reason}; undone, but the BindRequest does not say so yet: {result}", ATTEMPTS.longest)
         # Members that fail at the same time have each left these claims to the other.
         await self._insist(lambda: release_group_claims(self.ports, self.turns, self.request, None))
         self.log.warning("bind failed, everything is undone", reason=reason, attempts=self.progress.failures)
@@ -213,9 +211,9 @@ class _Run:
             )
             return await self._fail(f"BindRequest {self.request.key} is malformed: {problem}", None)
         if not owners or (pod is not None and pod.metadata.uid != self.request.pod_uid):
-            told = await self._insist(self._delete)
-            if isinstance(told, ApiError):
-                return Unfinished(f"{reason}; undone, but the BindRequest is still there: {told}", ATTEMPTS.longest)
+            result = await self._insist(self._delete)
+            if isinstance(result, ApiError):
+                return Unfinished(f"{reason}; undone, but the BindRequest is still there: {result}", ATTEMPTS.longest)
         self.log.info("the pod is gone, everything is undone", reason=reason)
         return Gone(reason)
 

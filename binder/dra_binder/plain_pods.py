@@ -11,8 +11,9 @@ import msgspec
 from dra_binder.outcomes import GiveUp, Gone, Retry, Stop, stop_after
 from dra_binder.plan import Bound
 from dra_binder.ports import PodBindings
+from dra_binder.rollback import MAX_CONFLICTS
 from dra_binder.settings import ATTEMPTS
-from dra_binder.steps import MAX_CONFLICTS, Unbound, post_binding, read_pod
+from dra_binder.steps import Unbound, post_binding, read_pod
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Sleep
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue

@@ -11,9 +11,7 @@ from dra_binder.outcomes import GiveUp, Gone, Retry, Stop
 from dra_binder.plan import Bound, binding_state
 from dra_binder.ports import Ports
 from dra_binder.settings import BinderSettings
-from dra_binder.steps import (
-    read_pod,
-)
+from dra_binder.steps import read_pod
 from dra_kube.errors import ApiError, MissingError
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED, BindRequest, BindRequestStatus

@@ -8,7 +8,7 @@ from dra_binder.allocations import consumer_keys, is_reserved_for, released
 from dra_binder.claim_locks import Turns
 from dra_binder.plan import special_names
 from dra_binder.ports import Claims, Ports, View
-from dra_kube.errors import ConflictError, MissingError
+from dra_kube.errors import ConflictError, MissingError, or_none
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import FAILED, BindGang, BindRequest
 from dra_scheduling.model.ids import ObjectKey
@@ -149,7 +149,4 @@ async def _release(
 
 async def find_claim(claims: Claims, key: ObjectKey) -> ResourceClaim | None:
     """Return the claim as the server holds it now, None if there is none."""
-    try:
-        return await claims.get(key)
-    except MissingError:
-        return None
+    return await or_none(claims.get(key))

@@ -10,10 +10,10 @@ from dra_binder.outcomes import GiveUp, Retry, Stop
 from dra_binder.plan import Bound, Plan, RegularClaim, binding_state, special_claim, special_names
 from dra_binder.ports import PodBinder, Ports
 from dra_binder.prechecks import is_reusable, special_claims, unusable
-from dra_binder.rollback import discard
+from dra_binder.rollback import MAX_CONFLICTS, discard
 from dra_binder.settings import BinderSettings
 from dra_deprecated.old_places import keep_old_names
-from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
+from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError, or_none
 from dra_kube.retry import Backoff
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -22,7 +22,6 @@ from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.model.metadata.revocations import revocation_of
 from dra_scheduling.model.pods import Pod
 
-MAX_CONFLICTS = 5
 LAST_DECISION = "dra-scheduler.dev/last-decision"
 POLLS = Backoff(0.01, 0.32)
 
@@ -32,10 +31,9 @@ async def read_claims(ports: Ports, plan: Plan, *, is_cached: bool = True) -> di
     claims: dict[ObjectKey, ResourceClaim] = {}
     for regular in plan.regular:
         cached = ports.view.claim(regular.key) if is_cached else None
-        try:
-            claims[regular.key] = cached or await ports.claims.get(regular.key)
-        except MissingError:
+        if (claim := cached or await or_none(ports.claims.get(regular.key))) is None:
             return GiveUp(f"claim {regular.key} does not exist")
+        claims[regular.key] = claim
     return claims
 
 
@@ -172,10 +170,7 @@ async def bind(ports: Ports, request: BindRequest, plan: Plan) -> Bound | Stop:
 
 async def read_pod(pods: PodBinder, key: ObjectKey) -> Pod | None:
     """Return the pod as the server holds it now, None if there is none."""
-    try:
-        return await pods.get(key)
-    except MissingError:
-        return None
+    return await or_none(pods.get(key))
 
 
 async def _state_on_server(ports: Ports, request: BindRequest, otherwise: Retry) -> Bound | Stop:
@@ -201,9 +196,7 @@ async def _create_as(ports: Ports, plan: Plan, name: str) -> ResourceClaim | Ret
         try:
             return await ports.claims.create(special_claim(plan, name))
         except ConflictError as conflict:
-            try:
-                found = await ports.claims.get(key)
-            except MissingError:
+            if (found := await or_none(ports.claims.get(key))) is None:
                 return Retry(str(conflict))
         if not found.is_special_claim_of(plan.pod.metadata.name, plan.pod.metadata.uid):
             return None

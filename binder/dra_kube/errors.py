@@ -1,8 +1,10 @@
 """The errors of the Kubernetes API, as exceptions by what a client can do about them."""
 
-from collections.abc import Mapping
+from collections.abc import Awaitable, Mapping
 from http import HTTPStatus
-from typing import Any
+from typing import Any, TypeVar
+
+T = TypeVar("T")
 
 
 class ApiError(Exception):
@@ -50,6 +52,14 @@ class BudgetError(ThrottledError):
 
 class UnclearError(ApiError):
     """5xx, a reset or a time-out: the request may have been applied."""
+
+
+async def or_none(read: Awaitable[T]) -> T | None:
+    """Return the result of a read, None if the object does not exist."""
+    try:
+        return await read
+    except MissingError:
+        return None
 
 
 def error_of(action: str, code: int, answer: Mapping[str, Any], headers: Mapping[str, str]) -> ApiError:

@@ -300,12 +300,7 @@ class Runtime:
         if role is Role.BINDER:
             report = EventReport(recorder)
             return BinderRole(
-                self.settings,
-                api=api,
-                view=self.view,
-                report=report,
-                leadership=leadership,
-                gate=self._gate,
+                self.settings, api=api, view=self.view, report=report, leadership=leadership, gate=self._gate
             )
         if role is Role.NODECLAIMS:
             return NodeClaimsRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)

@@ -4,7 +4,7 @@ from contextlib import suppress
 from typing import TypeVar
 
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
-from dra_kube.errors import ApiError, MissingError
+from dra_kube.errors import ApiError, MissingError, or_none
 from dra_operator.api_resources import BY_KIND
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read_as
@@ -32,10 +32,7 @@ def decoded(kind: type[T], answer: Json, action: str, reason: str = "Invalid") -
 
 async def get_or_none(api: Api, path: str) -> Json | None:
     """Return what the server has at the path, None if it has nothing."""
-    try:
-        return await api.request("GET", path)
-    except MissingError:
-        return None
+    return await or_none(api.request("GET", path))
 
 
 async def patch_as_seen(api: Api, value: KubernetesObject, body: Json, subresource: str = "") -> Json:

@@ -236,18 +236,10 @@ def _on(resource: Resource, verb: str, subresource: str = "") -> Permission:
 
 
 async def _is_granted(api: Api, permission: Permission, account: tuple[str, str] | None) -> bool:
-    attributes = {
-        "verb": permission.verb,
-        "group": permission.group,
-        "resource": permission.resource,
-        "subresource": permission.subresource,
-        "namespace": permission.namespace,
-        "name": permission.name,
-    }
     review: Json = {
         "apiVersion": "authorization.k8s.io/v1",
         "kind": "SelfSubjectAccessReview",
-        "spec": {"resourceAttributes": attributes},
+        "spec": {"resourceAttributes": msgspec.structs.asdict(permission)},
     }
     if account is not None:
         namespace, name = account

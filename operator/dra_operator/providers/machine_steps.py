@@ -255,8 +255,7 @@ class MachineSteps:
                 await self._writer.delete_node(node)
 
     def _nodes_of(self, provider_id: str) -> tuple[Node, ...]:
-        found = (self._cache.get(Node, key) for key in self.nodes.keys_with(provider_id))
-        return tuple(node for node in found if node is not None)
+        return self._cache.get_all(Node, self.nodes.keys_with(provider_id))
 
 
 def _is_node_of(node: Node, claim_uid: str, seen: Collection[str]) -> bool:

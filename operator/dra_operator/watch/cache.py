@@ -1,8 +1,8 @@
 """The watched objects as values, by kind, on the event loop's side."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum, auto
-from typing import TypeVar, cast
+from typing import Any, TypeVar, cast
 
 import msgspec
 
@@ -40,6 +40,10 @@ class Cache:
     def get(self, kind: type[T], key: ObjectKey) -> T | None:
         """Return the object, or None where there is none."""
         return cast("T | None", self._objects[cast("Kind", kind)].get(key))
+
+    def get_all(self, kind: type[T], keys: Iterable[ObjectKey]) -> tuple[T, ...]:
+        """Return those of the objects that are there."""
+        return tuple(value for key in keys if (value := self.get(kind, key)) is not None)
 
     def count(self, kind: Kind) -> int:
         """Return how many objects of the kind there are."""
@@ -84,6 +88,11 @@ class Cache:
     def outdated(self, kind: Kind, listed: frozenset[str]) -> tuple[KubernetesObject, ...]:
         """Return the objects that are missing from a whole list of their kind: they went while nobody watched."""
         return tuple(value for value in self._objects[kind].values() if value.metadata.uid not in listed)
+
+
+def raw_key(raw: Mapping[str, Any]) -> ObjectKey:
+    """Return namespace and name of an object that is not decoded."""
+    return ObjectKey(raw["metadata"].get("namespace") or "", raw["metadata"]["name"])
 
 
 def version(value: KubernetesObject) -> int:

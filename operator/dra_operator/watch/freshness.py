@@ -10,11 +10,10 @@ from typing import Any
 from urllib.parse import quote
 
 from dra_kube.api import Api, Json
-from dra_kube.errors import MissingError
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import NODES
-from dra_operator.watch.cache import Cache, version
+from dra_operator.watch.cache import Cache, raw_key, version
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import InvalidObjectError, read_as
@@ -78,16 +77,14 @@ class Freshness:
             # From now on the answer may be older than the question.
             self._under_way[path] = self._lists.pop(path)
             try:
-                return (await self._api.request("GET", path)).get("items") or []
-            except MissingError:
-                # The cluster does not have the kind.
-                return []
+                # The cluster may not have the kind.
+                return (await get_or_none(self._api, path) or {}).get("items") or []
             finally:
                 del self._under_way[path]
 
     def _is_seen(self, kind: Kind, raw: Json) -> bool:
         metadata = raw["metadata"]
-        known = self._cache.get(kind, ObjectKey(metadata.get("namespace") or "", metadata["name"]))
+        known = self._cache.get(kind, raw_key(raw))
         if known is not None and known.metadata.uid == metadata["uid"]:
             return version(known) >= int(metadata["resourceVersion"])
         return not _is_usable(kind, raw)

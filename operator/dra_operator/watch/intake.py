@@ -14,7 +14,7 @@ from dra_operator.api.events import Recorder, Regarding, warning
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS, counted
-from dra_operator.watch.cache import Cache, Novelty, version
+from dra_operator.watch.cache import Cache, Novelty, raw_key, version
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.claims import ResourceClaim
@@ -247,8 +247,7 @@ class Intake:
         return novelty
 
     def _remove(self, kind: Kind, raw: Raw) -> None:
-        metadata = raw["metadata"]
-        self._drop(kind, ObjectKey(metadata.get("namespace") or "", metadata["name"]), metadata["uid"])
+        self._drop(kind, raw_key(raw), raw["metadata"]["uid"])
 
     def _drop(self, kind: Kind, key: ObjectKey, uid: str) -> None:
         gone = self._cache.drop(kind, key, uid)

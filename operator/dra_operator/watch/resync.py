@@ -12,14 +12,14 @@ from collections.abc import AsyncIterator, Awaitable
 from typing import NamedTuple
 
 from dra_deprecated.old_members import OldAttribute
-from dra_kube.api import Api, Json
+from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.metrics import REPAIRS
-from dra_operator.watch.cache import Cache, version
+from dra_operator.watch.cache import Cache, raw_key, version
 from dra_operator.watch.freshness import NAMES_ONLY, PAGE, list_metadata
 from dra_operator.watch.intake import Intake
 from dra_operator.watch.session import version_of
@@ -167,8 +167,8 @@ class Audit:
 
     async def _names(self, resource: Resource) -> AsyncIterator[tuple[ObjectKey, Identity]]:
         async for item in list_metadata(self._api, resource, labels=self._watches[resource.kind].selector):
-            if not self._intake.is_left_out(resource.kind, _key(item), item["metadata"]["uid"]):
-                yield _key(item), Identity(item["metadata"]["uid"], version_of(item))
+            if not self._intake.is_left_out(resource.kind, raw_key(item), item["metadata"]["uid"]):
+                yield raw_key(item), Identity(item["metadata"]["uid"], version_of(item))
 
     async def _repair(self, resource: Resource, key: ObjectKey) -> None:
         self._intake.correct(resource.kind, key, await get_or_none(self._api, resource.object_path(key)))
@@ -176,7 +176,3 @@ class Audit:
 
 def _identity(value: KubernetesObject) -> Identity:
     return Identity(value.metadata.uid, version(value))
-
-
-def _key(item: Json) -> ObjectKey:
-    return ObjectKey(item["metadata"].get("namespace") or "", item["metadata"]["name"])

@@ -12,16 +12,23 @@ from typing import get_args
 import orjson
 
 from dra_kube.api import Api
-from dra_kube.errors import MissingError
 from dra_kube.resources import Kind, Resource
+from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
-from dra_operator.watch.cache import Cache, Novelty, version
+from dra_operator.watch.cache import Cache, Novelty, raw_key, version
 from dra_operator.watch.intake import BadInput, CacheListener, Intake, Raw
 from dra_operator.watch.inverted_index import InvertedIndex
-from dra_operator.watch.left_out import LeftOut, Omission
 from dra_operator.watch.session import version_of
-from dra_operator.watch.shard_needs import SHARD_PLACE, ShardNeeds, node_place, pool_place, speaker_place
+from dra_operator.watch.shard_needs import (
+    SHARD_PLACE,
+    LeftOut,
+    Omission,
+    ShardNeeds,
+    node_place,
+    pool_place,
+    speaker_place,
+)
 from dra_operator.watch.watches import Watches
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, speakers_of
@@ -135,11 +142,11 @@ class ShardIntake(Intake):
             under_way[uid] = version_of(raw)
             return False
         if event["type"] == "DELETED":
-            self._left_out.forget(kind, _key(raw), uid)
+            self._left_out.forget(kind, raw_key(raw), uid)
         return True
 
     def _leaves_out(self, kind: Kind, raw: Raw) -> bool:
-        key, uid = _key(raw), raw["metadata"]["uid"]
+        key, uid = raw_key(raw), raw["metadata"]["uid"]
         known = self._cache.get(kind, key) or self._withheld.get((kind, key))
         stays = known is not None and known.metadata.uid == uid and kind is not HoldSet
         if stays or (places := self._needs.places_elsewhere(kind, raw)) is None:
@@ -154,7 +161,7 @@ class ShardIntake(Intake):
         if kind in self._needs.rules:
             if self._leaves_out(kind, raw):
                 return Novelty.NOTHING
-            self._left_out.forget(kind, _key(raw), raw["metadata"]["uid"])
+            self._left_out.forget(kind, raw_key(raw), raw["metadata"]["uid"])
         return super()._take(kind, event, raw)
 
     def _keep(self, value: KubernetesObject, event: str | None) -> Novelty:
@@ -262,9 +269,7 @@ class ShardIntake(Intake):
 
     async def _read(self, kind: Kind, key: ObjectKey) -> None:
         while (asked := self._left_out.get(kind, key)) is not None:
-            try:
-                raw = await self._api.request("GET", BY_KIND[kind].object_path(key))
-            except MissingError:
+            if (raw := await get_or_none(self._api, BY_KIND[kind].object_path(key))) is None:
                 self._left_out.forget(kind, key, asked.uid)
                 return
             # Otherwise the watch has reported something that may be newer than the answer.
@@ -279,7 +284,3 @@ class ShardIntake(Intake):
             super()._keep(value, None)
         if nodes := sum(kind is Node for kind, _ in withheld):
             _log.info("nodes have joined the shard", nodes=nodes)
-
-
-def _key(raw: Raw) -> ObjectKey:
-    return ObjectKey(raw["metadata"].get("namespace") or "", raw["metadata"]["name"])

@@ -20,21 +20,13 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.daemonsets import DaemonSet
-from dra_scheduling.model.pods import (
-    INITIALIZED_LABEL,
-    REGISTERED_LABEL,
-    Node,
-    NodeCondition,
-    NodeSpec,
-    NodeStatus,
-    Pod,
-)
+from dra_scheduling.model.pods import INITIALIZED_LABEL, REGISTERED_LABEL, Node, NodeCondition, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
-from dra_scheduling.provisioning.hosts.labels import with_aliases
+from dra_scheduling.provisioning.launched_node import launched_node
 
 PROVIDER = "simulated://"
 PHASES = (LAUNCHED, REGISTERED, INITIALIZED, READY)
@@ -159,30 +151,11 @@ def _provider_id(claim: NodeClaim) -> str:
 
 
 def _node(claim: NodeClaim, expanded: Expanded | None) -> Node:
-    labels = claim.metadata.labels
-    node = Node(
-        metadata=replace(
-            claim.metadata,
-            uid="",
-            labels={
-                **with_aliases(labels),
-                HOSTNAME: claim.name,
-                REGISTERED_LABEL: "true",
-                INITIALIZED_LABEL: "true",
-            },
-            annotations={},
-            owner_references=(),
-            finalizers=(),
-        ),
-        spec=NodeSpec(taints=claim.spec.taints, provider_id=_provider_id(claim)),
-        status=NodeStatus(
-            allocatable=claim.status.allocatable,
-            capacity=claim.status.capacity,
-            declared_features=() if expanded is None else expanded.declared_features,
-            conditions=(NodeCondition(type="Ready", status="True"),),
-        ),
-    )
-    return with_uid(node)
+    labels, declared = {**claim.metadata.labels, HOSTNAME: claim.name}, expanded.declared_features if expanded else ()
+    node = launched_node(claim, labels, _provider_id(claim), declared, is_initialized=True)
+    labels = node.metadata.labels
+    meta = replace(claim.metadata, uid="", labels=labels, annotations={}, owner_references=(), finalizers=())
+    return with_uid(Node(meta, node.spec, replace(node.status, conditions=(NodeCondition("Ready", "True"),))))
 
 
 def _opened(claim: NodeClaim, node: Node) -> Node:

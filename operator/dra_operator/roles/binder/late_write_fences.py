@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from http import HTTPStatus
 
-from dra_binder.steps import MAX_CONFLICTS
+from dra_binder.rollback import MAX_CONFLICTS
 from dra_kube.api import JSON, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError, ThrottledError, UnclearError
 from dra_operator.api.binder_ports import KubePods

@@ -14,7 +14,7 @@ from dra_scheduling.wire import KubernetesObject, key_of
 
 
 class Rivals:
-    """Knows which DeviceClasses unbound pods of other schedulers want devices of."""
+    """An index of the DeviceClasses that unbound pods of other schedulers want devices of."""
 
     def __init__(self, cache: Cache, scheduler_names: frozenset[str]) -> None:
         self._cache = cache
@@ -25,30 +25,19 @@ class Rivals:
         self._claims_by_class: InvertedIndex[str] = InvertedIndex()
         self._templates_by_class: InvertedIndex[str] = InvertedIndex()
 
-    def changed(self, value: KubernetesObject) -> None:
-        """Take note of an object that is in the cache."""
-        match value:
-            case Pod():
-                self._pod_changed(value)
-            case ResourceClaim():
-                is_open = value.status.allocation is None
-                self._claims_by_class.set(value.key, classes_of(value.spec.devices.requests) if is_open else ())
-            case ResourceClaimTemplate():
-                self._templates_by_class.set(key_of(value), classes_of(value.spec.spec.devices.requests))
-            case _:
-                pass
+    def changed(self, value: KubernetesObject, *, is_gone: bool = False) -> None:
+        """Take note of an object that is in the cache, or has left it."""
+        if isinstance(value, Pod):
+            self._pod_changed(value, is_gone=is_gone)
+        elif isinstance(value, ResourceClaim):
+            is_open = not is_gone and value.status.allocation is None
+            self._claims_by_class.set(value.key, classes_of(value.spec.devices.requests) if is_open else ())
+        elif isinstance(value, ResourceClaimTemplate):
+            self._templates_by_class.set(key_of(value), () if is_gone else classes_of(value.spec.spec.devices.requests))
 
     def removed(self, value: KubernetesObject) -> None:
         """Take note of an object that has left the cache."""
-        match value:
-            case Pod():
-                self._forget(value.key)
-            case ResourceClaim():
-                self._claims_by_class.set(value.key, ())
-            case ResourceClaimTemplate():
-                self._templates_by_class.set(key_of(value), ())
-            case _:
-                pass
+        self.changed(value, is_gone=True)
 
     def want(self, class_name: str) -> bool:
         """Whether a pod of another scheduler waits for devices of the class."""
@@ -63,19 +52,15 @@ class Rivals:
             map(self._pods_by_claim.has, self._claims_by_class.keys_with(class_name))
         )
 
-    def _pod_changed(self, pod: Pod) -> None:
+    def _pod_changed(self, pod: Pod, *, is_gone: bool) -> None:
         is_ours = pod.spec.scheduler_name in self._scheduler_names
-        if is_ours or pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
-            self._forget(pod.key)
+        if is_gone or is_ours or pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
+            for index in (self._pods_by_claim, self._pods_by_template, self._pods_by_resource):
+                index.set(pod.key, ())
             return
         self._pods_by_claim.set(pod.key, claim_keys(pod).values())
         self._pods_by_template.set(pod.key, _templates(pod))
         self._pods_by_resource.set(pod.key, _extended_names(pod))
-
-    def _forget(self, key: ObjectKey) -> None:
-        self._pods_by_claim.set(key, ())
-        self._pods_by_template.set(key, ())
-        self._pods_by_resource.set(key, ())
 
 
 def _templates(pod: Pod) -> Iterator[ObjectKey]:

@@ -54,10 +54,9 @@ class NodeIndex(OldNodeIndex):
 
     def pods(self, node: str) -> tuple[Pod, ...]:
         """Return the pods that are bound to a node."""
-        found = (self._cache.get(Pod, key) for key in self._pods.keys_with(node))
-        return tuple(pod for pod in found if pod is not None)
+        return self._cache.get_all(Pod, self._pods.keys_with(node))
 
     def slices(self, node: str, driver: str = "") -> tuple[ResourceSlice, ...]:
         """Return what a driver has published on a node, or (empty) every driver."""
-        found = (self._cache.get(ResourceSlice, key) for key in self._slices.keys_with(node))
-        return tuple(one for one in found if one is not None and driver in {"", one.spec.driver})
+        found = self._cache.get_all(ResourceSlice, self._slices.keys_with(node))
+        return tuple(one for one in found if driver in {"", one.spec.driver})

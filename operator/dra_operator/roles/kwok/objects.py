@@ -5,16 +5,14 @@ from collections.abc import Mapping
 
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json
-from dra_operator.providers.writer import amount_texts
 from dra_operator.rate_limiting import micro_timestamp, timestamp
 from dra_scheduling.basics.features import DEFAULT_FEATURES, NODE_ALLOCATABLE, Features
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, OPERATING_SYSTEM, USUAL_LABELS
-from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
-from dra_scheduling.provisioning.hosts.labels import with_aliases
-from dra_scheduling.wire import write_value
+from dra_scheduling.provisioning.launched_node import launched_node
+from dra_scheduling.wire import write
 
 PROVIDER = "kwok://"
 CLAIM_UID = "kwok.dra-scheduler.dev/nodeclaim-uid"
@@ -49,39 +47,26 @@ def node_of(
 
     An API server takes slices with node-allocatable resources of nodes only that declare to have the feature.
     """
-    labels = with_aliases({**USUAL_LABELS, **claim.metadata.labels, HOSTNAME_LABEL: _short(claim.name)})
-    taints = dict.fromkeys((*claim.spec.taints, *claim.spec.startup_taints, UNREGISTERED_TAINT))
-    return {
-        "apiVersion": "v1",
-        "kind": "Node",
-        "metadata": {"name": claim.name, "labels": labels, "annotations": {CLAIM_UID: claim.metadata.uid}},
-        "spec": {"providerID": provider_id(claim), "taints": [write_value(one) for one in taints]},
-        "status": {
-            "capacity": amount_texts(claim.status.capacity),
-            "allocatable": amount_texts(claim.status.allocatable),
-            "addresses": [
-                {"type": "InternalIP", "address": address("10", claim.name)},
-                {"type": "Hostname", "address": claim.name},
-            ],
-            "conditions": [*node_status(is_ready=is_ready)["conditions"], *map(_fine, HEALTHY)],
-            "nodeInfo": _system(labels, claim),
-            "declaredFeatures": sorted({*declared, *filter(features.has, DECLARED)}),
-        },
-    }
+    labels = {**USUAL_LABELS, **claim.metadata.labels, HOSTNAME_LABEL: _short(claim.name)}
+    healthy = (_heartbeat(kind, "False", reason) for kind, reason in HEALTHY.items())
+    node: Json = write(launched_node(claim, labels, provider_id(claim), declared, is_initialized=False))
+    node["metadata"]["annotations"] = {CLAIM_UID: claim.metadata.uid}
+    node.setdefault("status", {}).update(
+        addresses=[
+            {"type": "InternalIP", "address": address("10", claim.name)},
+            {"type": "Hostname", "address": claim.name},
+        ],
+        conditions=[*node_status(is_ready=is_ready)["conditions"], *healthy],
+        nodeInfo=_system(labels, claim),
+        declaredFeatures=sorted({*declared, *filter(features.has, DECLARED)}),
+    )
+    return node
 
 
 def node_status(*, is_ready: bool) -> Json:
     """Return the part of a node's status that says whether it is ready."""
-    now = timestamp()
-    ready = {
-        "type": "Ready",
-        "status": "True" if is_ready else "False",
-        "reason": "KubeletReady" if is_ready else "KubeletNotReady",
-        "message": "the node is made up",
-        "lastHeartbeatTime": now,
-        "lastTransitionTime": now,
-    }
-    return {"conditions": [ready]}
+    status, reason = ("True", "KubeletReady") if is_ready else ("False", "KubeletNotReady")
+    return {"conditions": [_heartbeat("Ready", status, reason) | {"message": "the node is made up"}]}
 
 
 def lease_of(name: str, uid: str) -> Json:
@@ -150,15 +135,9 @@ def _short(name: str) -> str:
     return f"{name[: LONGEST_LABEL - 9].rstrip('-.')}-{digest}"
 
 
-def _fine(kind: str) -> Json:
+def _heartbeat(kind: str, status: str, reason: str) -> Json:
     now = timestamp()
-    return {
-        "type": kind,
-        "status": "False",
-        "reason": HEALTHY[kind],
-        "lastHeartbeatTime": now,
-        "lastTransitionTime": now,
-    }
+    return _holds(kind, status, now, reason) | {"lastHeartbeatTime": now}
 
 
 def _system(labels: Mapping[str, str], claim: NodeClaim) -> Json:

@@ -81,13 +81,12 @@ class ClaimIndex:
         """
         if not claim.status.provider_id:
             return ()
-        found = (self._cache.get(Node, key) for key in self._nodes.keys_with(claim.status.provider_id))
-        return tuple(node for node in found if node is not None and self._owner_of(node) in {"", claim.metadata.uid})
+        found = self._cache.get_all(Node, self._nodes.keys_with(claim.status.provider_id))
+        return tuple(node for node in found if self._owner_of(node) in {"", claim.metadata.uid})
 
     def pods_on(self, nodes: Iterable[Node]) -> tuple[Pod, ...]:
         """Return the pods that are bound to the nodes."""
-        found = (self._cache.get(Pod, key) for node in nodes for key in self._pods.keys_with(node.name))
-        return tuple(pod for pod in found if pod is not None)
+        return self._cache.get_all(Pod, (key for node in nodes for key in self._pods.keys_with(node.name)))
 
     def type_of(self, claim: NodeClaim) -> tuple[InstanceType | None, Expanded | None]:
         """Return the type that was launched, as it is written and as it is understood; None for what is not known."""
@@ -99,8 +98,8 @@ class ClaimIndex:
 
     def type_named(self, name: str, node_class: str) -> InstanceType | None:
         """Return the type of a node class whose nodes are called so."""
-        found = (self._cache.get(InstanceType, key) for key in self._types.keys_with(name))
-        return next((one for one in found if one is not None and one.belongs_to(node_class)), None)
+        found = self._cache.get_all(InstanceType, self._types.keys_with(name))
+        return next((one for one in found if one.belongs_to(node_class)), None)
 
     def pool_of(self, claim: NodeClaim) -> NodePool | None:
         """Return the pool of a NodeClaim, None where there is none."""
@@ -112,18 +111,16 @@ class ClaimIndex:
 
     def claims_on(self, node: str) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims of a node."""
-        found = (self._cache.get(NodeClaim, _key(name)) for name in self._on_nodes((node,)))
-        return tuple(claim for claim in found if claim is not None)
+        return self._cache.get_all(NodeClaim, map(_key, self._on_nodes((node,))))
 
     def namesakes(self, value: InstanceType) -> tuple[InstanceType, ...]:
         """Return the other types whose nodes have the same label."""
-        found = (self._cache.get(InstanceType, key) for key in self._types.keys_with(value.instance_type))
-        return tuple(one for one in found if one is not None and one.name != value.name)
+        found = self._cache.get_all(InstanceType, self._types.keys_with(value.instance_type))
+        return tuple(one for one in found if one.name != value.name)
 
     def claims_of(self, pool: NodePool) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims of a pool."""
-        found = (self._cache.get(NodeClaim, key) for key in self._claims_by_pool.keys_with(pool.name))
-        return tuple(claim for claim in found if claim is not None)
+        return self._cache.get_all(NodeClaim, self._claims_by_pool.keys_with(pool.name))
 
     def _claim_changed(self, claim: NodeClaim) -> tuple[str, ...]:
         key, labels, provider = _key(claim.name), claim.metadata.labels, claim.status.provider_id
@@ -164,13 +161,12 @@ class ClaimIndex:
         found = [name for node in nodes for one in self._nodes.terms(_key(node)) for name in self._of_provider(one)]
         if not deleting_only:
             return found
-        claims = [(name, self._cache.get(NodeClaim, _key(name))) for name in found]
-        return [name for name, claim in claims if claim is not None and claim.metadata.is_deleting]
+        return [claim.name for claim in self._cache.get_all(NodeClaim, map(_key, found)) if claim.metadata.is_deleting]
 
     def _owner_of(self, node: Node) -> str:
         """Return the uid of the NodeClaim that the node belongs to, empty while there is none."""
-        found = (self._cache.get(NodeClaim, _key(name)) for name in self._of_provider(node.spec.provider_id))
-        uids = {claim.metadata.uid for claim in found if claim is not None}
+        claims = self._cache.get_all(NodeClaim, self._claims_by_provider.keys_with(node.spec.provider_id))
+        uids = {claim.metadata.uid for claim in claims}
         return next((owner.uid for owner in node.metadata.owner_references if owner.uid in uids), "")
 
     def _of_provider(self, provider: str) -> list[str]:

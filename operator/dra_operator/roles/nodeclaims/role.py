@@ -16,8 +16,7 @@ from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
 from dra_operator.roles.nodeclaims.karpenter_claims import ForeignClaims
 from dra_operator.roles.nodeclaims.pod_events import PodEvents
 from dra_operator.roles.nodeclaims.reconciler import Stepper, is_cache_current, is_irreversible
-from dra_operator.roles.nodeclaims.unusable import Unusable
-from dra_operator.roles.nodeclaims.writer import StepWriter
+from dra_operator.roles.nodeclaims.writer import StepWriter, Unusable
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
@@ -171,11 +170,7 @@ class NodeClaimsRole:
         self._gone.clear()
         if not self._leadership.is_leading:
             return
-        for kind, subject in (
-            (NodeClaim, Subject.CLAIM),
-            (NodePool, Subject.POOL),
-            (InstanceType, Subject.TYPE),
-        ):
+        for kind, subject in SUBJECTS.items():
             for value in self._cache.values(kind):
                 self._queue.add(Task(subject, value.metadata.name))
         for task in self._unusable:

@@ -4,7 +4,7 @@ What a patch replaces as a whole (taints, owners, conditions, finalizers) is wri
 was derived from. Where a step has been taken already nothing is written.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -12,12 +12,13 @@ import msgspec
 
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError, ThrottledError, UnclearError
+from dra_kube.resources import Kind
 from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api.object_requests import as_seen, delete_if_there, get_or_none, patch_as_seen, path_of
 from dra_operator.api_resources import BY_KIND, NODES
 from dra_operator.rate_limiting import Clock
-from dra_operator.roles.nodeclaims.unusable import Unusable
+from dra_scheduling.instancetypes.status import VALID as TYPE_IS_VALID
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -26,7 +27,8 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType
-from dra_scheduling.nodeclaims.conditions_and_steps import TERMINATION
+from dra_scheduling.nodeclaims.conditions_and_steps import READY, TERMINATION
+from dra_scheduling.nodeclaims.nodepool_status import VALID
 from dra_scheduling.wire import write_value
 
 EVICTIONS = RetryPolicy(backoff=Backoff(1.0, 10.0), longest_asked=10.0)
@@ -44,6 +46,46 @@ class Blocked(msgspec.Struct, frozen=True):
     why: str
     times: int
     until: float
+
+
+class Unusable(msgspec.Struct, frozen=True, kw_only=True):
+    """An object that the server accepted and that cannot be decoded (a price of `1e400`), and what is wrong with it."""
+
+    kind: Kind
+    raw: Mapping[str, Any]
+    problem: str
+
+    @property
+    def uid(self) -> str:
+        """Which object it is."""
+        return str(self.raw["metadata"].get("uid") or "")
+
+    @property
+    def group(self) -> str:
+        """The group of its node class, empty if it has none."""
+        spec = self.raw.get("spec") or {}
+        template = (spec.get("template") or {}).get("spec") or {} if self.kind is NodePool else spec
+        return str((template.get("nodeClassRef") or {}).get("group") or "")
+
+    def patch(self, now: str) -> Json | None:
+        """Return what is to be written into the status, None where it is there. `now` is RFC 3339 text."""
+        metadata = self.raw["metadata"]
+        before = list((self.raw.get("status") or {}).get("conditions") or ())
+        after = before
+        for one in self._conditions():
+            after = _with(after, {**one, "observedGeneration": metadata.get("generation") or 0}, now)
+        if after == before:
+            return None
+        guard = {"uid": metadata.get("uid"), "resourceVersion": metadata.get("resourceVersion")}
+        return {"metadata": guard, "status": {"conditions": after}}
+
+    def _conditions(self) -> Iterator[Json]:
+        if self.kind is InstanceType:
+            yield {"type": TYPE_IS_VALID, "status": "False", "reason": "Invalid", "message": self.problem}
+            return
+        yield {"type": VALID, "status": "False", "reason": "ValidationFailed", "message": self.problem}
+        if self.kind is NodePool:
+            yield {"type": READY, "status": "False", "reason": "NotReady", "message": f"{VALID}: see there"}
 
 
 class StepWriter:
@@ -206,3 +248,13 @@ def _conditions(conditions: tuple[Condition, ...]) -> list[Json]:
         }
         for one in conditions
     ]
+
+
+def _with(conditions: list[Json], new: Json, now: str) -> list[Json]:
+    """Return the conditions with the new one in the place of its type; its time stays while its status does."""
+    known = next((one for one in conditions if one.get("type") == new["type"]), None)
+    is_same = known is not None and known.get("status") == new["status"]
+    new = {**new, "lastTransitionTime": known["lastTransitionTime"] if known is not None and is_same else now}
+    if known is None:
+        return [*conditions, new]
+    return [new if one is known else one for one in conditions]

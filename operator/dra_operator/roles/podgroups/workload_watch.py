@@ -8,6 +8,7 @@ from urllib.parse import quote
 from dra_kube.api import JSON, Json
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.logs import log
+from dra_operator.watch.cache import raw_key
 from dra_operator.watch.following import LISTED, METADATA, RECONNECT_SECONDS, follow_collection
 from dra_operator.watch.following import WatchingApi as WatchingApi  # noqa: PLC0414  exported
 from dra_operator.watch.watches import BLIND_CHECKS
@@ -100,7 +101,7 @@ class WorkloadWatch:
                     listed.add(self._key(raw))
 
     def _key(self, raw: Json) -> WorkloadKey:
-        return WorkloadKey(self._kind, ObjectKey(raw["metadata"].get("namespace", ""), raw["metadata"]["name"]))
+        return WorkloadKey(self._kind, raw_key(raw))
 
     def _take(self, raw: Json, api_version: str) -> None:
         whole = {**raw, "apiVersion": api_version, "kind": self._kind.kind}

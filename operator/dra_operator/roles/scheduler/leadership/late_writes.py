@@ -3,7 +3,8 @@
 from collections.abc import Callable
 from contextlib import suppress
 
-from dra_binder.steps import MAX_CONFLICTS, read_pod
+from dra_binder.rollback import MAX_CONFLICTS
+from dra_binder.steps import read_pod
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError
 from dra_operator.api.binder_ports import KubePods

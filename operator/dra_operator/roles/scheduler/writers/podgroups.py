@@ -2,21 +2,22 @@
 
 import asyncio
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import partial
 
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute, old_arguments
-from dra_kube.api import MERGE_PATCH, Api
+from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.resources import Resource
-from dra_operator.api.events import EventMessage, EventType, Regarding, ReportEvent, evicted
+from dra_operator.api.events import EventType, Regarding, ReportEvent, evicted, normal, warning
 from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api.object_requests import patch_status
 from dra_operator.concurrency import run_all
 from dra_operator.host import wall_time
+from dra_operator.rate_limiting import timestamp
 from dra_operator.roles.scheduler.writers.queues import WRITE_PAUSE
-from dra_operator.roles.scheduler.writers.unread_groups import UnreadGroups
 from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.desired_state import DesiredState
@@ -33,6 +34,7 @@ from dra_scheduling.cycle.status.group_status import (
 )
 from dra_scheduling.cycle.status.queue_positions import RESERVED, UNRESERVED
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
+from dra_scheduling.jobs.members.membership import NOT_CREATED
 from dra_scheduling.jobs.members.reached_minimums import REACHED
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.crds.podgroups import PodGroup
@@ -45,11 +47,22 @@ from dra_scheduling.model.eviction_events import (
     EvictionCause,
 )
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesGroup, KubernetesPodGroup
+from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.kubernetes_groups import (
+    SCHEDULED_CONDITIONS,
+    CompositePodGroup,
+    KubernetesGroup,
+    KubernetesPodGroup,
+)
 from dra_scheduling.model.metadata.claim_releases import RELEASE_REQUESTED, releases_text
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import key_of, write, write_value
 
+KIND = KIND_OF[KubernetesPodGroup]
+CONDITION = SCHEDULED_CONDITIONS[KIND.versions[0]]
+"""A release that reads the version overwrites this condition."""
+MESSAGE = f"dra-scheduler reads PodGroups in {', '.join(KIND.versions)}; enable one of these, or upgrade it"
 PASSING_SECONDS = 5.0
 """A state that every gang passes through is written only if it lasts this long."""
 REWRITE_SECONDS = 10.0
@@ -177,8 +190,8 @@ class GroupWriter(Writer):
             is_other_fault = fault is not None and one.type == DEVICE_FAULT and one.message != fault.message
             if (one.reason == before.get(one.type, SCHEDULED) and not is_other_fault) or one.reason in UNANNOUNCED:
                 continue
-            severity = EventType.NORMAL if one.reason in {SCHEDULED, "Nominated", RESERVED} else EventType.WARNING
-            self._event(group, severity, one.reason, one.message)
+            event = normal if one.reason in {SCHEDULED, "Nominated", RESERVED} else warning
+            self._report_event(event(self._regarding(group), one.reason, one.message))
 
     async def _evict(self, _: ObjectKey, victim: tuple[Pod, EvictionRequest]) -> None:
         pod, gang = victim
@@ -194,13 +207,51 @@ class GroupWriter(Writer):
             record_eviction(pod, gang.cause, message, gang.preemptor)
         self._report_event(evicted(pod, EventType.WARNING, reason, message))
         if pod is gang.pods[0] and (group := self._group(gang.job)) is not None:
-            self._event(group, EventType.WARNING, reason, message)
+            self._report_event(warning(self._regarding(group), reason, message))
 
-    def _event(self, value: Group, severity: EventType, reason: str, message: str) -> None:
-        regarding = Regarding.of(value)
-        if isinstance(value, KubernetesPodGroup):
-            regarding = replace(regarding, api_version=self._served[KubernetesPodGroup].api_version)
-        self._report_event(EventMessage(regarding=regarding, severity=severity, reason=reason, message=message))
+    def _regarding(self, group: Group) -> Regarding:
+        if isinstance(group, KubernetesPodGroup):
+            return replace(Regarding.of(group), api_version=self._served[KubernetesPodGroup].api_version)
+        return Regarding.of(group)
+
+
+class UnreadGroups:
+    """The writer that says on a PodGroup of Kubernetes why its pods wait, if it is served only in unread versions.
+
+    Of the unknown schema it relies on `status.conditions` alone.
+    """
+
+    def __init__(self, api: Api, may_write: Callable[[], bool]) -> None:
+        self._api, self._may_write = api, may_write
+        self._missed: WorkQueue[ObjectKey] = WorkQueue("groups")
+
+    def decided(self, conditions: Iterable[PodCondition]) -> None:
+        """Take note of the groups that pods miss."""
+        for one in conditions:
+            name = one.pod.spec.scheduling_group.pod_group_name
+            if name and isinstance(one, Waiting) and any(why.reason == NOT_CREATED for why in one.reasons):
+                self._missed.add(ObjectKey(one.pod.metadata.namespace, name))
+
+    async def run(self) -> None:
+        """Write until cancelled."""
+        await self._missed.work(self._find)
+
+    async def _find(self, key: ObjectKey) -> None:
+        for served in (await self._api.request("GET", f"/apis/{KIND.group}"))["versions"]:
+            if served["version"] not in KIND.versions:
+                with suppress(MissingError):
+                    await self._mark(key, served["version"])
+
+    async def _mark(self, key: ObjectKey, version: str) -> None:
+        path = f"/apis/{KIND.group}/{version}/namespaces/{key.namespace}/{KIND.plural}/{key.name}"
+        group = await self._api.request("GET", path)
+        written = (one for one in (group.get("status") or {}).get("conditions") or () if one.get("type") == CONDITION)
+        is_settled = any(one.get("status") == "True" or one.get("message") == MESSAGE for one in written)
+        if self._may_write() and not is_settled:
+            condition = write_value(Condition(CONDITION, "False", "SchedulerError", MESSAGE, timestamp()))
+            metadata = {"resourceVersion": group["metadata"]["resourceVersion"]}
+            patch = {"metadata": metadata, "status": {"conditions": [condition]}}
+            await self._api.request("PATCH", f"{path}/status", patch, content_type=STRATEGIC_PATCH)
 
 
 def _patience(before: GroupReport | None, report: GroupReport) -> float:

@@ -6,8 +6,7 @@ from dataclasses import replace
 from dra_apiserver.client import MemoryApi
 from dra_apiserver.served_kinds import custom_kind
 from dra_cases.gpu_clusters import objects_of
-from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
-from dra_operator.roles.scheduler.writers.unread_groups import CONDITION, MESSAGE
+from dra_operator.roles.scheduler.writers.podgroups import CONDITION, MESSAGE, GroupWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler
