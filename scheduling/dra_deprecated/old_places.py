@@ -6,7 +6,7 @@ import warnings
 from ast import literal_eval
 from functools import cache, partial
 from importlib import import_module
-from importlib.machinery import ModuleSpec
+from importlib.machinery import ModuleSpec, PathFinder
 from types import ModuleType
 
 
@@ -42,8 +42,13 @@ def dropped() -> dict[str, dict[str, object]]:
     return table
 
 
+def _is_submodule(module: str, name: str) -> bool:
+    """Whether `from module import name` is about to load a file, for which Python first asks the package."""
+    return PathFinder.find_spec(f"{module}.{name}", getattr(sys.modules.get(module), "__path__", ())) is not None
+
+
 def _moved_value(module: str, name: str) -> object:
-    place = None if name.startswith("_") else moved().get(module, {}).get(name)
+    place = None if name.startswith("_") or _is_submodule(module, name) else moved().get(module, {}).get(name)
     if place is None and name.isupper() and name in dropped().get(module, ()):
         warnings.warn(f"{module}.{name} is deprecated: nothing reads it", DeprecationWarning, stacklevel=2)
         return dropped()[module][name]

@@ -17,7 +17,7 @@ from dra_scheduling.allocation.refusals import (
 from dra_scheduling.basics.reasons import read_line
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
-from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, Awaited, stored_nomination
+from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
@@ -70,7 +70,7 @@ def cause_of(reason: str, message: str, has_devices: Callable[[], bool]) -> tupl
     cause = _BY_REASON.get(reason) or PendingCause(reason, reason)
     is_open = cause in {_NO_NODE, _NO_MATCH, _NEW_NODE}
     if is_open and (awaited := stored_nomination(message)):
-        return _NEW_NODE if awaited in {Awaited.NODE_CLAIM, Awaited.NODES_OF_GANG} else _VICTIMS, message
+        return _NEW_NODE if awaited in {WaitFor.NODE_CLAIM, WaitFor.NODES_OF_GANG} else _VICTIMS, message
     clauses = read_line(message) if is_open or cause in {_GANG, _RESERVED, _DEVICES, _ROOM} else []
     known = [(one, nodes, text) for nodes, text in clauses if (one := _cause_on_nodes(text))]
     found, unmatched = [one for one in known if one[0] is not _NO_MATCH], [one for one in known if one[0] is _NO_MATCH]

@@ -19,7 +19,7 @@ R = TypeVar("R", bound=Refused)
 TIED_TO_PLAN = "WaitingForPlannedPods"
 
 
-class Awaited(Enum):
+class WaitFor(Enum):
     """What a nominated pod waits for. Each value is how its message begins."""
 
     NODE_CLAIM = "waits for NodeClaim"
@@ -28,14 +28,14 @@ class Awaited(Enum):
     OTHER_PODS = "waits for node"
 
 
-def stored_nomination(message: str) -> Awaited | None:
+def stored_nomination(message: str) -> WaitFor | None:
     """Return what a pod waits for, given its stored condition; None if it is not nominated."""
-    return next((one for one in Awaited if message.startswith(f"{one.value} ")), None)
+    return next((one for one in WaitFor if message.startswith(f"{one.value} ")), None)
 
 
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
-    message = f"{Awaited.NODE_CLAIM.value} {claim.name} ({_pool_and_types(claim)})"
+    message = f"{WaitFor.NODE_CLAIM.value} {claim.name} ({_pool_and_types(claim)})"
     if answer := launch_answer(claim):
         message += f", which is not launched yet: {answer}"
     return Nominated(
@@ -50,7 +50,7 @@ def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
 
 def nominated_to_node(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that waits until terminating pods have left a node."""
-    message = f"{Awaited.TERMINATING_PODS.value} {node}"
+    message = f"{WaitFor.TERMINATING_PODS.value} {node}"
     wake = _events_for(pod) | ClusterEvent.NODE
     return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
 
@@ -58,7 +58,7 @@ def nominated_to_node(pod: Pod, node: str) -> Nominated:
 def nominated_behind_others(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that a node takes once other pods have come or gone."""
     message = (
-        f"{Awaited.OTHER_PODS.value} {node}, which takes it once planned pods are bound and terminating pods are gone"
+        f"{WaitFor.OTHER_PODS.value} {node}, which takes it once planned pods are bound and terminating pods are gone"
     )
     wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
     return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
@@ -66,7 +66,7 @@ def nominated_behind_others(pod: Pod, node: str) -> Nominated:
 
 def nominated_with_gang(pod: Pod, node: str, gang: JobKey) -> Nominated:
     """Return the message for a member that has room on a node, while others of its gang wait for theirs."""
-    message = f"{Awaited.NODES_OF_GANG.value} {gang} are ready"
+    message = f"{WaitFor.NODES_OF_GANG.value} {gang} are ready"
     return msgspec.structs.replace(nominated_behind_others(pod, node), message=message, reasons=(_reason(message),))
 
 
