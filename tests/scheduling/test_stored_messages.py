@@ -1,61 +1,46 @@
 """Where only a message is stored, the module that writes it reads the same values back."""
 
+import pytest
+
 from dra_cases.gpu_clusters import cluster_of
-from dra_scheduling.allocation.refusals import NOT_ENOUGH
-from dra_scheduling.allocation.refusals import NO_MATCH
-from dra_scheduling.allocation.refusals import stored_device_reason
-from dra_scheduling.allocation.refusals import without_subject
-from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.basics.reasons import fold
-from dra_scheduling.basics.reasons import one_line
-from dra_scheduling.basics.reasons import read_line
-from dra_scheduling.cycle.allocate import allocate
-from dra_scheduling.cycle.allocate import by_steps
+from dra_scheduling.allocation.refusals import NO_MATCH, NOT_ENOUGH, stored_device_reason, without_subject
+from dra_scheduling.basics.reasons import ClusterEvent, fold, one_line, read_line
+from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.nodes import nomination_messages as messages
-from dra_scheduling.cycle.nodes.nomination_messages import WaitFor
-from dra_scheduling.cycle.nodes.nomination_messages import stored_nomination
-from dra_scheduling.cycle.status.fault_messages import fault_condition
-from dra_scheduling.cycle.status.fault_messages import is_about_same_faults
-from dra_scheduling.cycle.status.queue_positions import position_condition
-from dra_scheduling.cycle.status.queue_positions import read_position
-from dra_scheduling.fit.plugins.node_resources_fit import insufficient
-from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
-from dra_scheduling.fit.plugins.reservation import is_stored_reservation
-from dra_scheduling.fit.plugins.reservation import reserved_refusal
+from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
+from dra_scheduling.cycle.status.fault_messages import fault_condition, is_about_same_faults
+from dra_scheduling.cycle.status.queue_positions import position_condition, read_position
+from dra_scheduling.fit.plugins.node_resources_fit import insufficient, stored_shortage
+from dra_scheduling.fit.plugins.reservation import is_stored_reservation, reserved_refusal
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums
-from dra_scheduling.jobs.members.reached_minimums import reached_minimums
-from dra_scheduling.jobs.staleness import part_of
-from dra_scheduling.jobs.staleness import stale_condition
+from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
+from dra_scheduling.jobs.staleness import part_of, stale_condition
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import bindrequests as binds
-from dra_scheduling.model.crds.holds import Hold
-from dra_scheduling.model.crds.holds import HoldSet
-from dra_scheduling.model.crds.holds import HoldSetSpec
-from dra_scheduling.model.crds.holds import MOVE
-from dra_scheduling.model.crds.holds import RESERVATION
-from dra_scheduling.model.crds.holds import ReservedRoom
-from dra_scheduling.model.crds.holds import gang_move_reason
+from dra_scheduling.model.crds.holds import (
+    MOVE,
+    RESERVATION,
+    Hold,
+    HoldSet,
+    HoldSetSpec,
+    ReservedRoom,
+    gang_move_reason,
+)
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.device_faults import GuardState
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.eviction_events import EvictionEvent
-from dra_scheduling.model.eviction_events import PREEMPTED
-from dra_scheduling.model.eviction_events import preempted_by
-from dra_scheduling.model.eviction_events import preempted_for_spare
-from dra_scheduling.model.eviction_events import read_preemption
+from dra_scheduling.model.eviction_events import (
+    PREEMPTED,
+    EvictionEvent,
+    preempted_by,
+    preempted_for_spare,
+    read_preemption,
+)
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.gang_refusals import GangRefusal
-from dra_scheduling.state.gang_refusals import Obstacle
-from dra_scheduling.state.gang_refusals import ObstacleKind
-from dra_scheduling.state.gang_refusals import TriedDomain
-from dra_scheduling.state.gang_refusals import stored_text_of_equal
-from dra_scheduling.victims.mass_fault_guard import CALMING
-from dra_scheduling.victims.mass_fault_guard import MassFault
-from dra_scheduling.victims.mass_fault_guard import stored_guard
+from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain, stored_text_of_equal
+from dra_scheduling.victims.mass_fault_guard import CALMING, MassFault, stored_guard
 from dra_scheduling.wire import read_as
-import pytest
 
 POD = Pod(ObjectMeta(name="p", namespace="a"))
 GANG = JobKey("default", "g")
