@@ -8,9 +8,9 @@ from typing import TextIO
 import msgspec
 
 from dra_cli.commands.check.findings import Remarks, error
-from dra_cli.emulation.pod_templates import WorkloadPodTemplate
 from dra_cli.emulation.simulated_settings import simulated_settings
-from dra_cli.manifests.api_validation.request_fields import selector_faults
+from dra_cli.manifests.api_validation.claim_fields import selector_faults
+from dra_cli.manifests.pod_templates import WorkloadPodTemplate
 from dra_cli.manifests.unknown_fields import schema_faults
 from dra_cli.reports.gang_states import GangState, gang_states
 from dra_cli.reports.gang_tables import GangRecord, gang_record, gang_tables

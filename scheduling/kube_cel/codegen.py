@@ -6,22 +6,28 @@ takes no more than 200 nested parentheses.
 """
 
 from collections.abc import Callable
+from enum import Enum, auto
 from typing import Any, Final, TypeVar
+
+from msgspec import Struct
 
 from kube_cel import evaluation
 from kube_cel.cost.runtime_cost import CALL_COSTS
 from kube_cel.device import FIELDS
-from kube_cel.emit_base import EmitterBase, Mode, Variable
-from kube_cel.emit_comparisons import comparison
 from kube_cel.errors import EvaluationError
 from kube_cel.functions.library import FUNCTIONS
 from kube_cel.functions.strings import compiled
+from kube_cel.operators import STRICT
+from kube_cel.quantity import Quantity
+from kube_cel.semver import Version
 from kube_cel.tree import (
     AND,
     CONDITIONAL,
+    EQUALS,
     IN,
     INDEX,
     NOT,
+    NOT_EQUALS,
     OPTIONAL_INDEX,
     OPTIONAL_SELECT,
     OR,
@@ -36,7 +42,7 @@ from kube_cel.tree import (
     SyntaxNode,
 )
 from kube_cel.typecheck import Typed
-from kube_cel.types import BOOL, DEVICE, INT, LIST, MAP, OPTIONAL, STRING, is_any
+from kube_cel.types import BOOL, BYTES, DEVICE, DOUBLE, INT, LIST, MAP, OPTIONAL, QUANTITY, STRING, UINT, Kind, is_any
 from kube_cel.values import TypeName, Value
 
 HOIST_EVERY: Final = 16
@@ -67,13 +73,38 @@ _LOOPS_FAST: Final[dict[Macro, Callable[..., Value]]] = {
 }
 _LOOPS_CAREFUL: Final = _LOOPS_FAST | {Macro.ALL: evaluation.all_careful, Macro.EXISTS: evaluation.any_careful}
 _ATTRIBUTE_FUNCTIONS: Final = frozenset({INDEX, OPTIONAL_INDEX, OPTIONAL_SELECT, CONDITIONAL})
+_FUNCTION_NAMES = {
+    name: f"f{at}_{''.join(letter for letter in name if letter.isalnum())}" for at, name in enumerate(FUNCTIONS)
+}
+_WRITTEN_OUT = frozenset({bool, int, float, str, bytes, type(None)})
+_PYTHON_OPERATORS = {"_<_": "<", "_<=_": "<=", "_>_": ">", "_>=_": ">=", EQUALS: "==", NOT_EQUALS: "!="}
+_METHODS = {"isGreaterThan": ">", "isLessThan": "<"}
+_NUMBERS = frozenset({INT, UINT, DOUBLE})
+
+
+class Mode(Enum):
+    """The variant of the generated code."""
+
+    FAST = auto()
+    """Lets the first error out."""
+    CAREFUL = auto()
+    """Lets a deciding operand win over errors."""
+    COUNTED = auto()
+    """Careful, and counts what it costs."""
+
+
+class Variable(Struct, frozen=True):
+    """A variable of the expression: its name in the code, and whether that is a function to call."""
+
+    name: str
+    is_lazy: bool
 
 
 def generate(
     root: SyntaxNode, typed: Typed, mode: Mode, ending: Ending[Any] = evaluation.verdict
 ) -> tuple[str, dict[str, Value]]:
     """Return the source of functions that end in `run`, and what the names in it stand for."""
-    emitter = _Emitter(typed, mode)
+    emitter = Emitter(typed, mode)
     body = emitter.stretch(root)
     if ending is not evaluation.verdict or typed.kinds[root] != BOOL:
         body = f"{emitter.helper(ending)}({body})"
@@ -90,10 +121,76 @@ def assemble(root: SyntaxNode, typed: Typed, mode: Mode, ending: Ending[T]) -> C
     return run
 
 
-class _Emitter(EmitterBase):
-    __slots__ = ()
+class Emitter:
+    """The writer of the code of one expression, with its names, constants, scopes and costs."""
+
+    __slots__ = ("constants", "cost", "counter", "functions", "mode", "scope", "typed")
+
+    def __init__(self, typed: Typed, mode: Mode) -> None:
+        self.typed = typed
+        self.mode = mode
+        self.constants: dict[str, Value] = {}
+        self.functions: list[str] = []
+        self.scope: list[tuple[str, Variable]] = []
+        self.counter = 0
+        self.cost = 0
+
+    def kind(self, node: SyntaxNode) -> Kind:
+        """Return the static type of a node."""
+        return self.typed.kinds[node]
+
+    def new_name(self, letter: str) -> str:
+        """Return a name that the code does not use yet."""
+        self.counter += 1
+        return f"{letter}{self.counter}"
+
+    def constant(self, value: Value) -> str:
+        """Return code for a value that is known now."""
+        if value.__class__ in _WRITTEN_OUT:
+            return f"({value!a})" if value.__class__ in (int, float) else ascii(value)
+        return self.named(self.new_name("k"), value)
+
+    def function(self, name: str) -> str:
+        """Return the name in the code of a function that expressions can call."""
+        return self.named(_FUNCTION_NAMES[name], FUNCTIONS[name])
+
+    def helper(self, function: Callable[..., Value]) -> str:
+        """Return the name in the code of a function that only generated code calls."""
+        return self.named(function.__name__, function)
+
+    def named(self, name: str, value: Value) -> str:
+        """Return a name after making the code know it."""
+        self.constants[name] = value
+        return name
+
+    def variable(self, name: str) -> Variable | None:
+        """Return the innermost variable of that name."""
+        return next((variable for known, variable in reversed(self.scope) if known == name), None)
+
+    def spend(self, cost: int) -> None:
+        """Note what the stretch of code that is being written costs."""
+        self.cost += cost
+
+    def stretch(self, node: SyntaxNode, extra: int = 0) -> str:
+        """Return code for a node that runs only sometimes or many times, and so pays for itself."""
+        outer, self.cost = self.cost, extra
+        text = self.emit(node)
+        own, self.cost = self.cost, outer
+        return f"(B.spend({own}) or {text})" if self.mode is Mode.COUNTED and own else text
+
+    def parameters(self) -> str:
+        """Return what a function moved out of line must be handed."""
+        names = ["D"] + (["B"] if self.mode is Mode.COUNTED else [])
+        return ", ".join(dict.fromkeys(names + [variable.name for _, variable in self.scope]))
+
+    def moved_out(self, text: str) -> str:
+        """Return a call of a new function that computes the text, so that parentheses do not pile up."""
+        name = self.new_name("h")
+        self.functions.append(f"def {name}({self.parameters()}):\n    return {text}\n")
+        return f"{name}({self.parameters()})"
 
     def emit(self, node: SyntaxNode) -> str:
+        """Return an expression in Python that computes the node."""
         text = self._emit(node)
         return self.moved_out(text) if node.depth % HOIST_EVERY == 0 else text
 
@@ -290,3 +387,107 @@ class _Emitter(EmitterBase):
 def _is_attribute(node: SyntaxNode) -> bool:
     """Return whether cel-go sees the node as part of one attribute, so that a step further costs one unit, not two."""
     return isinstance(node, Ident | Select) or (isinstance(node, Call) and node.function in _ATTRIBUTE_FUNCTIONS)
+
+
+def comparison(emitter: Emitter, node: Call) -> str | None:
+    """Return fast code for a comparison, or None if only a call can tell."""
+    if node.function in (EQUALS, NOT_EQUALS):
+        left, right = node.arguments
+        return (
+            _quantities(emitter, node)
+            or _same_types(emitter, node.function, left, right)
+            or _with_literal(emitter, node.function, left, right)
+        )
+    if node.function in _PYTHON_OPERATORS:
+        return _quantities(emitter, node) or _ordered(emitter, node)
+    if node.function in _METHODS and node.target is not None:
+        return _amounts(emitter, _METHODS[node.function], node.target, node.arguments[0])
+    return _membership(emitter, *node.arguments) if node.function == IN else None
+
+
+def _quantities(emitter: Emitter, node: Call) -> str | None:
+    """Return code for `a.compareTo(b) >= 0` on quantities, which compares the amounts themselves."""
+    left, right = node.arguments
+    is_method = isinstance(left, Call) and left.function == "compareTo" and left.target is not None
+    if not is_method or not isinstance(right, Literal) or right.value != 0 or emitter.kind(right) != INT:
+        return None
+    assert isinstance(left, Call) and left.target is not None  # noqa: S101, PT018  as just tested
+    return _amounts(emitter, _PYTHON_OPERATORS[node.function], left.target, left.arguments[0])
+
+
+def _amounts(emitter: Emitter, operator: str, left: SyntaxNode, right: SyntaxNode) -> str | None:
+    if emitter.kind(left) != QUANTITY or emitter.kind(right) != QUANTITY:
+        return None
+    return f"({_amount(emitter, left)} {operator} {_amount(emitter, right)})"
+
+
+def _amount(emitter: Emitter, node: SyntaxNode) -> str:
+    text = emitter.emit(node)
+    known = emitter.constants.get(text)
+    return emitter.constant(known.nano) if isinstance(known, Quantity) else f"{text}.nano"
+
+
+def _same_types(emitter: Emitter, function: str, left: SyntaxNode, right: SyntaxNode) -> str | None:
+    kinds = {emitter.kind(left), emitter.kind(right)}
+    operator = _PYTHON_OPERATORS[function]
+    if kinds == {QUANTITY}:
+        return _amounts(emitter, operator, left, right)
+    if kinds <= _NUMBERS or kinds in ({STRING}, {BOOL}, {BYTES}):
+        return f"({emitter.emit(left)} {operator} {emitter.emit(right)})"
+    return None
+
+
+def _ordered(emitter: Emitter, node: Call) -> str | None:
+    left, right = node.arguments
+    kinds = {emitter.kind(left), emitter.kind(right)}
+    if kinds <= {INT, UINT} or kinds == {STRING}:
+        return f"({emitter.emit(left)} {_PYTHON_OPERATORS[node.function]} {emitter.emit(right)})"
+    return None
+
+
+def _with_literal(emitter: Emitter, function: str, left: SyntaxNode, right: SyntaxNode) -> str | None:
+    """Return code for comparing a dyn value with a string, int or bool written in the expression.
+
+    Python takes True for 1, CEL does not; and a version or quantity on the left of == is an error with anything else.
+    """
+    is_left = isinstance(right, Literal)
+    value, literal = (left, right) if is_left else (right, left)
+    if not is_any(emitter.kind(value)) or not isinstance(literal, Literal):
+        return None
+    if literal.value.__class__ not in (str, int, bool):
+        return None
+    name = emitter.new_name("t")
+    text = f"({name} := {emitter.emit(value)})"
+    written = emitter.constant(literal.value)
+    if literal.value.__class__ is bool:
+        test = f"{text} is {written}"
+    elif literal.value.__class__ is int and literal.value in (0, 1):
+        test = f"{text} == {written} and {name} is not {bool(literal.value)}"
+    else:
+        test = f"{text} == {written}"
+    if function == NOT_EQUALS:
+        return f"(not ({test}))"
+    if not is_left:
+        return f"({test})"
+    is_strict = f"{name}.__class__ in {emitter.named('STRICT', STRICT)}"
+    return f"({test} or {is_strict} and {emitter.helper(evaluation.refuse)}())"
+
+
+def _membership(emitter: Emitter, element: SyntaxNode, container: SyntaxNode) -> str | None:
+    kind = emitter.kind(element)
+    if emitter.kind(container).name == MAP and kind == STRING:
+        return f"({emitter.emit(element)} in {emitter.emit(container)})"
+    if not isinstance(container, ListLiteral) or not container.elements or container.optional:
+        return None
+    if not all(isinstance(item, Literal) and item.value.__class__ is str for item in container.elements):
+        return None
+    listed = f"({', '.join(map(emitter.emit, container.elements))},)"
+    if kind == STRING:
+        return f"({emitter.emit(element)} in {listed})"
+    if not is_any(kind):
+        return None
+    name = emitter.new_name("t")
+    is_version = f"{name}.__class__ is {emitter.named('Version', Version)}"
+    return (
+        f"(({name} := {emitter.emit(element)}) in {listed} or {is_version} and {emitter.helper(evaluation.refuse)}())"
+    )

@@ -1,4 +1,4 @@
-"""What a device has, said to somebody whose expression asked it for something else."""
+"""Hints for an expression that asks a device for a name it lacks: the nearest name, or those that it has."""
 
 from collections.abc import Collection
 from difflib import get_close_matches

@@ -241,7 +241,7 @@ def entries(*written: tuple[Value, Value, bool]) -> dict[Value, Value]:
 
 
 class CostBudget:
-    """What an evaluation may still cost."""
+    """The cost that one evaluation has left."""
 
     __slots__ = ("left",)
 

@@ -6,18 +6,17 @@ from functools import lru_cache
 from itertools import accumulate
 from typing import Generic, TypeVar
 
-from kube_cel.codegen import Ending, assemble
+from kube_cel.codegen import Ending, Mode, assemble
 from kube_cel.cost.estimate import COST_LIMIT, estimate
 from kube_cel.device import AttributeValue, DeviceView
-from kube_cel.emit_base import Mode
 from kube_cel.errors import CelErrorKind, CompileError, EvaluationError
 from kube_cel.evaluation import CostBudget, attribute_value, verdict
+from kube_cel.literal_checks import check_literals
 from kube_cel.parser import parse
 from kube_cel.reads import Read, reads
 from kube_cel.tree import Call, Comprehension, Macro, SourceError, SyntaxNode, walk
 from kube_cel.typecheck import Typed, check
 from kube_cel.types import ANY, BOOL, INT, LIST, STRING, VERSION, Kind
-from kube_cel.validate import check_literals
 
 T = TypeVar("T")
 SCALARS = (BOOL, INT, STRING, VERSION, ANY)

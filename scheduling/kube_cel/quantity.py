@@ -20,7 +20,7 @@ EXPECTED = "a number with an optional suffix n u m k M G T P E, Ki Mi Gi Ti Pi E
 
 
 class Family(Enum):
-    """How a quantity is written back: the family of suffixes it was read with."""
+    """The family of suffixes that a quantity was read with, and is written back with."""
 
     DECIMAL = "decimal"
     BINARY = "binary"

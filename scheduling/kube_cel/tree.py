@@ -103,7 +103,7 @@ class MessageLiteral(SyntaxNode, frozen=True, eq=False):
 
 
 class Macro(Enum):
-    """What a loop was written as."""
+    """The macro that a loop was written as."""
 
     ALL = auto()
     EXISTS = auto()

@@ -61,7 +61,7 @@ _COMPARED_BY_METHOD = {QUANTITY: "quantities", VERSION: "versions"}
 
 
 class Typed(Struct, frozen=True, eq=False):
-    """What is known about each node of a tree."""
+    """The result of type checking: what is known about each node of a tree."""
 
     kinds: dict[SyntaxNode, Kind]
     overloads: dict[SyntaxNode, tuple[Signature, ...]]

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from dra_cases.case_files import load_yaml
+from dra_cli.emulation.complete import complete
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.manifests.load import load
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from dra_cases.command import Ended, as_list, dra
 from dra_cases.mutilation import Json, mutilated
 from dra_cases.sampling import sample_size
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.wire import write
 

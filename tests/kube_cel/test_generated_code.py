@@ -4,9 +4,8 @@ import re
 import pytest
 
 from kube_cel import CompileError, DeviceView, EvaluationError, compile_selector
-from kube_cel.codegen import generate
+from kube_cel.codegen import Mode, generate
 from kube_cel.device import FIELDS
-from kube_cel.emit_base import Mode
 from kube_cel.parser import parse
 from kube_cel.typecheck import check
 

@@ -15,8 +15,7 @@ from kube_cel import (
     Program,
     compile_selector,
 )
-from kube_cel.codegen import assemble
-from kube_cel.emit_base import Mode
+from kube_cel.codegen import Mode, assemble
 from kube_cel.evaluation import CostBudget, verdict
 from kube_cel.parser import parse
 from kube_cel.typecheck import check

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from dra_cases import Case, Decisions, Pending, cases, differences, faults
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import Features

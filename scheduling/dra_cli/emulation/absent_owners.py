@@ -5,8 +5,8 @@ Without them the pods would be in no gang, and their workload would be given a s
 
 from collections.abc import Container, Iterable, Iterator, Mapping
 
-from dra_cli.emulation.pod_templates import WorkloadPodTemplate
-from dra_cli.emulation.workload_controllers import Workload
+from dra_cli.emulation.workload_pods import Workload
+from dra_cli.manifests.pod_templates import WorkloadPodTemplate
 from dra_scheduling.jobs.families.jobset import JOB_INDEX, REPLICATED_JOB, RESTART_ATTEMPT
 from dra_scheduling.jobs.families.leader_worker_set import LWS_NAME
 from dra_scheduling.model.base import OwnerReference

@@ -7,6 +7,7 @@ from typing import TypeVar
 import msgspec
 
 from dra_cli.emulation.limit_ranges import LimitRange, outside_of_limits, with_default_resources
+from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.daemonsets import DaemonSet
@@ -17,7 +18,6 @@ from kube_cel.quantity import Quantity
 
 HOSTNAME = "kubernetes.io/hostname"
 PODS_OF_A_KUBELET = "110"
-BUILT_IN_PRIORITIES = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 T = TypeVar("T", bound=KubernetesObject)
 
 

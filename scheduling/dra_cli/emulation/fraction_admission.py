@@ -15,8 +15,8 @@ from dra_scheduling.wire import KubernetesObject, WireFault, key_of
 ANNOTATIONS = "$.metadata.annotations"
 
 
-class PlayedFractions:
-    """The fractions of one input."""
+class FractionAdmission:
+    """The admission policy for GPU fractions, applied to one input."""
 
     def __init__(
         self, objects: Sequence[KubernetesObject], gpu: DeviceResource, scheduler_names: frozenset[str]

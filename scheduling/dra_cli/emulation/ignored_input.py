@@ -2,12 +2,12 @@
 
 import sys
 
-from dra_cli.emulation.admission import BUILT_IN_PRIORITIES
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.terminal.output import Block, counted
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import scheduler_of
 
@@ -16,7 +16,7 @@ SHOWN = 3
 
 @old_arguments(world="manifests")
 def mention_ignored(manifests: LoadedManifests) -> None:
-    """Count the objects of unknown kinds on standard error, and tell what is suspicious in the text of files."""
+    """Count the objects of unknown kinds on standard error, and warn of what is suspicious in the text of files."""
     sys.stderr.writelines(f"warning: {one}\n" for one in manifests.warnings)
     if manifests.ignored:
         kinds = ", ".join(f"{count} {kind}" for kind, count in manifests.ignored.items())

@@ -52,7 +52,7 @@ def _faults(value: Json, schema: Schema, path: str) -> Iterator[WireFault]:
 
 
 def _of_kind(value: Json, schema: Schema, path: str) -> Iterator[WireFault]:
-    """Yield what is wrong with the value by itself; a type that is wrong is told where objects are read."""
+    """Yield what is wrong with the value by itself; a type that is wrong is reported where objects are read."""
     if "enum" in schema and value not in schema["enum"]:
         yield WireFault(path, f"expected one of {', '.join(map(str, schema['enum']))}, got {value}")
     if isinstance(value, str):

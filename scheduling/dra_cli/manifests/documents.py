@@ -22,7 +22,7 @@ _START_OF_LOGS, _END_OF_LOGS = "\n==== START logs for ", "==== END logs for "
 
 
 def documents(text: str, warn: Warn = lambda _place, _message: None) -> Iterator[object]:
-    """Yield the documents of a YAML or JSON text, empty ones left out; `warn` is told what is suspicious in the next.
+    """Yield the documents of a YAML or JSON text, empty ones left out; `warn` gets what is suspicious in the next.
 
     Raises `BrokenTextError` at the first place that is neither; what stands before it has been yielded by then.
     """

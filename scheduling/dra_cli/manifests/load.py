@@ -32,7 +32,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class RawManifests(msgspec.Struct, frozen=True, kw_only=True):
-    """Everything that was found. `others` counts documents of folders that are no Kubernetes objects at all.
+    """The manifests of all files, as written. `others` counts documents of folders that are no Kubernetes objects.
 
     `now` is the time of the latest dump among them (RFC 3339, UTC), empty where none says when it was made.
     `warnings` are about text that kubectl reads, too, but hardly as it was meant. `stored` are the objects of a

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_cli.emulation.pod_templates import WorkloadPodTemplate
+from dra_cli.manifests.pod_templates import WorkloadPodTemplate
 from dra_scheduling.wire import WireFault
 
 FIELDS = Path(__file__).with_name("schema_fields.json")

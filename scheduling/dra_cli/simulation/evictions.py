@@ -7,7 +7,7 @@ from typing import Protocol
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.disruption_controller import with_healthy
+from dra_cli.emulation.pod_disruption_budgets import with_healthy
 from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_scheduling.basics.mappings import exchange

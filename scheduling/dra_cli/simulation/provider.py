@@ -5,10 +5,10 @@ from collections.abc import Iterable, Iterator
 from msgspec.structs import replace
 
 from dra_cli.emulation.admission import HOSTNAME
-from dra_cli.emulation.claim_controller import ClaimMaker
+from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.workload_controllers import DAEMON_TOLERATIONS, pinned
-from dra_cli.manifests.identity import uid_of, with_uid
+from dra_cli.emulation.workload_pods import DAEMON_TOLERATIONS, pinned
+from dra_cli.manifests.names_and_uids import uid_of, with_uid
 from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal

@@ -7,8 +7,9 @@ from math import inf
 
 import msgspec
 
+from dra_cli.emulation.complete import complete
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import LoadedManifests, complete, strictly
+from dra_cli.emulation.loaded_manifests import LoadedManifests, strictly
 from dra_cli.emulation.simulated_settings import FOR_FILES, simulated_settings
 from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
 from dra_cli.manifests.load import RawManifests

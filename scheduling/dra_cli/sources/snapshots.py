@@ -10,10 +10,10 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
+from dra_cli.emulation.complete import complete
 from dra_cli.emulation.ignored_input import mention_ignored
-from dra_cli.emulation.loaded_manifests import complete
 from dra_cli.emulation.simulated_settings import simulated_settings
-from dra_cli.emulation.workload_controllers import Workload
+from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.load import SUFFIXES, load
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among

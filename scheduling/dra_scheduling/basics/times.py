@@ -5,21 +5,11 @@ from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 
 from dra_scheduling.model.expiry import expiring
+from kube_cel.functions.times import duration_nanoseconds
 
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT(?!24)\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
 """Python reads 24:00:00 since 3.14, and Go does not."""
-_PART = re.compile(r"(\d+\.?\d*|\.\d+)(ns|us|\N{MICRO SIGN}s|\N{GREEK SMALL LETTER MU}s|ms|s|m|h)", re.ASCII)
 _NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)", re.ASCII)
-_NANOSECONDS = {
-    "ns": 1,
-    "us": 1_000,
-    "\N{MICRO SIGN}s": 1_000,
-    "\N{GREEK SMALL LETTER MU}s": 1_000,
-    "ms": 1_000_000,
-    "s": 1_000_000_000,
-    "m": 60_000_000_000,
-    "h": 3_600_000_000_000,
-}
 _MOST_NANOSECONDS = 2**63 - 1
 """What a duration of Go holds, 292 years."""
 _LONGEST_TEXT = 256
@@ -58,26 +48,13 @@ def duration_of(text: str) -> float | None:
 
     Source: `time.ParseDuration` of Go, which the API server reads durations with.
     """
-    sign = -1 if text.startswith("-") else 1
-    unsigned = text[1:] if text[:1] in {"+", "-"} and text else text
-    if unsigned == "0":
-        return 0.0
-    parts = list(_PART.finditer(unsigned)) if len(text) <= _LONGEST_TEXT else []
-    if not parts or "".join(part.group() for part in parts) != unsigned:
-        return None
-    total = sum(_part(part.group(1), _NANOSECONDS[part.group(2)]) for part in parts)
-    return None if total > _MOST_NANOSECONDS else sign * total / _NANOSECONDS["s"]
+    total = duration_nanoseconds(text)
+    return None if total is None or abs(total) > _MOST_NANOSECONDS else total / 10**9
 
 
 def seconds_named(text: str) -> float | None:
     """Return the seconds of a duration that a user gave, as a plain number or in Go's notation. None for other text."""
     return duration_of(f"{text}s" if _NUMBER.fullmatch(text) else text)
-
-
-def _part(number: str, unit: int) -> int:
-    whole, _, fraction = number.partition(".")
-    scale: int = 10 ** len(fraction)
-    return int(whole or 0) * unit + int(fraction or 0) * unit // scale
 
 
 def doubling_pause(failures: int, first: float, longest: float) -> float:

@@ -2,7 +2,8 @@
 
 from dra_scheduling.model.pods import Pod
 
-SYSTEM_PRIORITY = 2_000_000_000
+BUILT_IN_PRIORITIES = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
+SYSTEM_PRIORITY = min(BUILT_IN_PRIORITIES.values())
 """That of `system-cluster-critical`. The API server keeps the classes of users below it."""
 SYSTEM_NAMESPACE = "kube-system"
 

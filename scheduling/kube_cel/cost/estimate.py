@@ -61,7 +61,7 @@ class _Variable(Struct, frozen=True):
 
 
 class _Declared(Struct, frozen=True):
-    """How large the API lets a part of a device become."""
+    """The largest size that the API admits for a part of a device."""
 
     size: int
     fields: dict[str, "_Declared"] = {}

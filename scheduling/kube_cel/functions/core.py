@@ -7,7 +7,7 @@ from math import inf, isfinite, isnan, nan
 
 from kube_cel.arithmetic import moment, overflow, signed, unsigned
 from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
-from kube_cel.functions.time_text import duration_text, read_duration, read_timestamp, timestamp_text
+from kube_cel.functions.times import duration_text, read_duration, read_timestamp, timestamp_text
 from kube_cel.operators import MAPS
 from kube_cel.values import (
     ABSENT,

@@ -4,7 +4,7 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_interface
 
 from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
-from kube_cel.functions.strings import text
+from kube_cel.functions.strings import is_readable, text
 from kube_cel.values import Cidr, Ip, Value
 
 _IPV4_PREFIX = 32
@@ -46,11 +46,7 @@ def ip(value: Value) -> Ip:
 
 def is_ip(value: Value) -> bool:
     """Return whether a string is an IP address."""
-    try:
-        _address(text(value))
-    except ValueError:
-        return False
-    return True
+    return is_readable(_address, value)
 
 
 def is_canonical(value: Value) -> bool:
@@ -68,11 +64,7 @@ def cidr(value: Value) -> Cidr:
 
 def is_cidr(value: Value) -> bool:
     """Return whether a string is a network in CIDR notation."""
-    try:
-        _network(text(value))
-    except ValueError:
-        return False
-    return True
+    return is_readable(_network, value)
 
 
 def _inside(value: Value) -> IPv4Address | IPv6Address:

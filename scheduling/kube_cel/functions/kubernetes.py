@@ -9,7 +9,7 @@ from kube_cel.arithmetic import signed
 from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
 from kube_cel.functions.core import to_timestamp
 from kube_cel.functions.signatures import NAMED_FORMATS
-from kube_cel.functions.strings import text
+from kube_cel.functions.strings import is_readable, text
 from kube_cel.functions.urls import is_url
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
 from kube_cel.semver import Version
@@ -23,14 +23,6 @@ def _read(reader: Callable[[str], Value], value: Value) -> Value:
         raise EvaluationError(CelErrorKind.PARSE, str(problem)) from None
 
 
-def _is_readable(reader: Callable[[str], Value], value: Value) -> bool:
-    try:
-        reader(text(value))
-    except ValueError:
-        return False
-    return True
-
-
 def quantity(value: Value) -> Quantity:
     """Return the quantity written in a string."""
     read: Quantity = _read(Quantity.parse, value)
@@ -39,7 +31,7 @@ def quantity(value: Value) -> Quantity:
 
 def is_quantity(value: Value) -> bool:
     """Return whether a string is a quantity."""
-    return _is_readable(Quantity.parse, value)
+    return is_readable(Quantity.parse, value)
 
 
 def _version_reader(normalize: Value) -> Callable[[str], Version]:
@@ -56,7 +48,7 @@ def semver(value: Value, normalize: Value = False) -> Version:  # noqa: FBT002  
 
 def is_semver(value: Value, normalize: Value = False) -> bool:  # noqa: FBT002  the expression passes it by place
     """Return whether a string is a version, after tidying up if so asked."""
-    return _is_readable(_version_reader(normalize), value)
+    return is_readable(_version_reader(normalize), value)
 
 
 def _amount(value: Value) -> Quantity:

@@ -1,5 +1,6 @@
 """Functions on strings, version 2 of cel-go's strings library, and Kubernetes' regular expressions."""
 
+from collections.abc import Callable
 from functools import lru_cache
 
 import re2  # type: ignore[import-untyped]
@@ -38,6 +39,15 @@ def text(value: Value) -> str:
     if value.__class__ is str:
         return str(value)
     raise no_such_overload()
+
+
+def is_readable(reader: Callable[[str], object], value: Value) -> bool:
+    """Return whether a parser takes the string, and raises no `ValueError`."""
+    try:
+        reader(text(value))
+    except ValueError:
+        return False
+    return True
 
 
 def whole(value: Value) -> int:

@@ -6,7 +6,7 @@ from ipaddress import IPv6Address
 from urllib.parse import parse_qsl, quote, unquote
 
 from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
-from kube_cel.functions.strings import text
+from kube_cel.functions.strings import is_readable, text
 from kube_cel.values import Url, Value
 
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*(?=:)")
@@ -86,11 +86,7 @@ def url(value: Value) -> Url:
 
 def is_url(value: Value) -> bool:
     """Return whether a string is an absolute URL or path."""
-    try:
-        _check_request(text(value))
-    except ValueError:
-        return False
-    return True
+    return is_readable(_check_request, value)
 
 
 def _url(value: Value) -> Url:

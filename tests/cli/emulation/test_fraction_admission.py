@@ -9,7 +9,7 @@ import pytest
 
 from dra_cases.command import dra
 from dra_cases.recount import assert_charges
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from dra_cases.command import as_list, dra
-from dra_cli.emulation import pod_limit as pod_budget
+from dra_cli.emulation import manifest_reader
 from dra_cli.manifests import input_limits
 from dra_cli.manifests.documents import BrokenTextError, documents
 from dra_cli.manifests.input_limits import MOST_BYTES, MOST_DEPTH, MOST_PODS, MOST_UNPACKED_BYTES
@@ -70,7 +70,7 @@ def test_aliases_count_towards_nesting_and_across_documents() -> None:
 
 @pytest.mark.parametrize(("pods", "code"), [(3, 0), (4, 2)])
 def test_the_pods_of_all_kinds_of_workloads_count_together(monkeypatch, pods: int, code: int) -> None:
-    monkeypatch.setattr(pod_budget, "MOST_PODS", 7)
+    monkeypatch.setattr(manifest_reader, "MOST_PODS", 7)
     nodes = [workload("v1 Node", name) for name in "ab"]
     objects = [*nodes, workload("apps/v1 DaemonSet", "d", template=TEMPLATE), spark("s", 2), job("j", pods)]
     ended = dra("simulate", "-", text=as_list(objects))

@@ -8,7 +8,7 @@ import pytest
 from dra_apiserver.http_front import HttpFront
 from dra_cases import cases
 from dra_cases.command import dra
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import write

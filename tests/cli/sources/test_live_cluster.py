@@ -10,7 +10,7 @@ from dra_apiserver.http_front import HttpFront
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
 from dra_cases.command import dra
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane

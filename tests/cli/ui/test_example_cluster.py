@@ -1,6 +1,6 @@
 """The cluster of `dra ui --example` is one that the scheduler leaves as it is."""
 
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import load
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.simulation.simulate import simulate

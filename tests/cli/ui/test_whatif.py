@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from dra_builders import manifests
 from dra_cases.web_sites import NOW, site_of_files, site_of_objects
 from dra_cli.__main__ import main
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import load_text
 from dra_cli.manifests.shipped_files import ROOT, WEB_VIEW_EXAMPLE
 from dra_cli.simulation.cluster import SimulatedCluster

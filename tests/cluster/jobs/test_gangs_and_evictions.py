@@ -18,7 +18,7 @@ from dra_builders import manifests
 from dra_builders.large_promises import large_promise
 from dra_cases.web_sites import site_of_objects
 from dra_checkout.other_commits import unpacked
-from dra_cli.emulation.disruption_controller import status_of
+from dra_cli.emulation.pod_disruption_budgets import status_of
 from dra_cli.reports.eviction_history import Eviction, recent_evictions
 from dra_cluster import admission
 from dra_cluster.apart import group_api

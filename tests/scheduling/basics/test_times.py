@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from kube_cel.errors import EvaluationError
-from kube_cel.functions.time_text import read_duration, read_timestamp
+from kube_cel.functions.times import read_duration, read_timestamp
 from kube_cel.values import NANOSECONDS
 
 LAST_SECOND = 253_402_300_799

@@ -2,7 +2,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.values import container, node, pod
-from dra_cli.emulation.workload_controllers import pinned
+from dra_cli.emulation.workload_pods import pinned
 from dra_loop.decide_pods import decide_pods
 from dra_operating.planning import POOL_LABEL, World, names, said
 from dra_operating.supply import instance_type, node_pool

@@ -6,7 +6,7 @@ from dra_builders.gpu_worlds import members, racks
 from dra_builders.values import claim, device_class, devices, node, pod, request, resource_slice
 from dra_cases import Case, cases
 from dra_cases.gpu_clusters import cluster_of
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.search_budget import SearchBudget

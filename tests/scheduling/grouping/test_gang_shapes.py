@@ -8,7 +8,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cli.commands.check.podgroups import cluster_of_jobs
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.grouping.gang_shapes import SHAPES
 from dra_scheduling.jobs.families.family import GroupedBy, ShapeInput

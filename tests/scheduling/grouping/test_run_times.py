@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json, merged
 from dra_cli.commands.check.podgroups import cluster_of_jobs
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster

@@ -4,7 +4,7 @@ import json
 
 from dra_builders.shorthand import Json
 from dra_cases.command import as_list, dra
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.wire import KubernetesObject
 

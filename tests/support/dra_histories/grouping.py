@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 from msgspec.structs import replace
 
-from dra_cli.manifests.identity import with_uid
+from dra_cli.manifests.names_and_uids import with_uid
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.settings import Settings

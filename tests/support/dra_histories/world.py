@@ -8,7 +8,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.claim_controller import ClaimMaker
+from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.manifests import classes, node_objects
 from dra_histories.stage import Stage

@@ -14,7 +14,7 @@ from dra_bench.reference_policies import NODE_GPUS, POLICIES
 from dra_bench.report import Table
 from dra_bench.world import Json
 from dra_builders import manifests
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_replay.result import ReplayResult

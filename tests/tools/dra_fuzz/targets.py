@@ -19,9 +19,8 @@ from kube_cel import (
     compile_derivation,
     compile_selector,
 )
-from kube_cel.codegen import assemble
+from kube_cel.codegen import Mode, assemble
 from kube_cel.cost.estimate import COST_LIMIT
-from kube_cel.emit_base import Mode
 from kube_cel.evaluation import CostBudget, verdict
 from kube_cel.parser import parse
 from kube_cel.quantity import MAX_BINARY_NANO, Quantity

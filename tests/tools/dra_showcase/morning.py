@@ -6,10 +6,10 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from dra_cli.emulation.complete import complete
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import complete
-from dra_cli.manifests.identity import with_uid
 from dra_cli.manifests.load import load_text
+from dra_cli.manifests.names_and_uids import with_uid
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
 from dra_scheduling.basics.times import seconds_of, time_of

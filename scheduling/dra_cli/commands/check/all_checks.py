@@ -19,8 +19,8 @@ from dra_cli.commands.check.storage import StorageChecks
 from dra_cli.commands.check.topology_terms import TopologyChecks
 from dra_cli.commands.check.unservable_claims import Fitting
 from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
-from dra_cli.emulation.workload_controllers import Workload
-from dra_cli.manifests.api_validation.request_fields import claim_faults
+from dra_cli.emulation.workload_pods import Workload
+from dra_cli.manifests.api_validation.claim_fields import claim_faults
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.pod_requests import pod_requests

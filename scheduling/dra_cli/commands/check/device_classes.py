@@ -4,7 +4,7 @@ from collections.abc import Container, Mapping
 
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.commands.check.offered_devices import NamedSelection, OfferedDevices, match_remarks
-from dra_cli.manifests.api_validation.request_fields import EXTENDED_NAME, extended_name_problem
+from dra_cli.manifests.api_validation.claim_fields import EXTENDED_NAME, extended_name_problem
 from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.class_index import ClassIndex

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from dra_cli.commands.check.findings import Remarks, error, warning
-from dra_cli.emulation.fraction_admission import ANNOTATIONS, PlayedFractions
+from dra_cli.emulation.fraction_admission import ANNOTATIONS, FractionAdmission
 from dra_cli.emulation.loaded_manifests import LoadedManifests, ManifestSubject, subject_of
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -26,14 +26,14 @@ class PodContext(NamedTuple):
     claims: frozenset[ManifestSubject]
     offers: frozenset[frozenset[str]]
     classes: ClassIndex
-    fractions: PlayedFractions
+    fractions: FractionAdmission
 
     @classmethod
     @old_arguments(world="manifests")
     def of(cls, manifests: LoadedManifests, classes: ClassIndex, to_be: frozenset[frozenset[str]]) -> "PodContext":
         """Return what the pods of the input find there; `to_be` is what nodes offer that could be made."""
         claims: tuple[KubernetesObject, ...] = (*manifests.of(ResourceClaim), *manifests.of(ResourceClaimTemplate))
-        fractions = PlayedFractions(manifests.objects, manifests.settings.gpu, manifests.settings.scheduler_names)
+        fractions = FractionAdmission(manifests.objects, manifests.settings.gpu, manifests.settings.scheduler_names)
         return cls(
             frozenset(map(subject_of, claims)), frozenset(map(_offered, manifests.of(Node))) | to_be, classes, fractions
         )
@@ -62,7 +62,7 @@ def pod_remarks(pod: Pod, around: PodContext) -> Remarks:
             yield error(CONTAINERS, refusal.message)
 
 
-def _fraction_remarks(pod: Pod, fractions: PlayedFractions) -> Remarks:
+def _fraction_remarks(pod: Pod, fractions: FractionAdmission) -> Remarks:
     request = fraction_request(pod)
     if isinstance(request, str):
         yield error(ANNOTATIONS, request)

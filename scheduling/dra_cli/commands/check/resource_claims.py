@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.offered_devices import NamedSelection, OfferedDevices, match_remarks, selected
-from dra_cli.manifests.api_validation.request_fields import Wish, wishes
+from dra_cli.manifests.api_validation.claim_fields import RequestOrAlternative, requests_with_paths
 from dra_scheduling.model.claims import (
     ALL_DEVICES,
     MAX_DEVICES_PER_CLAIM,
@@ -26,12 +26,12 @@ class ClaimContext(NamedTuple):
 def claim_remarks(spec: ResourceClaimSpec, path: str, given: ClaimContext) -> Remarks:
     """Yield what is wrong or suspicious in the spec of a claim or template; `path` leads to the spec."""
     asked, here = spec.devices, f"{path}.devices"
-    for request, place in wishes(asked, here):
+    for request, place in requests_with_paths(asked, here):
         yield from _request_remarks(request, place, given)
     yield from _count_remarks(asked, here)
 
 
-def _request_remarks(request: Wish, path: str, given: ClaimContext) -> Remarks:
+def _request_remarks(request: RequestOrAlternative, path: str, given: ClaimContext) -> Remarks:
     device_class = given.classes.get(request.device_class_name)
     if device_class is None:
         wanted = f"expected a DeviceClass of the input, got {request.device_class_name or 'none'}"

@@ -26,8 +26,10 @@ def run_check(arguments: argparse.Namespace) -> int:
         warnings = {Finding.of_problem(one, Severity.WARNING) for one in loaded.warnings}
         _print(sorted({*map(Finding.of_problem, problems), *warnings}), problems, arguments.output)
     from dra_cli.commands.check.all_checks import check  # noqa: PLC0415  see above
+    from dra_cli.emulation.complete import complete  # noqa: PLC0415
     from dra_cli.emulation.ignored_input import left_out_blocks, mention_ignored  # noqa: PLC0415
-    from dra_cli.emulation.loaded_manifests import Kept, complete, strictly  # noqa: PLC0415
+    from dra_cli.emulation.loaded_manifests import strictly  # noqa: PLC0415
+    from dra_cli.emulation.manifest_reader import Kept  # noqa: PLC0415
     from dra_cli.simulation.simulate import is_strict  # noqa: PLC0415
 
     manifests = complete(

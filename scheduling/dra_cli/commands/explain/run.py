@@ -9,7 +9,7 @@ from dra_cli.commands.explain.json_output import explanation_as_json
 from dra_cli.commands.explain.text_output import explanation_blocks
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
-from dra_cli.manifests.identity import pod_called
+from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
 from dra_cli.reports.explain.position_rows import ignored_times, written_position_row
 from dra_cli.reports.explain.shared_cache import explain_cache

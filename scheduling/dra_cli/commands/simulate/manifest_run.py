@@ -14,8 +14,8 @@ from dra_cli.commands.simulate.json_output import result_of
 from dra_cli.commands.simulate.text_output import simulation_blocks
 from dra_cli.emulation.ignored_input import ignored_blocks, mention_ignored
 from dra_cli.emulation.loaded_manifests import LoadedManifests
-from dra_cli.manifests.identity import pod_called
 from dra_cli.manifests.load import RawManifests
+from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.device_census import plugin_totals
 from dra_cli.reports.explain.explain_pod import Listener
 from dra_cli.reports.fault_rows import fault_records

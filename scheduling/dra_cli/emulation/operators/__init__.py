@@ -1,1 +1,1 @@
-"""Plays the operators of workloads that hold no whole pod template: Kubeflow Trainer, Argo, Knative and KServe."""
+"""Emulates the operators of workloads that hold no whole pod template: Trainer, Argo, Spark, Knative and KServe."""

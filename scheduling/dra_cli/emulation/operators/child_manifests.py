@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import reduce
 from typing import Any, NamedTuple
 
-from dra_cli.manifests.identity import uid_of
+from dra_cli.manifests.names_and_uids import uid_of
 
 Raw = Mapping[str, Any]
 Runtimes = Mapping[tuple[str, str, str], Raw]

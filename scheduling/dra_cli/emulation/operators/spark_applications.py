@@ -7,8 +7,8 @@ from typing import Annotated, Any
 from msgspec import Meta
 
 from dra_cli.emulation.operators.child_manifests import Copies, Raw, Runtimes, child_of
-from dra_cli.manifests.identity import uid_of
 from dra_cli.manifests.input_limits import MOST_PODS
+from dra_cli.manifests.names_and_uids import uid_of
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.workload_specs import Replicas
 from dra_scheduling.wire import InvalidObjectError, read_as

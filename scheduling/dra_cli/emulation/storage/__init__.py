@@ -1,1 +1,1 @@
-"""Plays the controllers of storage: they create claims, bind them and provision volumes."""
+"""Emulates the controllers of storage: they create claims, bind them and provision volumes."""

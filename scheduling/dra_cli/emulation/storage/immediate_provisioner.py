@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.storage.volume_controller import bound_pair
-from dra_cli.manifests.identity import with_uid
+from dra_cli.manifests.names_and_uids import with_uid
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from dra_cli.manifests.identity import with_uid
+from dra_cli.manifests.names_and_uids import with_uid
 from dra_scheduling.model.persistent_volumes import (
     AVAILABLE,
     BETA_STORAGE_CLASS,

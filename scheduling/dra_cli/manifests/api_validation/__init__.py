@@ -2,11 +2,9 @@
 
 from collections.abc import Mapping
 
-from dra_cli.emulation.admission import BUILT_IN_PRIORITIES
 from dra_cli.manifests.api_validation import volume_fields, workload_fields
-from dra_cli.manifests.api_validation.claim_fields import CLAIM_SPEC, CLASS_SPEC
+from dra_cli.manifests.api_validation.claim_fields import CLAIM_SPEC, CLASS_SPEC, claim_faults, class_faults
 from dra_cli.manifests.api_validation.pod_fields import pod_spec
-from dra_cli.manifests.api_validation.request_fields import claim_faults, class_faults
 from dra_cli.manifests.api_validation.slice_fields import slice_faults
 from dra_cli.manifests.api_validation.validators import (
     LABEL_KEY,
@@ -21,6 +19,7 @@ from dra_cli.manifests.api_validation.validators import (
     required,
     text,
 )
+from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice

@@ -15,7 +15,7 @@ from dra_cli.manifests.api_validation.validators import (
     keys,
     text,
 )
-from dra_cli.manifests.identity import CLUSTER_SCOPED
+from dra_cli.manifests.names_and_uids import CLUSTER_SCOPED
 from dra_cli.manifests.unknown_fields import type_fault
 from dra_scheduling.wire import WireFault
 from kube_cel.functions.kubernetes import has_shape, is_label_key

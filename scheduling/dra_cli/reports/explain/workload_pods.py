@@ -2,7 +2,8 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, subject_of
+from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
+from dra_cli.emulation.manifest_reader import CONTROLLERS
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import means
 from dra_cli.terminal.near_names import near_keys

@@ -9,8 +9,8 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from dra_cli.emulation.admission import HOSTNAME
-from dra_cli.manifests.identity import with_uid
 from dra_cli.manifests.load import Manifest, RawManifests
+from dra_cli.manifests.names_and_uids import with_uid
 from dra_cli.simulation.job_replay.options import AmountChange
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted

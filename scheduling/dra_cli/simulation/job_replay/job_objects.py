@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator, Sequence
 from math import ceil
 
-from dra_cli.emulation.claim_controller import ClaimMaker
-from dra_cli.manifests.identity import owned_by, with_uid
+from dra_cli.emulation.claims_from_templates import ClaimMaker
+from dra_cli.manifests.names_and_uids import owned_by, with_uid
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.job_replay.job_shapes import JobShapes, PodSize
 from dra_cli.simulation.job_tables.rows import JobRow

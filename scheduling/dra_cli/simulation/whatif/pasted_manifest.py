@@ -5,10 +5,12 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, complete, subject_of
+from dra_cli.emulation.complete import complete
+from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
+from dra_cli.emulation.manifest_reader import CONTROLLERS
 from dra_cli.emulation.simulated_settings import simulated_settings
-from dra_cli.manifests.identity import Names
 from dra_cli.manifests.load import RawManifests, load_text
+from dra_cli.manifests.names_and_uids import Names
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfQuestion
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.problems import InputProblem, UnusableInputError

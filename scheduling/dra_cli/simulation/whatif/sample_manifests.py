@@ -4,8 +4,8 @@ import json
 import re
 from typing import NamedTuple
 
-from dra_cli.emulation.admission import BUILT_IN_PRIORITIES
 from dra_cli.sources.snapshots import Snapshot
+from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PriorityClass
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.slices import DeviceClass

@@ -5,7 +5,7 @@ import pytest
 from dra_bench.busy_cluster import busy_cluster
 from dra_cases import cases
 from dra_cases.web_sites import site_of_files, site_of_objects
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.reports.explain.explain_pod import class_of
 from dra_cli.reports.explain.node_rows import folded, node_groups, view_of

@@ -13,7 +13,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
 from dra_cli.commands.simulate.json_output import result_of
-from dra_cli.emulation.gang_controllers import add_workload
+from dra_cli.emulation.gang_labels import add_workload
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider

@@ -5,8 +5,8 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from dra_cli.emulation.pod_templates import WorkloadPodTemplate, count_in
-from dra_cli.manifests.identity import uid_of
+from dra_cli.manifests.names_and_uids import uid_of
+from dra_cli.manifests.pod_templates import WorkloadPodTemplate, count_in
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.families import jobset, leader_worker_set
 from dra_scheduling.jobs.families.grove import POD_CLIQUE, POD_GANG
@@ -39,7 +39,7 @@ def add_workload(grouper: PodGrouper, raw: Raw) -> None:
 
 
 class GangController:
-    """Plays the controller of one workload. `created` has the objects between it and its pods, by name."""
+    """The controller of one custom workload. `created` has the objects between it and its pods, by name."""
 
     def __init__(self, owner: OwnerReference, raw: Raw) -> None:
         self._owner = owner

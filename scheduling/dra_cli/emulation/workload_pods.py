@@ -1,5 +1,9 @@
-"""Pods that the controllers of workloads would create, as far as they are not in the input already."""
+"""The pods that a Deployment, StatefulSet, DaemonSet, Job or any other workload would create, and their labels.
 
+Pods that are in the input already count: only the missing ones are made.
+"""
+
+import json
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
@@ -7,10 +11,8 @@ from collections.abc import Iterable, Iterator, Mapping
 import msgspec
 from msgspec.structs import replace
 
-from dra_cli.emulation.controller_labels import POD_TEMPLATE_HASH, identity_labels, template_labels
-from dra_cli.emulation.gang_controllers import GangController
-from dra_cli.emulation.pod_templates import WorkloadPodTemplate, count_in, pod_templates
-from dra_cli.emulation.storage.claim_templates import (
+from dra_cli.emulation.gang_labels import GangController
+from dra_cli.emulation.storage.volume_claim_templates import (
     VolumeTemplates,
     ephemeral_templates,
     stateful_templates,
@@ -18,7 +20,8 @@ from dra_cli.emulation.storage.claim_templates import (
 )
 from dra_cli.manifests.api_validation.metadata_fields import LABELS_AND_ANNOTATIONS
 from dra_cli.manifests.api_validation.pod_fields import pod_spec
-from dra_cli.manifests.identity import uid_of, with_uid
+from dra_cli.manifests.names_and_uids import SUFFIX_LENGTH, mapping_of, metadata_of, uid_of, with_uid
+from dra_cli.manifests.pod_templates import WorkloadPodTemplate, count_in, pod_templates
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.jobs.families.kubeflow import JOB_ROLE, REPLICA_TYPE
 from dra_scheduling.jobs.families.ray import RAY_GROUP, RAY_HEAD
@@ -42,6 +45,17 @@ DAEMON_TOLERATIONS = tuple(
         ("unschedulable", "NoSchedule"),
     )
 )
+POD_TEMPLATE_HASH = "pod-template-hash"
+REVISION_HASH = "controller-revision-hash"
+_JOB = {"job-name": "{owner.name}", "controller-uid": "{owner.uid}"}
+_OF_TEMPLATE: Mapping[str, Mapping[str, str]] = {
+    "Deployment": {POD_TEMPLATE_HASH: "{hash}"},
+    "StatefulSet": {REVISION_HASH: "{owner.name}-{hash}"},
+    "DaemonSet": {REVISION_HASH: "{hash}"},
+    "Job": _JOB | {f"batch.kubernetes.io/{key}": value for key, value in _JOB.items()},
+    "JobSet": {"jobset.sigs.k8s.io/jobset-name": "{owner.name}", "jobset.sigs.k8s.io/replicatedjob-name": "{role}"},
+    "LeaderWorkerSet": {"leaderworkerset.sigs.k8s.io/name": "{owner.name}"},
+}
 
 
 class Workload(msgspec.Struct, frozen=True, kw_only=True):
@@ -71,22 +85,22 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def first_ordinal(self) -> int:
         """The number of the first pod, which a StatefulSet can set."""
-        start = _mapping(_mapping(self.raw.get("spec")).get("ordinals")).get("start")
+        start = mapping_of(mapping_of(self.raw.get("spec")).get("ordinals")).get("start")
         return start if isinstance(start, int) else 0
 
     @property
     def is_finished(self) -> bool:
         """Whether a Job, a JobSet or a job of Kubeflow has ended."""
-        conditions = _mapping(self.raw.get("status")).get("conditions")
+        conditions = mapping_of(self.raw.get("status")).get("conditions")
         return isinstance(conditions, list) and any(
-            _mapping(condition).get("type") in ENDED and _mapping(condition).get("status") == "True"
+            mapping_of(condition).get("type") in ENDED and mapping_of(condition).get("status") == "True"
             for condition in conditions
         )
 
     @property
     def most_pods(self) -> int:
         """How many pods there can be now. A Job that a cluster runs has its active ones, and those after a back-off."""
-        status, spec = _mapping(self.raw.get("status")), _mapping(self.raw.get("spec"))
+        status, spec = mapping_of(self.raw.get("status")), mapping_of(self.raw.get("spec"))
         if self.kind != "Job":
             return sys.maxsize
         active, succeeded = count_in(status, "active", 0), count_in(status, "succeeded", 0)
@@ -97,9 +111,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
 
     def complete_jobs(self, template: WorkloadPodTemplate) -> tuple[int, int]:
         """Return how many Jobs of a JobSet's replicated job have succeeded, and of how many; else 0 of 1."""
-        parts = _mapping(self.raw.get("status")).get("replicatedJobsStatus")
+        parts = mapping_of(self.raw.get("status")).get("replicatedJobsStatus")
         own = (
-            one for one in map(_mapping, parts if isinstance(parts, list) else ()) if one.get("name") == template.role
+            one for one in map(mapping_of, parts if isinstance(parts, list) else ()) if one.get("name") == template.role
         )
         status = next(own, None) if template.holders[1:] and template.count else None
         return (
@@ -116,15 +130,15 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     def awaits_devices(self, template: WorkloadPodTemplate) -> bool:
         """Whether the template is that of a JobSet's stage that follows one with devices, which it may take over."""
         entries = template.holders[1].get("dependsOn") if template.holders[1:] else None
-        awaited = map(_mapping, entries if isinstance(entries, list) else ())
+        awaited = map(mapping_of, entries if isinstance(entries, list) else ())
         names = [one.get("name") for one in awaited if one.get("status") == "Complete"]
         earlier = (one for one in self.templates if one.role in names and not self.has_finished(one))
         return any(_asks_for_devices(_pattern(self, one, [])[0]) for one in earlier)
 
     def selects(self, pod: Pod) -> bool:
         """Whether the labels of the pod are those that the workload looks for."""
-        selector = _mapping(_mapping(self.raw.get("spec")).get("selector"))
-        labels = _mapping(selector.get("matchLabels")) or selector
+        selector = mapping_of(mapping_of(self.raw.get("spec")).get("selector"))
+        labels = mapping_of(selector.get("matchLabels")) or selector
         return bool(labels) and all(pod.metadata.labels.get(key) == value for key, value in labels.items())
 
 
@@ -144,25 +158,13 @@ def workload_of(raw: Mapping[str, object]) -> Workload | None:
 
 
 class PodMaker:
-    """Plays the controllers of all workloads of an input.
+    """The controllers of all workloads of an input, which create their pods.
 
     Attributes:
         custom_workloads: the RayClusters and PodGangs that were created on the way to pods.
         replica_sets: those that Deployments have created. Default spread constraints select by them.
         volume_templates: by pod, the templates of the PersistentVolumeClaims that are created for it.
     """
-
-    __slots__ = (
-        "_bosses",
-        "_names",
-        "_nodes",
-        "_own",
-        "_pods",
-        "_scheduler_names",
-        "custom_workloads",
-        "replica_sets",
-        "volume_templates",
-    )
 
     def __init__(
         self,
@@ -181,7 +183,7 @@ class PodMaker:
         self._names: set[ObjectKey] = set()
         self._pods: defaultdict[str, list[Pod]] = defaultdict(list)
         self._own: dict[tuple[str, str, str], list[Pod]] = {}
-        self._bosses = {_owner(workload.metadata) for workload in workloads} | set(map(_owner, owners))
+        self._parents = {_owner(workload.metadata) for workload in workloads} | set(map(_owner, owners))
         for pod in pods:
             self._names.add(pod.key)
             self._pods[pod.metadata.namespace].append(pod)
@@ -210,8 +212,8 @@ class PodMaker:
     def _present(self, workload: Workload) -> list[Pod] | None:
         """Return the pods that the workload has already; None if it creates none."""
         me = (workload.key.namespace, workload.kind, workload.key.name)
-        # Whoever has created a workload of its own (a Deployment its ReplicaSets) leaves the pods to that one.
-        if me in self._bosses or workload.is_finished:
+        # A workload that has created another (a Deployment its ReplicaSets) leaves the pods to that one.
+        if me in self._parents or workload.is_finished:
             return None
         if me not in self._own:
             self._own[me] = [pod for pod in self._pods[me[0]] if _stays(pod) and _is_of(pod, workload, me)]
@@ -244,7 +246,7 @@ class PodMaker:
             while ObjectKey(workload.key.namespace, f"{prefix}-{number}") in self._names:
                 number += 1
             name = f"{prefix}-{number}"
-            pod = _labelled(pattern, identity_labels(workload.kind, _mapping(workload.raw.get("spec")), name, number))
+            pod = _labelled(pattern, identity_labels(workload.kind, mapping_of(workload.raw.get("spec")), name, number))
             yield with_stateful_volumes(self._named(pod, name, {**ephemeral, **stateful}), stateful)
 
     def _in_replica_set(self, deployment: Workload, pattern: Pod) -> Pod:
@@ -276,21 +278,43 @@ class PodMaker:
         return replace(pattern, metadata=replace(pattern.metadata, name=name))
 
 
+def template_labels(owner: OwnerReference, template: WorkloadPodTemplate, present: Iterable[Pod]) -> dict[str, str]:
+    """Return the labels of all pods of one template.
+
+    The hash changes with the template, but is not Kubernetes' own. Pods that join `present` ones get the newest's.
+    """
+    digest = uid_of(json.dumps(template.raw, sort_keys=True, default=str)).replace("-", "")[:SUFFIX_LENGTH]
+    patterns = _OF_TEMPLATE.get(owner.kind, {})
+    labels = {key: value.format(owner=owner, role=template.role, hash=digest) for key, value in patterns.items()}
+    newest = max(present, key=lambda pod: (pod.metadata.creation_timestamp, pod.key), default=None)
+    known = {} if newest is None else newest.metadata.labels
+    return labels | {key: known[key] for key in (POD_TEMPLATE_HASH, REVISION_HASH) if key in known}
+
+
+def identity_labels(kind: str, spec: Mapping[str, object], pod_name: str, ordinal: int) -> dict[str, str]:
+    """Return the labels that tell the pods of a StatefulSet or an Indexed Job apart; none for other kinds."""
+    if kind == "Job" and spec.get("completionMode") == "Indexed":
+        return {"batch.kubernetes.io/job-completion-index": str(ordinal)}
+    if kind != "StatefulSet":
+        return {}
+    return {"statefulset.kubernetes.io/pod-name": pod_name, "apps.kubernetes.io/pod-index": str(ordinal)}
+
+
 class _Named(Value, frozen=True):
     metadata: ObjectMeta
 
 
 def _subject(kind: str, raw: Mapping[str, object]) -> str:
-    metadata = _mapping(raw.get("metadata"))
+    metadata = metadata_of(raw)
     return f"{kind} {metadata.get('namespace')}/{metadata.get('name')}"
 
 
 def _pattern(workload: Workload, template: WorkloadPodTemplate, present: list[Pod]) -> tuple[Pod, VolumeTemplates]:
     """Return the pod that all pods of the template are copies of, and the templates of its ephemeral volumes."""
-    wanted = _mapping(template.raw.get("metadata"))
+    wanted = metadata_of(template.raw)
     raw = {
         "metadata": {"name": "pattern", "labels": wanted.get("labels"), "annotations": wanted.get("annotations")},
-        "spec": _mapping(template.raw.get("spec")),
+        "spec": mapping_of(template.raw.get("spec")),
     }
     try:
         pod = read_as(Pod, raw)
@@ -353,7 +377,3 @@ def _role_of(pod: Pod) -> str:
 def _is_of(pod: Pod, workload: Workload, me: tuple[str, str, str]) -> bool:
     """Whether the pod belongs to the workload, be it through a ReplicaSet that is not in the input."""
     return _owner(pod.metadata) == me or (bool(workload.metadata.uid) and workload.selects(pod))
-
-
-def _mapping(value: object) -> Mapping[str, object]:
-    return value if isinstance(value, Mapping) else {}

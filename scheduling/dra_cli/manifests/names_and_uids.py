@@ -28,7 +28,7 @@ T = TypeVar("T", bound=KubernetesObject)
 
 
 class Names:
-    """Gives manifests the name and namespace that they leave to the server."""
+    """The namer of one input: it gives manifests the name and namespace that they leave to the server."""
 
     __slots__ = ("_generated", "_namespace")
 
@@ -60,6 +60,16 @@ class Names:
     def _suffix(self, *of: str) -> str:
         self._generated[of] += 1
         return uid_of(*of, self._generated[of]).replace("-", "")[:SUFFIX_LENGTH]
+
+
+def mapping_of(value: object) -> Mapping[str, object]:
+    """Return a part of a manifest if it is a mapping, else an empty one."""
+    return value if isinstance(value, Mapping) else {}
+
+
+def metadata_of(raw: Mapping[str, object]) -> Mapping[str, object]:
+    """Return the metadata of a manifest, empty if it has none that can be used."""
+    return mapping_of(raw.get("metadata"))
 
 
 def uid_of(*of: object) -> str:

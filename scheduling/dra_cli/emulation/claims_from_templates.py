@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 import msgspec
 
-from dra_cli.manifests.identity import owned_by, uid_of, with_uid
+from dra_cli.manifests.names_and_uids import owned_by, uid_of, with_uid
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
@@ -15,7 +15,7 @@ ENTRY_ANNOTATION = "resource.kubernetes.io/pod-claim-name"
 
 
 class ClaimMaker:
-    """Plays the claim controller: keeps the claims there are, and makes those that pods wait for."""
+    """The ResourceClaim controller: it keeps the claims there are, and makes those that pods wait for."""
 
     __slots__ = ("_groups", "_made_for", "_templates", "claims")
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Mapping
 
 from dra_cli.emulation.operators.argo_workflows import of_workflow
 from dra_cli.emulation.operators.child_manifests import Copies, Raw, Runtimes, UnknownPodsError, child_of, overlaid
-from dra_cli.emulation.operators.serving import of_inference_service, of_knative_service
+from dra_cli.emulation.operators.knative_and_kserve import of_inference_service, of_knative_service
 from dra_cli.emulation.operators.spark_applications import of_spark_application
 from dra_cli.emulation.operators.train_jobs import of_train_job
 from dra_cli.manifests.load import Manifest
@@ -26,8 +26,8 @@ RUNTIMES = frozenset({("trainer.kubeflow.org", "TrainingRuntime"), ("serving.kse
 OF_CLUSTER = "Cluster"
 
 
-class PlayedOperators:
-    """Take all manifests first, then ask for the children of each of the `workloads`."""
+class EmulatedOperators:
+    """The operators of one input. Take all manifests first, then ask for the children of each of the `workloads`."""
 
     def __init__(self) -> None:
         self.workloads: list[Manifest] = []

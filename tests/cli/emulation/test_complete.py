@@ -2,7 +2,8 @@
 
 import pytest
 
-from dra_cli.emulation.loaded_manifests import LoadedManifests, complete
+from dra_cli.emulation.complete import complete
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.documents import documents
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.claims import ResourceClaim

@@ -9,12 +9,12 @@ from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_cli.commands.check.podgroups import cluster_of_jobs
-from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.model.pods import Pod
 from kube_cel.quantity import Quantity
 
-CASES = load_yaml(Path(__file__).with_name("played_operators.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("operators.yaml").read_text())
 
 
 def loaded(case: Json) -> RawManifests:

@@ -1,4 +1,4 @@
-"""Expands any workload with a pod template into the pods that its controller would create.
+"""Finds the pod templates in a workload of any kind, and how many pods each stands for.
 
 A pod template is found by its shape (`…template.spec.containers`), so Deployment, StatefulSet, Job, JobSet, MPIJob,
 RayCluster or LeaderWorkerSet need no description each; what multiplies it is found on the way down (`replicas`,
@@ -126,11 +126,9 @@ def _scaled(value: Mapping[str, object], clique: str, path: str) -> int:
 
 def _group_share(value: Mapping[str, object], key: str, path: str) -> int:
     """Return how many pods of this template a group of a LeaderWorkerSet has (`size` counts the leader)."""
-    match key:
-        case "workerTemplate":
-            return max(_number(value, "size", path, default=1) - ("leaderTemplate" in value), 0)
-        case _:
-            return 1
+    if key != "workerTemplate":
+        return 1
+    return max(_number(value, "size", path, default=1) - ("leaderTemplate" in value), 0)
 
 
 def _number(value: Mapping[str, object], key: str, path: str, default: int) -> int:

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_cli.manifests.api_validation.validators import at, required
 from dra_cli.manifests.api_validation.volume_fields import VOLUME_CLAIM
-from dra_cli.manifests.identity import owned_by
+from dra_cli.manifests.names_and_uids import owned_by
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, PersistentVolumeClaimSpec, volume_claims
 from dra_scheduling.model.pods import Pod

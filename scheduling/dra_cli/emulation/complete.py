@@ -1,0 +1,148 @@
+"""Completes manifests to the objects of a cluster: runs admission and each controller, in a cluster's order.
+
+It adds names, uids, namespaces and times; nodes as kubelets register them; priorities; pods of workloads; PodGroups;
+claims of templates; volumes that are bound without a scheduler.
+"""
+
+from collections.abc import Iterator
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from dra_cli.emulation.admission import created, time_after
+from dra_cli.emulation.claims_from_templates import ClaimMaker
+from dra_cli.emulation.fraction_admission import FractionAdmission
+from dra_cli.emulation.loaded_manifests import FILE_SETTINGS, LoadedManifests, ManifestSubject, subject_of
+from dra_cli.emulation.manifest_reader import Kept, ManifestReader, PodBudget
+from dra_cli.emulation.pod_disruption_budgets import with_budget_statuses
+from dra_cli.emulation.podgroups import dated_groups, derived_groups
+from dra_cli.emulation.storage.volume_claim_templates import claims_for
+from dra_cli.emulation.storage.volume_controller import with_claims_bound
+from dra_cli.emulation.workload_pods import PodMaker
+from dra_cli.manifests.load import RawManifests
+from dra_cli.manifests.names_and_uids import with_uid
+from dra_cli.terminal.problems import InputProblem, each_once
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.grouping.pod_grouper import PodGrouper
+from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.daemonsets import DaemonSet
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.queues.amounts import DeviceResource
+from dra_scheduling.wire import (
+    InvalidObjectError,
+    KubernetesObject,
+    key_of,
+)
+
+NO_OBJECT = "documents that are no objects"
+
+
+def complete(  # noqa: PLR0913 - independent options, each with a default
+    loaded: RawManifests,
+    namespace: str = "default",
+    now: str | None = None,
+    kept: Kept = Kept.STORABLE,
+    scheduler_names: frozenset[str] | None = None,
+    *,
+    gpu: DeviceResource | None = None,
+    settings: SchedulerSettings = FILE_SETTINGS,
+    most_pods: int | None = None,
+) -> LoadedManifests:
+    """Return what a cluster would make of these manifests; problems are listed, what else there is stands.
+
+    Where no time is given it is that of the latest dump, or else a moment after everything was created.
+    `scheduler_names` and `gpu` take the place of those in the `settings`.
+    """
+    settings = replace(settings, scheduler_names=scheduler_names or settings.scheduler_names, gpu=gpu or settings.gpu)
+    reader = ManifestReader(namespace, kept, settings.scheduler_names, PodBudget(most_pods))
+    if loaded.others:
+        reader.ignored[NO_OBJECT] = loaded.others
+    for value in loaded.stored:
+        reader.take_stored(value)
+    for manifest in loaded.manifests:
+        reader.take_written(manifest)
+    reader.play_operators()
+    objects = with_budget_statuses(tuple(_with_controllers(reader, settings)), reader.without_status)
+    return LoadedManifests(
+        objects=tuple(sorted(objects, key=lambda value: (type(value).__name__, key_of(value)))),
+        files=reader.files,
+        ignored=dict(sorted(reader.ignored.items())),
+        problems=each_once((*loaded.problems, *reader.problems, *reader.budget.problems())),
+        warnings=loaded.warnings,
+        left_out=each_once(reader.left_out),
+        unknown=tuple(reader.unknown),
+        stored_anyway=tuple(reader.stored_anyway),
+        workloads=tuple(reader.workloads),
+        now=now or loaded.now or time_after(objects),
+        settings=settings,
+    )
+
+
+def _with_controllers(reader: ManifestReader, settings: SchedulerSettings) -> Iterator[KubernetesObject]:
+    now, owners = time_after(reader.values), list(reader.add_absent_owners())
+    given = [one if isinstance(one, PodGroup) else created(one, now) for one in reader.values]
+    fractions = FractionAdmission(given, settings.gpu, reader.scheduler_names)
+    pods = [pod for one in given if isinstance(one, Pod) for pod in _admitted(reader, fractions, one)]
+    nodes = (value for value in given if isinstance(value, Node))
+    controllers = PodMaker(reader.workloads, pods, nodes, reader.scheduler_names, owners)
+    made = _pods_of_workloads(reader, controllers)
+    pods += [pod for one in made for pod in _admitted(reader, fractions, created(one, now))]
+    pods = sorted(map(with_uid, pods), key=key_of)
+    templates = reader.volume_templates | controllers.volume_templates
+    claims = (claim for pod in pods if (own := templates.get(pod.key)) for claim in claims_for(pod, own))
+    given = [
+        *(value for value in given if not isinstance(value, Pod)),
+        *(created(value, now) for value in fractions.templates_for(pods)),
+        *(value for value in controllers.replica_sets if subject_of(value) not in reader.files),
+        *(value for value in claims if subject_of(value) not in reader.files),
+    ]
+    given = [with_uid(value) for value in with_claims_bound(given)]
+    given = [reader.policies.admit_template(one) if isinstance(one, DaemonSet) else one for one in given]
+    grouper = PodGrouper(frozenset(pod.spec.scheduler_name for pod in pods))
+    groups = {one.key: one for one in given if isinstance(one, PodGroup)}
+    if settings.grouping is not Grouping.OFF:
+        groups |= {one.key: with_uid(one) for one in derived_groups(reader, controllers, grouper, [*given, *pods])}
+    given = [
+        *(one for one in given if not isinstance(one, PodGroup)),
+        *dated_groups(groups.values(), pods, grouper, now),
+    ]
+    maker = ClaimMaker(
+        {value.key: value for value in given if isinstance(value, ResourceClaim)},
+        {key_of(value): value for value in given if isinstance(value, ResourceClaimTemplate)},
+        {key_of(value): value for value in given if isinstance(value, KubernetesPodGroup)},
+    )
+    yield from map(maker.serve, pods)
+    yield from maker.claims.values()
+    yield from (value for value in given if not isinstance(value, ResourceClaim))
+
+
+def _admitted(reader: ManifestReader, fractions: FractionAdmission, pod: Pod) -> Iterator[Pod]:
+    """Yield the pod as admission leaves it, unless that refuses it."""
+    admitted, faults = reader.policies.admit(pod)
+    admitted, more = fractions.admit(admitted)
+    faults += more
+    if not faults:
+        yield admitted
+    subject = subject_of(pod)
+    reader.problems += (InputProblem(reader.files[subject], str(subject), *fault) for fault in faults)
+
+
+def _pods_of_workloads(reader: ManifestReader, maker: PodMaker) -> list[Pod]:
+    made: list[Pod] = []
+    workloads = sorted(reader.workloads, key=lambda workload: (workload.kind, workload.key))
+    for workload in workloads:
+        file = reader.files[ManifestSubject(workload.kind, workload.key)]
+        # A template that makes no pod is reported below.
+        with suppress(InvalidObjectError):
+            if not (workload.kind == "DaemonSet" and reader.budget.is_exceeded):
+                reader.budget.ask(maker.count_of(workload), file, workload.subject)
+    for workload in () if reader.budget.is_exceeded else workloads:
+        file = reader.files[ManifestSubject(workload.kind, workload.key)]
+        with reader.noting_problems(file):
+            new = tuple(maker.pods_of(workload))
+            made += new
+            reader.files |= {subject_of(pod): file for pod in new}
+    return made
