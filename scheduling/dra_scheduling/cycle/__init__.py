@@ -1,4 +1,4 @@
-"""The scheduling cycle: which pending pods are tried, in which order, and what is decided for each."""
+"""The scheduling loop. `STEPS` in `scheduler.py` lists all that it decides; the folders have the parts that do it."""
 
 from dra_deprecated.old_places import keep_old_names
 

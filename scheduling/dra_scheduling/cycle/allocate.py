@@ -1,8 +1,13 @@
-"""One scheduling cycle: pods in order, each to the best node that takes it, or the reasons why none does."""
+"""Places one job in free room: a pod on its best node, or the next step of a gang as a whole. Else returns why not.
+
+The members of a gang are marked so that the binder keeps them together, and `bind_request` writes a place down.
+"""
 
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import nullcontext
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget, within
@@ -10,27 +15,26 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, no_hints, waiting
-from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch, allocate_gang
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints, waiting
+from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.nodes.nomination_messages import tied_to_plan
 from dra_scheduling.cycle.pending.job_order import in_job_order
 from dra_scheduling.cycle.search_policy import POD_STEPS
 from dra_scheduling.extended_resources.resource_names import implicit_name
+from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindGang, BindRequest, BindRequestSpec, ReceivedGPU
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import DeviceResource
-from dra_scheduling.state.assignments import (
-    Assignment,
-    CycleResult,
-    Outcome,
-    Promise,
-    Unschedulable,
-)
+from dra_scheduling.state.assignments import Assignment, CycleResult, Outcome, Promise, Unschedulable
 
+SETTLED = ClusterEvent.MEMBERS | ClusterEvent.ROOM
+"""Binds and promises end with one of these, whether they succeed or not."""
 NewBudget = Callable[[], SearchBudget]
-"""Called when a pod's turn comes."""
+"""Called when a pod is tried."""
 RELEASED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.VOLUMES
 """What the end of a pod, or of a nomination, may free."""
 WAITING_FOR_VICTIMS = "WaitingForVictims"
@@ -40,6 +44,23 @@ DEFAULT_BACKOFF_LIMIT = 3
 # A node's name may be longer than a label's value; the node is in the spec, the label only helps to find the object.
 LONGEST_LABEL_VALUE = 63
 WHOLE = "1.00"
+
+
+class PlaceSearch:
+    """The search for the places of an attempt. This one runs to the end; that of `attempt_search` may stop early."""
+
+    def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
+        """Return the pod's place or refusal, and the steps."""
+        return decide_pod(cluster, pod, budget, hints)
+
+    def place_job(
+        self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
+    ) -> JobPlacement:
+        """Return the places of a gang's next step, or the refusals."""
+        return place_job(cluster, trial, pods, budget, hints=hints)
+
+
+TO_THE_END = PlaceSearch()
 
 
 def by_steps() -> SearchBudget:
@@ -62,7 +83,7 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
     outcomes: dict[ObjectKey, Outcome] = {}
     steps = 0
     for pod in in_job_order(cluster, pods):
-        # A member that the minimum does without has another turn as surplus.
+        # A member that the minimum does without is tried again as surplus.
         key = pod.key
         while key not in outcomes:
             found, spent = allocate_job(cluster, (pod, *other_members(cluster, pod)), new_budget())
@@ -128,7 +149,7 @@ def allocate_job(
     hints: HintsOf = no_hints,
     search: PlaceSearch = TO_THE_END,
 ) -> tuple[Sequence[Outcome], int]:
-    """Return the outcomes of the first pod's turn, counted in the cluster at once, and the search steps.
+    """Return the outcomes of trying the first pod, counted in the cluster at once, and the search steps.
 
     The other pods are of the same gang. Those that the job's next step does not need have no outcome.
     """
@@ -157,6 +178,39 @@ def allocate(
     return outcome, steps
 
 
+def allocate_gang(
+    cluster: Cluster,
+    job: Job,
+    pods: Sequence[Pod],
+    budget: SearchBudget,
+    hints: HintsOf,
+    search: PlaceSearch = TO_THE_END,
+) -> tuple[Sequence[Outcome], int]:
+    """Return what becomes of pending members, counted in the cluster at once, and the search steps."""
+    # Stand-ins are never bound, so alone they need not wait for any bind.
+    leader = "" if all(map(is_stand_in, pods)) else _awaited_member(cluster, job)
+    if isinstance(leader, Refusal):
+        return [waiting(pod, leader) for pod in pods], 0
+    outer = cluster.open_statement
+    with cluster.statement() if outer is None else nullcontext(outer) as trial:
+        start = trial.checkpoint()
+        found = search.place_job(cluster, trial, pods, budget, hints)
+        trial.rollback(start)
+    names = tuple(sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod)))
+    placed = [
+        replace(
+            one,
+            gang=names if len(names) > 1 else (),
+            follows=leader,
+            was_promised=cluster.placements.promise_of(one.pod.metadata.uid) is not None,
+        )
+        for one in found.assignments
+    ]
+    for assignment in placed:
+        cluster.assume(assignment)
+    return (*placed, *found.refusals), found.steps
+
+
 def _decide_nominated(
     cluster: Cluster, pod: Pod, promise: Promise, budget: SearchBudget, search: PlaceSearch
 ) -> tuple[Outcome, int]:
@@ -183,6 +237,23 @@ def received_gpu(pod: Pod, gpu: DeviceResource) -> ReceivedGPU | None:
     requests = pod_requests(pod)
     count = sum(requests.get(name) for name in {*gpu.resource_names, *map(implicit_name, gpu.device_classes)})
     return ReceivedGPU(count=count, portion=WHOLE) if count else None
+
+
+def _awaited_member(cluster: Cluster, job: Job) -> str | Refusal:
+    """Return a member of the minimum that is to be bound first, if any; or why no member may be placed now."""
+    tally, root = cluster.jobs.tally(job), job.root
+    # Victims go one by one. The replacement of the first must not be bound as if the others were staying.
+    if tally.victims and not root.is_satisfied_above(tally.victims, tally.counts - tally.victims):
+        return Refusal(reason="GangBeingEvicted", message=f"{job.key} is being evicted", wake=SETTLED)
+    if tally.bound or not (tally.being_bound or tally.followers) or not (root.minimum > 1 or root.children):
+        return ""
+    # If a follower stood in for a lost member of the minimum, the two would wait for each other.
+    if tally.being_bound and root.is_satisfied(tally.counts - tally.followers):
+        return min(tally.being_bound)
+    # A bind has failed, or a restart found only some BindRequests. The others are about to be undone, so members
+    # that were bound now would run below the minimum.
+    message = f"{job.key} waits until the BindRequests of its last attempt have ended"
+    return Refusal(reason="GangBeingBound", message=message, wake=SETTLED)
 
 
 keep_old_names(__name__)

@@ -4,7 +4,7 @@ from enum import Enum
 
 import msgspec
 
-from dra_scheduling.cycle.search_results import BackgroundResult
+from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import KubernetesObject
 
@@ -74,7 +74,7 @@ class DecideDuration(msgspec.Struct, frozen=True):
 
 
 class SearchEnded(msgspec.Struct, frozen=True):
-    """The search of this number has ended in the background; without a finding if it could not be run."""
+    """The search of this number has ended in the background; without a result if it could not be run."""
 
     number: int
     finding: BackgroundResult | None
@@ -93,7 +93,7 @@ Event = (
 
 
 def changes_cluster(event: Event) -> bool:
-    """Whether nodes may say something else to a pod after the event; a decision that is written counted before."""
+    """Whether a refusal may be outdated after the event; a decision that is written counted before."""
     match event:
         case BindRequestWrite(result=WriteResult.DONE) | NodeClaimWrite(result=WriteResult.DONE) | DecideDuration():
             return False

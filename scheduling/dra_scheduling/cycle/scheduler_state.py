@@ -56,6 +56,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
     heirs: tuple[str, ...] = ()
+    """The UIDs of the pods whose promises await the victims of another job."""
     holds: tuple[Hold, ...] = ()
     writes_holds: bool = False
     replacements: ReplacementsState = ReplacementsState()

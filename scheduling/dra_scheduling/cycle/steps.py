@@ -96,12 +96,14 @@ def repair_gangs(loop: Wiring, cycle: Cycle) -> None:
     cycle.decisions = loop.repair.decide(cycle.now)
 
 
-@_step(lambda loop, cycle: loop.provisioner is not None and cycle.most_pods > 0 and loop.provisioner.has_suspects)
+@_step(lambda loop, cycle: loop.provisioner and cycle.most_pods > 0 and loop.provisioner.tracker.has_suspects)
 def withdraw_duplicates(loop: Wiring, cycle: Cycle) -> None:
     """Delete the NodeClaims that were made for pods which wait for older ones."""
     _wake_preemptors(loop, cycle.now)
     cycle.most_pods = 0
-    cycle.decisions = Decisions(withdrawn=() if loop.provisioner is None else loop.provisioner.take_duplicates())
+    cycle.decisions = Decisions(
+        withdrawn=() if loop.provisioner is None else loop.provisioner.tracker.take_duplicates()
+    )
 
 
 def _is_plan_due(loop: Wiring, cycle: Cycle) -> bool:

@@ -50,7 +50,7 @@ def _ends_of(value: InstanceType) -> Iterator[float]:
 
 
 class CooldownTimers:
-    """Remembers each device for some seconds after it became free (`devices.ledger.Cooldown`)."""
+    """The devices that became free in the last seconds (`devices.ledger.Cooldown`)."""
 
     __slots__ = ("_now", "_seconds", "_until")
 
@@ -95,7 +95,7 @@ class SearchDeadlines(Protocol):
 
 
 class NoDeadlines:
-    """For whoever has no clock: searches end by their steps alone."""
+    """Deadlines for a caller without a clock: searches end by their steps alone."""
 
     def start(self, seconds: float) -> IsLate:  # noqa: ARG002  part of the protocol
         """Return that it is never late."""

@@ -27,8 +27,7 @@ from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.nodes.disrupt import Disruptor
-from dra_scheduling.cycle.nodes.new_nodes import NewNodes
-from dra_scheduling.cycle.nodes.provisioner import Provisioner
+from dra_scheduling.cycle.nodes.provisioner import NewNodes, Provisioner
 from dra_scheduling.cycle.part import LoopParts
 from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
 from dra_scheduling.cycle.pending.new_eviction_rights import ShareChanges, VictimChanges

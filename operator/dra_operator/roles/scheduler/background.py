@@ -8,8 +8,8 @@ from dra_operator.host import HOST
 from dra_operator.logs import log
 from dra_operator.metrics import BACKGROUND_SEARCHES
 from dra_scheduling.allocation.search_budget import IsLate
+from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import SearchEnded
-from dra_scheduling.cycle.search_results import BackgroundResult
 
 T = TypeVar("T")
 

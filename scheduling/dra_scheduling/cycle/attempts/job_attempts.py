@@ -15,11 +15,11 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
-from dra_scheduling.cycle.allocate import allocate_job, other_members
-from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch
+from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
 from dra_scheduling.cycle.background.plan_search import find_plan
+from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
@@ -38,7 +38,6 @@ from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import CALL_PART, attempt_budget, foreground_deadline
-from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
@@ -148,7 +147,7 @@ class JobAttempts:
         due = self._pods.queue.next_time()
         if due is None or due > now:
             return NO_DECISIONS
-        if self._promises.end_mere_waits(now):
+        if self._promises.end_without_victims(now):
             self.refused.clear()
             self._pods.queue.wake(self.cluster.holds.take_freed(), now)
         self._equal.wake(now)
@@ -309,7 +308,7 @@ class JobAttempts:
         found: list[Assignment | PodCondition] = []
         for outcome in outcomes:
             reported = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
-            reported = self._promises.told(outcome) or reported
+            reported = self._promises.condition_of(outcome) or reported
             self._settle(reported or outcome, now, is_told=reported is not None)
             if isinstance(outcome, Unschedulable):
                 self.refused[outcome.pod.metadata.uid] = outcome

@@ -19,8 +19,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod
 from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.cycle.allocate import allocate_job
-from dra_scheduling.cycle.allocate_gang import PlaceSearch
+from dra_scheduling.cycle.allocate import PlaceSearch, allocate_job
 from dra_scheduling.cycle.background.result_checks import (
     as_places,
     as_refusals,
@@ -30,11 +29,11 @@ from dra_scheduling.cycle.background.result_checks import (
     places_in,
     refusals_of,
 )
+from dra_scheduling.cycle.background.search_results import BackgroundResult, FoundVictims
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError, search_key
-from dra_scheduling.cycle.order import REPAIR_PRIORITY
 from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, RETRY_INTERVAL, SchedulingQueue
+from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline, foreground_part
-from dra_scheduling.cycle.search_results import BackgroundResult, FoundVictims
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.gangs.job_placement import JobPlacement

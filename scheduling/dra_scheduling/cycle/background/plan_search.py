@@ -10,8 +10,8 @@ from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.background.result_checks import pods_basis
+from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
-from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, plan_in_steps
 

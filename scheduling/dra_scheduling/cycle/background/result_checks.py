@@ -17,7 +17,13 @@ from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cluster.pod_placement import HintsOf, assignment_of
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.cycle.search_results import BackgroundResult, FoundPlace, FoundRefusal, FoundUnit, FoundVictims
+from dra_scheduling.cycle.background.search_results import (
+    BackgroundResult,
+    FoundPlace,
+    FoundRefusal,
+    FoundUnit,
+    FoundVictims,
+)
 from dra_scheduling.gangs.device_choices import placement_with
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod

@@ -13,13 +13,13 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
-from dra_scheduling.cycle.order import REPAIR_PRIORITY
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import MOST_ATTEMPTS, TWINS, foreground_part, is_hard_gang
-from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.fit.reserved_nodes import ShareRank
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod

@@ -47,7 +47,7 @@ class DecidedState(Value, frozen=True):
 
 
 class DecidedEvictions(LoopPart):
-    """Keeps `cluster.eviction_records`. A record that only waits for single pods to go is not written."""
+    """The evictions in `cluster.eviction_records`. A record that only waits for single pods to go is not written."""
 
     def __init__(self, cluster: Cluster, settings: EvictionSettings, state: DecidedState) -> None:
         self._cluster, self._settings, self._records = cluster, settings, cluster.eviction_records
@@ -56,7 +56,7 @@ class DecidedEvictions(LoopPart):
             cluster.failed_starts.set_record(one.key, one)
         self._deadlines = dict(state.deadlines)
         """For each eviction under way, when it is finished or given up unless a promise carries it on."""
-        self._next_look, self._next_sweep = state.next_look, 0.0
+        self._next_check, self._next_sweep = state.next_look, 0.0
         self._changed: dict[ObjectKey, EvictionRecord | None] = {}
         self._notices: list[EvictionNotice] = []
 
@@ -67,12 +67,12 @@ class DecidedEvictions(LoopPart):
 
     def saved(self) -> Mapping[str, object]:
         """Return the records and their deadlines."""
-        state = DecidedState(tuple(self._records.values()), tuple(self._deadlines.items()), self._next_look)
+        state = DecidedState(tuple(self._records.values()), tuple(self._deadlines.items()), self._next_check)
         return {"evictions": state}
 
     def next_time(self) -> float | None:
-        """Return when the evictions under way are looked at next."""
-        return self._next_look if self._deadlines else None
+        """Return when the evictions under way are checked next."""
+        return self._next_check if self._deadlines else None
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Follow an eviction that an earlier leader has decided."""
@@ -121,15 +121,15 @@ class DecidedEvictions(LoopPart):
             )
             self._set(key, replace(spec, under_way=under_way), now)
             if not self._deadlines:
-                self._next_look = now + LOOK_SECONDS
+                self._next_check = now + LOOK_SECONDS
             self._deadlines[key] = now + patience
 
     def permitted(self, stale: Iterable[EvictionRequest], now: float) -> tuple[EvictionRequest, ...]:
         """Return those of the stale gangs that pass the last check, and the rest of gangs that are half evicted."""
         found = [gang for gang in stale if self.passes(gang, now)]
-        if self._deadlines and self._next_look <= now:
-            self._next_look = now + LOOK_SECONDS
-            found += (gang for key in sorted(self._deadlines) for gang in self._look_at(key, now))
+        if self._deadlines and self._next_check <= now:
+            self._next_check = now + LOOK_SECONDS
+            found += (gang for key in sorted(self._deadlines) for gang in self._check(key, now))
         return tuple(found)
 
     def settled(self, decisions: Decisions, now: float) -> Decisions:
@@ -171,7 +171,7 @@ class DecidedEvictions(LoopPart):
             self.decided((gang.pods,), now, RETRY_SECONDS, is_awaited=gang.cause == EvictionCause.GANG_MOVED)
         return not why
 
-    def _look_at(self, key: ObjectKey, now: float) -> Iterator[EvictionRequest]:
+    def _check(self, key: ObjectKey, now: float) -> Iterator[EvictionRequest]:
         spec = self._counted(key)
         if spec is None or spec.under_way is None:
             del self._deadlines[key]

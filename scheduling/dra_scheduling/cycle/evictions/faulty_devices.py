@@ -55,7 +55,7 @@ class FaultState(Value, frozen=True):
 
 
 class FaultEvictions(LoopPart):
-    """Judges each faulty pod when it, a taint, or an object that may have spared it has changed."""
+    """The verdicts on pods with faulty devices, and when each pod is judged again."""
 
     def __init__(
         self, cluster: Cluster, settings: EvictionSettings, evictions: DecidedEvictions, state: FaultState

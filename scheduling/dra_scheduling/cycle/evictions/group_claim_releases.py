@@ -1,6 +1,6 @@
 """Releases the claims of a PodGroup without placed pods, if the group does not fit or was evicted for a promise.
 
-The claim controller keeps them until the group is deleted. Nothing is remembered here: each turn of the waiting job
+The claim controller keeps them until the group is deleted. Nothing is remembered here: each attempt of the waiting job
 decides anew, which also repeats a request that was lost.
 """
 
@@ -30,7 +30,7 @@ _Releases = dict[ClaimRelease, ObjectKey]
 
 
 class GroupReleases:
-    """Gathers the releases of one call of `decide`."""
+    """The releases of one call of `decide`."""
 
     after_turn = OldAttribute("after_attempt")
 

@@ -1,4 +1,8 @@
-"""The part of the loop that searches victims for a job that no node takes."""
+"""Searches victims for a job that no node takes: by preemption, reclaim or consolidation.
+
+A search is costly, so it is skipped where queues and priorities rule out any victim, equal jobs share one result while
+the cluster is unchanged, and a job whose search found nobody pauses before the next.
+"""
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
@@ -12,13 +16,13 @@ from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
+from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
 from dra_scheduling.cycle.evictions.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
-from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Outcome, PreemptionDelay, Refused, Unschedulable
@@ -41,7 +45,7 @@ FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchAtt
 
 
 class Preemption(LoopPart):
-    """Searches victims, and has their places promised."""
+    """The searches for victims of one loop. What they find is promised to the job."""
 
     def __init__(  # noqa: PLR0913, PLR0917 - the parts of the loop
         self,
@@ -119,16 +123,22 @@ class Preemption(LoopPart):
             is_running = preemptor.job.key in self._cluster.reached_minimums
             woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
             return woken, result.steps
-        told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
-        return _as_delayed(told, PreemptionDelay(result.retry_at)) if result.is_delayed else told, result.steps
+        explained = [
+            replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused
+        ]
+        return _as_delayed(
+            explained, PreemptionDelay(result.retry_at)
+        ) if result.is_delayed else explained, result.steps
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None or self.pauses.is_paused(preemptor, now):
             return None
-        occupants, turn = self.occupants, self.pauses.next_attempt(preemptor, now)
-        return as_victims(occupants, preemptor, find_victims(occupants, preemptor, self.settings, now, turn, is_late))
+        occupants, attempt = self.occupants, self.pauses.next_attempt(preemptor, now)
+        return as_victims(
+            occupants, preemptor, find_victims(occupants, preemptor, self.settings, now, attempt, is_late)
+        )
 
     def checked(
         self,
@@ -169,7 +179,7 @@ class Preemption(LoopPart):
         return _as_delayed(replace(one, message=f"{one.message}; {why}", wake=one.wake | MAY_EVICT) for one in refused)
 
     def _has_cause(self, job: Job) -> bool:
-        """Whether a search can say anything without queues: of lower pods, terminating ones, or idle claims."""
+        """Whether a search can find anything without queues: of lower pods, terminating ones, or idle claims."""
         cluster = self._cluster
         if cluster.claims.of_groups or job.key in cluster.reached_minimums:
             return True
@@ -185,13 +195,13 @@ class Preemption(LoopPart):
         if key in self._results:
             self.pauses.forget(preemptor.uid)
             return replace(self._results[key], steps=0)
-        turn = self.pauses.next_attempt(preemptor, now)
+        attempt = self.pauses.next_attempt(preemptor, now)
         with self._timed_step("preempt"):
-            result = self.checked(preemptor, now, is_late, turn, find)
+            result = self.checked(preemptor, now, is_late, attempt, find)
         if result.victims is not None:
             self.pauses.forget(preemptor.uid)
             return result
-        self._results[key] = self.pauses.pause(preemptor, turn, result, now)
+        self._results[key] = self.pauses.pause(preemptor, attempt, result, now)
         return self._results[key]
 
 

@@ -14,7 +14,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members
 from dra_scheduling.cycle.decisions import Decisions, decided
 from dra_scheduling.cycle.events import Event, LeadershipChanged
-from dra_scheduling.cycle.evictions.wasted_evictions import VainEvictions
+from dra_scheduling.cycle.evictions.wasted_evictions import WastedEvictions
 from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
 from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
@@ -40,7 +40,9 @@ MAY_FIT_DEVICES = (MAY_FIT & ~ClusterEvent.ROOM) | ClusterEvent.NOMINATIONS
 
 
 class PromisedJobs(LoopPart):
-    """Gathers what happens to promises during one call of `decide`."""
+    """The changes of promises during one call of `decide`, and the pods that are to be tried again for them."""
+
+    end_mere_waits, told = OldAttribute("end_without_victims"), OldAttribute("condition_of")
 
     after_turn = OldAttribute("after_attempt")
 
@@ -54,16 +56,16 @@ class PromisedJobs(LoopPart):
     ) -> None:
         self._cluster, self._placements, self._pods, self._reporter = cluster, cluster.placements, pods, reporter
         self.moves = HeldMoves(cluster, moves)
-        self._vain = VainEvictions(cluster, reporter)
-        self._vain.promised(one.assignment for one in cluster.placements.promised())
+        self._wasted = WastedEvictions(cluster, reporter)
+        self._wasted.promised(one.assignment for one in cluster.placements.promised())
         self._made: dict[str, Assignment] = {}
         self._withdrawn: dict[str, Assignment] = {}
         self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
         """The pods whose promises may have nothing left to wait for."""
-        self._heirs = set(heirs)
+        self._awaiting_others = set(heirs)
         """The pods that await the victims of another job. Their places must not go back to the victims' owners."""
         self.retries: dict[str, float] = {}
-        """By pod UID, when a pod has another turn even if nothing happens."""
+        """By pod UID, when a pod is tried again even if nothing happens."""
 
     @property
     def has_released(self) -> bool:
@@ -79,8 +81,8 @@ class PromisedJobs(LoopPart):
 
     def saved(self) -> Mapping[str, object]:
         """Return the promises, and the places of the pods that they move."""
-        heirs = tuple(sorted(filter(self._placements.promise_of, self._heirs)))
-        return {"promises": self._placements.promised(), "moves": self.moves.state, "heirs": heirs}
+        awaiting = tuple(sorted(filter(self._placements.promise_of, self._awaiting_others)))
+        return {"promises": self._placements.promised(), "moves": self.moves.state, "heirs": awaiting}
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Follow victims, their claims and promised nodes."""
@@ -88,25 +90,25 @@ class PromisedJobs(LoopPart):
         if change.is_removed:
             value = change.value
             pod = self._cluster.pod(value.pod_key) if isinstance(value, BindRequest) else value
-            self._vain.end_lost((pod.metadata.uid,) if isinstance(pod, Pod) else ())
+            self._wasted.end_lost((pod.metadata.uid,) if isinstance(pod, Pod) else ())
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Take over the moves and promises of an earlier leader."""
         if not isinstance(event, LeadershipChanged):
             return
-        self._vain.forget_all()
+        self._wasted.forget_all()
         if event.is_leading:
             self.moves.rebuild()
             promises = self._placements.promised()
-            self._vain.promised(one.assignment for one in promises)
+            self._wasted.promised(one.assignment for one in promises)
             self._touched = {one.assignment.pod.metadata.uid for one in promises}
             evicted = {pod.metadata.uid for pod in self._placements.pods.values() if promises and was_evicted(pod)}
             for one in (each.assignment for each in promises):
                 if one.promise and not evicted.isdisjoint(one.promise.awaited):
-                    self._heirs.add(one.pod.metadata.uid)
+                    self._awaiting_others.add(one.pod.metadata.uid)
 
     def observe(self, value: KubernetesObject, now: float) -> None:
-        """Give a turn at once to pods whose last victim or claim is gone, or whose node is lost."""
+        """Retry at once the pods whose last victim or claim is gone, or whose node is lost."""
         placements = self._placements
         if isinstance(value, Node) and value.name not in self._cluster.nodes:
             due = [one for one in placements.promised() if one.assignment.node == value.name]
@@ -125,7 +127,7 @@ class PromisedJobs(LoopPart):
         for one in due:
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
 
-    def end_mere_waits(self, now: float) -> bool:
+    def end_without_victims(self, now: float) -> bool:
         """Withdraw the promises that evicted nobody, once their places are free; return whether there were any.
 
         Who gets such a promise depends on who happens to search first. The order of the queues is to give the place.
@@ -139,7 +141,7 @@ class PromisedJobs(LoopPart):
             pods = (pod, *other_members(cluster, pod))
             held, uids = self.held_by(pods), {one.metadata.uid for one in pods}
             touched -= uids
-            if len(queue) > len(pods) and self._pods.in_flight.isdisjoint(uids) and self._was_mere_wait(held):
+            if len(queue) > len(pods) and self._pods.in_flight.isdisjoint(uids) and self._had_no_victims(held):
                 self.withdraw(held)
                 queue.retry_at(pod.metadata.uid, now)
                 ended = True
@@ -149,11 +151,11 @@ class PromisedJobs(LoopPart):
         """Whether the pod has lost a promise in this call, whose BindRequest is still there."""
         return pod.metadata.uid in self._withdrawn
 
-    def _was_mere_wait(self, held: Sequence[Promise]) -> bool:
+    def _had_no_victims(self, held: Sequence[Promise]) -> bool:
         terms = [one.assignment.promise for one in held if one.assignment.promise]
         if any(one.victims for one in terms) or not any(one.awaited for one in terms):
             return False
-        if any(one.assignment.pod.metadata.uid in self._heirs for one in held):
+        if any(one.assignment.pod.metadata.uid in self._awaiting_others for one in held):
             return False
         job = self._cluster.jobs.job_of(held[0].assignment.pod)
         if job.is_gang and (tally := self._cluster.jobs.tally(job)).bound and not job.root.is_satisfied(tally.counts):
@@ -202,7 +204,7 @@ class PromisedJobs(LoopPart):
     ) -> Sequence[Outcome]:
         """Return the outcomes of a job that had promises. It keeps them only while it waits for victims."""
         if placed := [one for one in found if isinstance(one, Assignment)]:
-            self._vain.placed(held, placed, now)
+            self._wasted.placed(held, placed, now)
         elif any(map(self._placements.awaits_victims, held)):
             return self._waiting(pods, found)
         self.withdraw(held)
@@ -210,11 +212,11 @@ class PromisedJobs(LoopPart):
 
     def make(self, pods: Sequence[Pod], found: Victims, now: float, refused: Sequence[Outcome] = ()) -> list[Outcome]:
         """Promise the victims' place to the job that was `refused` so, and return what its pods wait for."""
-        self._note_heirs(replace(found, pods=[one for one in found.pods if one.hold is None]))
+        self._note_awaiting_others(replace(found, pods=[one for one in found.pods if one.hold is None]))
         found = self.clear_way(found, now)
         for assignment in promised(self._cluster, found, expiry(found, now)):
-            self._vain.ended(assignment.pod.metadata.uid)
-            self._vain.promised((assignment,))
+            self._wasted.ended(assignment.pod.metadata.uid)
+            self._wasted.promised((assignment,))
             self._placements.promise(as_promise(assignment))
             self._made[assignment.pod.metadata.uid] = assignment
         return self._waiting(pods, refused)
@@ -226,24 +228,24 @@ class PromisedJobs(LoopPart):
         self._cluster.holds.end(*(one.hold for one in found.pods if one.hold is not None and one not in later))
         found = replace(found, pods=[one for one in found.pods if one.hold is None])
         self._reporter.evicting(found)
-        self._vain.evicting((one.uid for one in found.pods if not one.is_leaving), now)
+        self._wasted.evicting((one.uid for one in found.pods if not one.is_leaving), now)
         displaced = self.held_by(one.pod for one in found.pods if one.attributes.state is OccupantState.NOMINATED)
         self.withdraw(displaced)
         until = expiry(found, now)
         self.moves.hold(HeldMove(uid, place, until) for uid, place in found.moves.items())
         return found
 
-    def _note_heirs(self, found: Victims) -> None:
-        if len(self._heirs) > 2 * len(self._pods.queue):
-            self._heirs = set(filter(self._placements.promise_of, self._heirs))
+    def _note_awaiting_others(self, found: Victims) -> None:
+        if len(self._awaiting_others) > 2 * len(self._pods.queue):
+            self._awaiting_others = set(filter(self._placements.promise_of, self._awaiting_others))
         uids = {one.pod.metadata.uid for one in found.assignments}
         is_victim = self._placements.is_victim
-        if any(is_victim(one.uid) or was_evicted(one.pod) or one.uid in self._heirs for one in found.pods):
-            self._heirs |= uids
+        if any(is_victim(one.uid) or was_evicted(one.pod) or one.uid in self._awaiting_others for one in found.pods):
+            self._awaiting_others |= uids
         else:
-            self._heirs -= uids
+            self._awaiting_others -= uids
 
-    def told(self, outcome: Outcome) -> Nominated | None:
+    def condition_of(self, outcome: Outcome) -> Nominated | None:
         """Return the condition of a pod that has a promise."""
         if not isinstance(outcome, Waiting) or not (held := self.held_by((outcome.pod,))):
             return None
@@ -256,7 +258,7 @@ class PromisedJobs(LoopPart):
         """Return the decisions with the promises of this call. All pods have been settled."""
         while self.retries:
             self._pods.queue.retry_at(*self.retries.popitem())
-        self._vain.end_lost()
+        self._wasted.end_lost()
         if not self._made and not self._withdrawn:
             return decisions
         made, withdrawn, self._made, self._withdrawn = self._made, self._withdrawn, {}, {}
@@ -272,7 +274,7 @@ class PromisedJobs(LoopPart):
         """End the promises, and have their BindRequests deleted unless another decision replaces them."""
         for one in held:
             uid = one.assignment.pod.metadata.uid
-            self._vain.ended(uid)
+            self._wasted.ended(uid)
             self._cluster.holds.wake()
             if self._placements.promise_of(uid) is not None:
                 self._cluster.forget(uid)

@@ -10,8 +10,8 @@ SHORT_RUN_SECONDS = 600.0
 """A job that is evicted within this time after it got the place of victims has not made use of it."""
 
 
-class VainEvictions:
-    """Follows each promise with victims until its pod has had its place for a while."""
+class WastedEvictions:
+    """The promises with victims, each followed until its pod has had its place for a while."""
 
     def __init__(self, cluster: Cluster, reporter: CycleReporter) -> None:
         self._placements, self._reporter = cluster.placements, reporter

@@ -2,7 +2,7 @@
 
 A member that fails or is deleted leaves a hold at once, before its claims give up their devices. Whether the gang needs
 it is judged before each decision, so the order in which pods, owners and groups are seen does not matter.
-Where the replacement could not have that place, the gang is `wanting`, and `spare_search` moves the hold.
+Where the replacement could not have that place, the gang is `wanting`, and `repair` moves the hold to a spare.
 """
 
 from collections import Counter
@@ -47,7 +47,7 @@ class ReplacementsState(Value, frozen=True):
 
 
 class HeldReplacements(LoopPart):
-    """Holds last `seconds` beyond the end of the gang's last lost member and its owner's back-off; 0 is for none."""
+    """The holds for replacements: they last `seconds` beyond the last loss and the owner's back-off; 0 is for none."""
 
     def __init__(self, cluster: Cluster, seconds: float, state: ReplacementsState, *, is_leading: bool) -> None:
         self._cluster, self._book, self._seconds = cluster, cluster.holds, seconds

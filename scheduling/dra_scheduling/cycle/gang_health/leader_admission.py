@@ -49,7 +49,7 @@ class LeadersState(Value, frozen=True):
 
 
 class Leaders(LoopPart):
-    """Keeps the stand-ins and holds of all groups true to the cluster. `observe` is that of the loop."""
+    """The stand-ins and holds of all groups with a leader, kept up to date. `observe` is that of the loop."""
 
     def __init__(
         self,
@@ -100,7 +100,7 @@ class Leaders(LoopPart):
         return {"leaders": LeadersState(stand_ins, tuple(sorted(filter(self._is_staged, self._changed))))}
 
     def update(self, now: float) -> None:
-        """Bring the stand-ins and holds of changed groups up to date, before any job has its turn."""
+        """Bring the stand-ins and holds of changed groups up to date, before any job is tried."""
         if self.next_time() is None:
             return
         jobs = self._cluster.jobs

@@ -10,9 +10,9 @@ the places. A replacement that comes while the victims terminate is promised its
 
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import groupby
 
-from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
@@ -86,7 +86,8 @@ class GangRepair(LoopPart):
         reporter: CycleReporter,
     ) -> None:
         self._cluster, self._replacements, self._search, self._evictions = cluster, replacements, search, evictions
-        self._preemption, self._grace, self._deadlines, self._reporter = search.preemption, grace, deadlines, reporter
+        self._preemption, self._grace, self._reporter = search.preemption, grace, reporter
+        self._budget = partial(attempt_budget, deadlines)
         spares, moves = state
         self._victims_due, self._is_dirty = dict(spares.due), spares.is_stirred
         self._moves_due = {key: (due, earliest) for key, due, earliest in moves.times}
@@ -210,9 +211,6 @@ class GangRepair(LoopPart):
                 yield request
         if is_moving(cluster, job.key):
             self._moves_due[job.key] = (now + MOVE_RETRY_SECONDS, now + MOVE_RETRY_SECONDS)
-
-    def _budget(self) -> SearchBudget:
-        return attempt_budget(self._deadlines)
 
     def _mark_dirty(self) -> None:
         self._is_dirty = bool(self._replacements.wanting)

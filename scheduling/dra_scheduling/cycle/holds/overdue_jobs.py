@@ -11,7 +11,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.order import JobPositions, JobSortKey
+from dra_scheduling.cycle.pending.sort_keys import JobPositions, JobSortKey
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey

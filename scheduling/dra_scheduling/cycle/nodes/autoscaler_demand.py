@@ -28,7 +28,7 @@ def queue_reason(outcome: Refused) -> str:
 
 
 class AutoscalerDemand:
-    """Counts the pods that ask for nodes against the limits of their queues, so that a backlog asks for no more."""
+    """The pods that ask for nodes, counted against the limits of their queues, so that a backlog asks for no more."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster

@@ -1,4 +1,8 @@
-"""The batching window for provisioning: pods that arrive together are planned together."""
+"""The batching window for provisioning: pods that arrive together are planned together, and so share nodes.
+
+The window opens with its first pod, and grows by `idle_seconds` with each new one. It ends when none has joined for
+that long, `max_seconds` after the first at the latest, or at once when it is full.
+"""
 
 import heapq
 
@@ -17,7 +21,7 @@ MOST_PODS = 2_000
 
 
 class PlanSettings(Value, frozen=True, kw_only=True):
-    """How nodes are planned. With `is_trial` pods are told what would be made, and nothing is.
+    """How nodes are planned. With `is_trial` pods' conditions name what would be made, and nothing is.
 
     A node made for a pod is waited for while it has a taint that nobody planned with, `gate_seconds` at most. With
     `minds_karpenter` no node is planned for a pod that Karpenter may be at work for.
@@ -87,7 +91,7 @@ class PlanBatch:
         self._postponed.pop(uid, None)
 
     def drop_postponed(self, uid: str) -> None:
-        """Forget that the pod was postponed: its turn has come."""
+        """Forget that the pod was postponed: it is being planned for."""
         self._postponed.pop(uid, None)
 
     def advance(self, now: float) -> tuple[str, ...]:

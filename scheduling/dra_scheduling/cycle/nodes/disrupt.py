@@ -39,20 +39,20 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.provisioning.expected_devices import VanishedPool
 
 CARRY_SECONDS = 1.0
-"""What was decided is looked after so often."""
+"""The interval at which decisions that are under way are continued."""
 MOST_NODES = 25
-"""So many single nodes are looked at in one go."""
+"""The number of single nodes that one search checks."""
 MOST_SECONDS = 1.0
 LEAST_REST = 10.0
-"""The pause after a look without a decision is at least so many times as long as the look took."""
+"""The pause after a search without a decision is at least so many times as long as that search."""
 TOLD_SECONDS = 900.0
-"""So long people are told nothing new about a NodeClaim that stays."""
+"""The shortest time between two Events about a NodeClaim that stays."""
 MOST_TOLD = 10
-"""Of so many NodeClaims people are told in one go; of the others the next time."""
+"""The NodeClaims that get such an Event in one search; the others get theirs in the next."""
 
 
 class DisruptState(Value, frozen=True, kw_only=True):
-    """Everything that is remembered, for a snapshot."""
+    """The fields of `Disruptor`, for a snapshot."""
 
     decides_at: float = 0.0
     carries_at: float = 0.0
@@ -68,7 +68,7 @@ class DisruptState(Value, frozen=True, kw_only=True):
 
 
 class StayNotices:
-    """What people were told last about NodeClaims that stay: only what is new to them is told, and seldom."""
+    """The last Event of each NodeClaim that stays. Only a new reason is reported, and seldom."""
 
     __slots__ = ("last",)
 
@@ -76,14 +76,14 @@ class StayNotices:
         self.last = dict(last or {})
 
     def news(self, kept: Iterable[Ineligible], now: float) -> tuple[Stay, ...]:
-        """Return what is to be told now; it counts as told."""
+        """Return the notices that are due; they count as reported."""
         new = [one for one in kept if self._is_new(one, now)][:MOST_TOLD]
         self.last.update({one.claim.metadata.uid: (one.message, now) for one in new})
         return tuple(Stay(claim=one.claim, notice=one.message) for one in new)
 
     def keep_only(self, uids: frozenset[str]) -> None:
         """Forget all other NodeClaims."""
-        self.last = {uid: told for uid, told in self.last.items() if uid in uids}
+        self.last = {uid: notice for uid, notice in self.last.items() if uid in uids}
 
     def _is_new(self, kept: Ineligible, now: float) -> bool:
         last = self.last.get(kept.claim.metadata.uid)
@@ -91,7 +91,7 @@ class StayNotices:
 
 
 class Disruptor(LoopPart):
-    """Decides about the nodes of a cluster; everything it knows besides the cluster is in its `state`."""
+    """The controller that removes nodes; everything it knows besides the cluster is in its `state`."""
 
     def __init__(
         self,
@@ -113,8 +113,8 @@ class Disruptor(LoopPart):
         self._since = known.since
         self._notices = StayNotices(known.told)
         self._successors = Successors(known.successors)
-        self._doubted = dict(known.doubted)
-        self._turn = known.turn
+        self._unconfirmed = dict(known.doubted)
+        self._first_node = known.turn
         self._assumed = known.assumed
         self._is_writing = known.is_writing
         self._searched_at: float | None = None
@@ -130,14 +130,14 @@ class Disruptor(LoopPart):
             since=self._since,
             told=dict(self._notices.last),
             successors=self._successors.state,
-            doubted=dict(self._doubted),
-            turn=self._turn,
+            doubted=dict(self._unconfirmed),
+            turn=self._first_node,
             assumed=self._assumed,
             is_writing=self._is_writing,
         )
 
     def next_time(self) -> float | None:
-        """Return when to look next; None while writes are being made, or where there are no NodeClaims."""
+        """Return when to check next; None while writes are being made, or where there are no NodeClaims."""
         if self._is_writing or not self._cluster.inventory.claims:
             return None
         return min(self._decides_at, self._carries_at)
@@ -147,11 +147,11 @@ class Disruptor(LoopPart):
         return {"disrupt": self.state}
 
     def begin(self) -> None:
-        """Take note that another call of `decide` begins: its duration counts only if it looks at nodes."""
+        """Take note that another call of `decide` begins: its duration counts only if it searches."""
         self._searched_at = None
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
-        """Follow the writes of steps, and the time that a look took."""
+        """Follow the writes of steps, and the time that a search took."""
         if isinstance(event, DisruptionWrites):
             self.written(event.created)
         elif isinstance(event, DecideDuration):
@@ -185,7 +185,7 @@ class Disruptor(LoopPart):
         self._is_writing = False
 
     def took(self, seconds: float) -> None:
-        """Take note of how long the last look took: after a long one without a decision the next one can wait."""
+        """Take note of how long the last search took: after a long one without a decision the next one can wait."""
         if self._searched_at is not None:
             self._decides_at = self._searched_at + max(self._interval, LEAST_REST * seconds)
 
@@ -201,7 +201,7 @@ class Disruptor(LoopPart):
         view = DisruptionView(self._cluster, awaited)
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
-        steps = next_steps(view, WhatIfOptions(now=_moment(now)))
+        steps = next_steps(view, WhatIfOptions(now=time_of(now // 1)))
         if steps and is_deciding:
             self._decides_at = now + CARRY_SECONDS
         confirmed = self._confirmed(steps, now)
@@ -214,16 +214,16 @@ class Disruptor(LoopPart):
         return self._decided(view, now)
 
     def _confirmed(self, steps: tuple[Step, ...], now: float) -> tuple[Step, ...]:
-        """Leave out what takes a decision back before the next look has found it again.
+        """Leave out what takes a decision back until the next check has confirmed it.
 
         A node that replaces another may be seen before its devices, and would not do without them.
         """
         taken_back = {step.claim.metadata.uid for step in steps if is_taken_back(step)}
-        self._doubted = {uid: self._doubted.get(uid, now) for uid in taken_back}
+        self._unconfirmed = {uid: self._unconfirmed.get(uid, now) for uid in taken_back}
         return tuple(
             step
             for step in steps
-            if not is_taken_back(step) or now >= self._doubted[step.claim.metadata.uid] + CARRY_SECONDS
+            if not is_taken_back(step) or now >= self._unconfirmed[step.claim.metadata.uid] + CARRY_SECONDS
         )
 
     def _decided(self, view: DisruptionView, now: float) -> tuple[Step, ...]:
@@ -231,12 +231,14 @@ class Disruptor(LoopPart):
             self._since = now
         self._note_changes(view, now)
         budget = SearchBudget(is_late=self._deadlines.start(MOST_SECONDS))
-        options = WhatIfOptions(now=_moment(now), budget=budget)
+        options = WhatIfOptions(now=time_of(now // 1), budget=budget)
         activity = NodeActivity(changed=self._changed, since=self._since)
         kept: list[Ineligible] = []
-        decision = next_decision(view, options, activity=activity, first=self._turn, most=MOST_NODES, tell=kept.append)
+        decision = next_decision(
+            view, options, activity=activity, first=self._first_node, most=MOST_NODES, tell=kept.append
+        )
         if decision is None:
-            self._turn += MOST_NODES
+            self._first_node += MOST_NODES
             self._decides_at = now + self._interval
             self._searched_at = now
             return self._explained(kept, now)
@@ -256,7 +258,7 @@ class Disruptor(LoopPart):
         return self._notices.news(kept, now)
 
     def _note_changes(self, view: DisruptionView, now: float) -> None:
-        """Remember when pods came or went, or what a node replaces, node by node, as far as somebody was looking."""
+        """Remember when pods came or went, or what a node replaces, node by node, as far as searches have seen it."""
         seen: dict[str, frozenset[str]] = {}
         for claim in self._cluster.inventory.claims.values():
             node = claim.status.node_name
@@ -273,7 +275,3 @@ class Disruptor(LoopPart):
 def is_taken_back(step: Step) -> TypeGuard[AbandonDecision | Remove]:
     """Whether the step is one of those that end a decision because it was no good."""
     return isinstance(step, AbandonDecision) or (isinstance(step, Remove) and step.reason == GIVEN_UP)
-
-
-def _moment(now: float) -> str:
-    return time_of(now // 1)

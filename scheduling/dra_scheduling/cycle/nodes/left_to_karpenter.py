@@ -23,7 +23,7 @@ LEFT = Refusal(reason=LEFT_TO_KARPENTER, message="it is left to Karpenter", wake
 
 
 class LeftPods:
-    """`since` says by UID when each pod was left. After a restart the time begins anew."""
+    """The pods that are left to Karpenter, and by UID `since` when. After a restart the time begins anew."""
 
     def __init__(self, cluster: Cluster, refusals: PlanRefusals, since: Mapping[str, float]) -> None:
         self._cluster, self._refusals = cluster, refusals

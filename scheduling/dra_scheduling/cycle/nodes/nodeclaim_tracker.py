@@ -35,7 +35,7 @@ class TrackerState(Value, frozen=True, kw_only=True):
 
 
 class NodeClaimTracker:
-    """Follows the NodeClaims of a cluster. `arriving` says by pod until when no other node is made for it."""
+    """The progress of NodeClaims. `arriving` has, by pod, until when no other node is made for it."""
 
     __slots__ = ("_answers", "_cluster", "_over", "_suspects", "_unlaunched", "arriving")
     has_doubtful, take_doubles = OldAttribute("has_suspects"), OldAttribute("take_duplicates")
@@ -100,7 +100,7 @@ class NodeClaimTracker:
         return True
 
     def end(self, name: str, now: float) -> tuple[Unschedulable, ...]:
-        """Take note, once, that a NodeClaim is over; return what its pods are told that have to wait for a retry."""
+        """Take note, once, that a NodeClaim is over; return the refusals of its pods that wait for a retry."""
         claim = self._cluster.inventory.claims.get(name)
         if claim is None or name in self._over:
             return ()

@@ -19,7 +19,7 @@ BUSY_SECONDS = 5.0
 
 
 class NodesAndVictims:
-    """Gathers such jobs during one call of `decide`, and searches for them at its end."""
+    """The jobs of one call of `decide` that may need both, which are searched for at its end."""
 
     def __init__(
         self, cluster: Cluster, provisioner: Provisioner, preemption: Preemption, reporter: CycleReporter
@@ -38,7 +38,7 @@ class NodesAndVictims:
             self._jobs.append(refused)
 
     def postpone(self, now: float) -> None:
-        """Give the jobs another turn later, since a plan is about to be made."""
+        """Retry the jobs later, since a plan is about to be made."""
         while self._jobs:
             self._retry(self._jobs.pop()[0].pod.metadata.uid, now + BUSY_SECONDS)
 
@@ -49,7 +49,7 @@ class NodesAndVictims:
             for uid in [uid for uid, until in pauses.items() if until <= now]:
                 del pauses[uid]
         orders: tuple[NodeClaimOrder, ...] = ()
-        in_vain: set[Hashable] = set()
+        hopeless: set[Hashable] = set()
         for refused in jobs:
             uid = min(one.pod.metadata.uid for one in refused)
             is_busy = self._provisioner.is_writing or any(
@@ -59,18 +59,18 @@ class NodesAndVictims:
                 self._retry(uid, pauses.get(uid, now + BUSY_SECONDS))
                 continue
             try:
-                orders = self._search(uid, refused, in_vain, now)
+                orders = self._search(uid, refused, hopeless, now)
             except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
                 pauses[uid] = now + PAUSE_SECONDS
                 self._reporter.failed(Phase.PLAN, error, [one.pod for one in refused])
         return orders
 
     def _search(
-        self, uid: str, refused: Sequence[Refused], in_vain: set[Hashable], now: float
+        self, uid: str, refused: Sequence[Refused], hopeless: set[Hashable], now: float
     ) -> tuple[NodeClaimOrder, ...]:
         provisioner, preemption = self._provisioner, self._preemption
         preemptor = preemptor_of(self._cluster, refused)
-        if preemptor is None or preemptor.signature in in_vain:
+        if preemptor is None or preemptor.signature in hopeless:
             return ()
         options = provisioner.options(now, existing={pod.metadata.uid: "" for pod in preemptor.pods})
         search = NodesWithVictims(preemption.occupants, preemptor, preemption.settings, options, now)
@@ -79,7 +79,7 @@ class NodesAndVictims:
             provisioner.victim_pauses[uid] = now + PAUSE_SECONDS
         if result is not None:
             return provisioner.order(result)
-        in_vain.add(preemptor.signature)
+        hopeless.add(preemptor.signature)
         if search.retry_at is not None:
             self._retry(uid, search.retry_at)
         return ()

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
@@ -13,7 +13,7 @@ from dra_scheduling.volumes.pod_volumes import VOLUME_CHANGES
 
 
 class KeptRefusal(Value, frozen=True, kw_only=True):
-    """What a plan held against a pod; with `is_current` nothing has changed since that could help the pod."""
+    """A plan's refusal of a pod; with `is_current` nothing has changed since that could help the pod."""
 
     refused: Refused
     is_current: bool
@@ -25,21 +25,14 @@ class KeptRefusal(Value, frozen=True, kw_only=True):
         return self.is_current and (asked.spec, asked.metadata.labels) == (pod.spec, pod.metadata.labels)
 
 
-class _Refusal(msgspec.Struct, frozen=True, kw_only=True):
-    """What a plan held against a pod; it holds until supply changes, and for a while only."""
-
-    refused: Refused
-    revision: tuple[int, ...]
-    since: float
-
-
 class PlanRefusals:
     """The last refusal of each pod, by UID."""
 
     def __init__(self, cluster: Cluster, state: Mapping[str, KeptRefusal]) -> None:
         self._cluster = cluster
         self._supply = self._domains = self._charges = self._storage = 0
-        self._refusals: dict[str, _Refusal] = {}
+        self._refusals: dict[str, tuple[KeptRefusal, tuple[int, ...]]] = {}
+        """Each with the revision of the supply for which it holds."""
         for kept in state.values():
             self.keep(kept)
 
@@ -49,19 +42,17 @@ class PlanRefusals:
     @property
     def state(self) -> dict[str, KeptRefusal]:
         """All refusals."""
-        return {uid: self._kept(one) for uid, one in self._refusals.items()}
+        return {uid: self._kept(*one) for uid, one in self._refusals.items()}
 
     def get(self, uid: str) -> KeptRefusal | None:
         """Return the pod's refusal."""
         found = self._refusals.get(uid)
-        return None if found is None else self._kept(found)
+        return None if found is None else self._kept(*found)
 
     def keep(self, kept: KeptRefusal) -> None:
         """Store a refusal."""
         revision = self._revision_for(kept.refused) if kept.is_current else ()
-        self._refusals[kept.refused.pod.metadata.uid] = _Refusal(
-            refused=kept.refused, revision=revision, since=kept.since
-        )
+        self._refusals[kept.refused.pod.metadata.uid] = kept, revision
 
     def drop(self, uid: str) -> None:
         """Forget the pod's refusal."""
@@ -74,9 +65,8 @@ class PlanRefusals:
         self._charges += bool(change & (ClusterEvent.CHARGES | ClusterEvent.QUEUES))
         self._storage += bool(change & VOLUME_CHANGES)
 
-    def _kept(self, one: _Refusal) -> KeptRefusal:
-        is_current = one.revision == self._revision_for(one.refused)
-        return KeptRefusal(refused=one.refused, is_current=is_current, since=one.since)
+    def _kept(self, kept: KeptRefusal, revision: tuple[int, ...]) -> KeptRefusal:
+        return replace(kept, is_current=revision == self._revision_for(kept.refused))
 
     def _revision_for(self, refused: Refused) -> tuple[int, ...]:
         """Return what changes with the supply of the pod: devices that many nodes reach are there for new ones, too."""

@@ -15,8 +15,9 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
-from dra_scheduling.cycle.background.searches import TooLongError
+from dra_scheduling.cycle.background.searches import BackgroundSearches, TooLongError
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
+from dra_scheduling.cycle.events import Event, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import BatchState, PlanBatch, PlanSettings, is_for_nodes, is_over_limit
 from dra_scheduling.cycle.nodes.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
 from dra_scheduling.cycle.nodes.left_to_karpenter import LEFT, LeftPods
@@ -33,7 +34,9 @@ from dra_scheduling.cycle.nodes.nomination_messages import (
 )
 from dra_scheduling.cycle.nodes.plan_refusals import KeptRefusal, PlanRefusals
 from dra_scheduling.cycle.nodes.planned_pods import PlannedPods
-from dra_scheduling.cycle.nodes.terminating_pods import TerminatingPods, TerminatingState
+from dra_scheduling.cycle.nodes.terminating_pods import TerminatingPods, TerminatingState, begins_to_terminate
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
 from dra_scheduling.jobs.gang_nodes import NodeHold
@@ -51,9 +54,19 @@ from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.state.assignments import Nominated, Outcome, Refused
 from dra_scheduling.wire import KubernetesObject
 
+PLAN_LIMIT_SECONDS = 10.0
+REMEMBERED_SECONDS = 60.0
+# While nodes come up something changes all the time, and each plan looks at all pods that no node could help.
+REPLAN_SECONDS = 5.0
+# A pod that hangs while it ends may do so for ever.
+OVERDUE_SECONDS = 60.0
+# What a pod waits for by affinity or spread may never come, and only another plan can find that out.
+TIED_SECONDS = 10.0
+FindPlan = Callable[[Cluster, Sequence[Pod], PlanOptions], Generator[int, None, ProvisioningResult]]
+
 
 class ProvisionState(Value, frozen=True, kw_only=True):
-    """Everything that is remembered, for a snapshot."""
+    """The fields of `Provisioner`, for a snapshot."""
 
     batch: BatchState = BatchState()
     tracker: TrackerState = TrackerState()
@@ -68,21 +81,10 @@ class ProvisionState(Value, frozen=True, kw_only=True):
     holds: dict[str, NodeHold] = msgspec.field(default_factory=dict)
 
 
-PLAN_LIMIT_SECONDS = 10.0
-REMEMBERED_SECONDS = 60.0
-# While nodes come up something changes all the time, and each plan looks at all pods that no node could help.
-REPLAN_SECONDS = 5.0
-# A pod that hangs while it ends may do so for ever.
-OVERDUE_SECONDS = 60.0
-# What a pod waits for by affinity or spread may never come, and only another plan can find that out.
-TIED_SECONDS = 10.0
-FindPlan = Callable[[Cluster, Sequence[Pod], PlanOptions], Generator[int, None, ProvisioningResult]]
-
-
 class Provisioner:
-    """Plans for the pods of a cluster; everything it knows besides the cluster is in its `state`."""
+    """The planner of new nodes for a loop; everything it knows besides the cluster is in its `state`."""
 
-    has_doubtful, take_doubles = OldAttribute("has_suspects"), OldAttribute("take_duplicates")
+    has_doubtful, take_doubles = OldAttribute("tracker.has_suspects"), OldAttribute("tracker.take_duplicates")
 
     def __init__(
         self,
@@ -99,7 +101,7 @@ class Provisioner:
         self._deadlines = deadlines
         self._reporter = reporter
         self._batch = PlanBatch(settings, known.batch)
-        self._tracker = NodeClaimTracker(cluster, known.tracker)
+        self.tracker = NodeClaimTracker(cluster, known.tracker)
         self._terminating = TerminatingPods(known.terminating)
         self._backoff = BackoffTimers(known.backoff)
         self._refusals = PlanRefusals(cluster, known.refusals)
@@ -116,7 +118,7 @@ class Provisioner:
         """The state from which another one can be made, on a cluster with the same content."""
         return ProvisionState(
             batch=self._batch.state,
-            tracker=self._tracker.state,
+            tracker=self.tracker.state,
             terminating=self._terminating.state,
             backoff=self._backoff.state,
             refusals=self._refusals.state,
@@ -138,7 +140,7 @@ class Provisioner:
         return self._settings.minds_karpenter and bool(karpenter_pools(self._cluster))
 
     def changed(self, value: KubernetesObject, change: ClusterEvent, now: float) -> tuple[str, ...]:
-        """Take note of an object that the cluster took in; return the NodeClaims whose pods are to look again."""
+        """Take note of an object that the cluster took in; return the NodeClaims whose pods are to be woken."""
         if change:
             self._refusals.changed(change)
         names: tuple[str, ...] = ()
@@ -149,7 +151,7 @@ class Provisioner:
                 self.planned.observe_claim(value)
                 names = (value.name,)
                 if not self._settings.is_trial:
-                    self._tracker.check_duplicate(value)
+                    self.tracker.check_duplicate(value)
             case InstanceType():
                 self._backoff.changed(value.name, self._cluster.inventory.instance_type(value.name), now)
             case NodePool() if change and self._is_beside_karpenter:
@@ -161,10 +163,10 @@ class Provisioner:
                 pass
         if not names:
             return ()
-        over = tuple(name for name in names if self._tracker.is_over(name))
-        for refused in (one for name in over for one in self._tracker.end(name, now)):
+        over = tuple(name for name in names if self.tracker.is_over(name))
+        for refused in (one for name in over for one in self.tracker.end(name, now)):
             self._refusals.keep(KeptRefusal(refused=refused, is_current=False, since=0.0))
-        return tuple(name for name in names if self._tracker.has_news(name) or name in over)
+        return tuple(name for name in names if self.tracker.has_news(name) or name in over)
 
     def backoff_ended(self, now: float) -> ClusterEvent:
         """Take note of the time; return whom it could help that instance types may be tried again."""
@@ -175,11 +177,11 @@ class Provisioner:
 
     def hold_gang_nodes(self, now: float) -> ClusterEvent:
         """Hold the nodes of gangs that wait for more; return whom it could help that a hold has ended."""
-        return self._cluster.gang_nodes.update(node_holds(self._cluster, self.planned, self._tracker.arriving, now))
+        return self._cluster.gang_nodes.update(node_holds(self._cluster, self.planned, self.tracker.arriving, now))
 
     def awaits_node(self, pod: Pod, now: float) -> bool:
         """Whether a new node is on its way for the pod."""
-        return awaits_node(self._cluster, pod, self._tracker.arriving, now)
+        return awaits_node(self._cluster, pod, self.tracker.arriving, now)
 
     def terminates(self, pod: Pod) -> None:
         """Take note that a pod on a node is being deleted from now on."""
@@ -188,19 +190,19 @@ class Provisioner:
 
     def forget(self, uid: str) -> None:
         """Forget a pod that is placed, or gone."""
-        self._tracker.forget(uid)
+        self.tracker.forget(uid)
         self.planned.forget(uid)
         self._drop(uid)
 
     def _drop(self, uid: str) -> None:
         self._batch.drop(uid)
-        self._tracker.arriving.pop(uid, None)
+        self.tracker.arriving.pop(uid, None)
         self._refusals.drop(uid)
         self._waiting_for_node.pop(uid, None)
         self._left.since.pop(uid, None)
 
     def consider(self, outcome: Outcome, now: float) -> Outcome | Nominated | None:
-        """Return what the pod is to be told, or None for a pod that is going to be planned for first."""
+        """Return the pod's condition, or None for a pod that is going to be planned for first."""
         uid = outcome.pod.metadata.uid
         is_planned = isinstance(outcome, Refused) and is_for_nodes(self._cluster, outcome)
         # A pod over its limit has a NodeClaim if victims are to make room in its queue once the node is there.
@@ -219,7 +221,7 @@ class Provisioner:
         return self._gather(outcome, now)
 
     def has_given_up(self, outcome: Refused, now: float) -> bool:
-        """Whether no new node can help the pod: there is no NodePool, a plan said so just now, or a launch failed."""
+        """Whether no new node can help the pod: no NodePool exists, a plan has just refused it, or a launch failed."""
         if has_node_for_victims(self._cluster, outcome.pod):
             # Its nodes are all there, and are held for it only for a moment longer.
             return True
@@ -240,7 +242,7 @@ class Provisioner:
         ):
             return combine(outcome, known.refused)
         replan = known.since + REPLAN_SECONDS if known is not None else 0.0
-        until = max(self._tracker.arriving.get(uid, 0.0), replan)
+        until = max(self.tracker.arriving.get(uid, 0.0), replan)
         if until > now:
             self._batch.postpone(uid, until, outcome)
         else:
@@ -251,16 +253,7 @@ class Provisioner:
         """Look at all NodeClaims: another replica may have planned for the same pods, and pods may be seen last."""
         if not self._settings.is_trial:
             for claim in self._cluster.inventory.claims.values():
-                self._tracker.check_duplicate(claim)
-
-    @property
-    def has_suspects(self) -> bool:
-        """Whether a NodeClaim may be a duplicate."""
-        return self._tracker.has_suspects
-
-    def take_duplicates(self) -> tuple[NodeClaim, ...]:
-        """Return the NodeClaims that were made for pods which wait for older ones, each once."""
-        return self._tracker.take_duplicates()
+                self.tracker.check_duplicate(claim)
 
     def next_time(self) -> float | None:
         """Return when the next plan is due; None while there is nothing to plan, or the last one is being written."""
@@ -272,14 +265,14 @@ class Provisioner:
     def is_due(self, now: float) -> bool:
         """Whether a plan is to be made now."""
         for uid in self._batch.advance(now):
-            self._tracker.arriving.pop(uid, None)
+            self.tracker.arriving.pop(uid, None)
         self._gather_helped(now)
         when = self.next_time()
         return not self._batch.is_empty and when is not None and when <= now
 
     @property
     def gathered(self) -> Mapping[str, Refused]:
-        """By UID, what the nodes said to the pods that are to be planned for."""
+        """By UID, the refusals of the pods that are to be planned for."""
         return self._batch.refusals
 
     def outdate(self, change: ClusterEvent) -> None:
@@ -293,7 +286,7 @@ class Provisioner:
             self._batch.gather(one.pod.metadata.uid, one, now)
 
     def take_these(self, uids: Iterable[str]) -> list[Refused]:
-        """Take those of these pods out of the batch that are still in it, and return what the nodes said to them."""
+        """Take those of these pods out of the batch that are still in it, and return their refusals."""
         known = self._batch.refusals
         found = [known[uid] for uid in uids if uid in known]
         for one in found:
@@ -301,14 +294,14 @@ class Provisioner:
         return found
 
     def take(self, now: float) -> tuple[str, ...]:
-        """Return the uids of the pods whose turn it is, the most important first; the rest follows at once.
+        """Return the UIDs of the pods of the next plan, the most important first; the rest follows at once.
 
-        Pods that wait for others to leave a node are among them again: no object says that they are to have it.
+        Pods that wait for others to leave a node are among them again: no object records that they are to have it.
         """
         refusals = self._batch.refusals
         together = dict.fromkeys((*self._batch.take(now), *self._waiting_for_node, *self.planned.on_nodes()))
         first = {uid: refusals.get(uid) for uid in tuple(together)[: self._settings.most_pods]}
-        taken = with_whole_gangs(self._cluster, self._batch, first, self._tracker.arriving, now)
+        taken = with_whole_gangs(self._cluster, self._batch, first, self.tracker.arriving, now)
         for uid in taken:
             self._waiting_for_node.pop(uid, None)
             self._batch.drop_postponed(uid)
@@ -334,7 +327,7 @@ class Provisioner:
         conditions: list[PodCondition] = [self._leave(one, now) for uid, one in of_nodes.items() if uid in left]
         for nomination in (one for result in results for one in result.nominations):
             if is_beside:
-                # Told again, an old refusal would hand the pod to Karpenter.
+                # Reported again, an old refusal would hand the pod to Karpenter.
                 self._refusals.drop(nomination.pod.metadata.uid)
             claim = claims.get(nomination.node_claim)
             if claim is not None and not self._settings.is_trial:
@@ -366,8 +359,8 @@ class Provisioner:
     def options(self, now: float, existing: Mapping[str, str]) -> PlanOptions:
         """Return the options of a plan that begins now."""
         return PlanOptions(
-            now=_moment(now),
-            overdue=_moment(now - OVERDUE_SECONDS),
+            now=time_of(now // 1),
+            overdue=time_of((now - OVERDUE_SECONDS) // 1),
             gate_seconds=self._settings.gate_seconds,
             budget=SearchBudget(is_late=self._deadlines.start(PLAN_LIMIT_SECONDS)),
             existing=existing,
@@ -450,7 +443,7 @@ class Provisioner:
         expected: ExpectedDevices,
         now: float,
     ) -> PodCondition:
-        """Return what a pod is told for which nothing is to be written: its host is there, or planned as a trial."""
+        """Return the condition of a pod that needs no write: its host is there, or planned as a trial."""
         if planned is not None:
             return self._keep(refused, plan_only(nomination.pod, planned), now)
         claim = self._cluster.inventory.claims.get(nomination.node_claim)
@@ -471,7 +464,7 @@ class Provisioner:
         return nominated_to_node(nomination.pod, nomination.node)
 
     def _leave(self, outcome: Refused, now: float) -> Refused:
-        """Return what a pod is told that is not planned for yet, because it is Karpenter's turn."""
+        """Return the condition of a pod that is not planned for yet, because Karpenter may still act."""
         self._batch.postpone(outcome.pod.metadata.uid, now + REPLAN_SECONDS, outcome)
         return self._keep(outcome, unplaced(outcome.pod, (LEFT,)), now)
 
@@ -490,5 +483,44 @@ class Provisioner:
         return combine(outcome, refused)
 
 
-def _moment(now: float) -> str:
-    return time_of(now // 1)
+class NewNodes(LoopPart):
+    """The hooks of the provisioner: they follow objects and writes, and wake the pods that wait for nodes."""
+
+    def __init__(
+        self, provisioner: Provisioner, pods: PendingPods, reporter: CycleReporter, searches: BackgroundSearches
+    ) -> None:
+        self._searches = searches
+        self._provisioner, self._pods, self._reporter = provisioner, pods, reporter
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
+        """Wake the pods whose NodeClaims nobody need wait for any more."""
+        value, before, is_removed, now = change
+        if isinstance(value, Pod) and not is_removed and isinstance(before, Pod) and begins_to_terminate(before, value):
+            self._provisioner.terminates(value)
+        for name in self._provisioner.changed(value, wake, now):
+            self._pods.queue.wake_nominated(name, now)
+
+    def observe_event(self, event: Event, now: float) -> None:
+        """Follow the writes of NodeClaims, and begin with those of an earlier leader."""
+        match event:
+            case LeadershipChanged(is_leading=True):
+                self._provisioner.begin()
+            case NodeClaimWrite(name, WriteResult.DONE):
+                self._reporter.nominated(self._provisioner.written(name))
+            case NodeClaimWrite(name):
+                pods, wake = self._provisioner.not_written(name)
+                for pod in pods:
+                    self._pods.pause(pod.key, pod.metadata.uid, now)
+                self._pods.queue.wake(wake, now)
+            case _:
+                pass
+
+    def next_time(self) -> float | None:
+        """Return when a plan is due, or at once if a NodeClaim may be needless."""
+        if self._provisioner.tracker.has_suspects or self._searches.has_plan:
+            return 0.0
+        return None if self._searches.is_running else self._provisioner.next_time()
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the provisioner's state."""
+        return {"provision": self._provisioner.state}

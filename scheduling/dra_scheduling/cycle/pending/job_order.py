@@ -8,9 +8,9 @@ import heapq
 from collections.abc import Container, Generator, Iterable, Iterator
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobSortKey, sorted_pods
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey, sorted_pods
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.order import JobSortKey, SortKey, sort_key_of
+from dra_scheduling.cycle.pending.sort_keys import JobSortKey, SortKey, sort_key_of
 from dra_scheduling.cycle.search_policy import FloodTerms
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey

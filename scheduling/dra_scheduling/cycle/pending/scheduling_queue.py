@@ -17,8 +17,8 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
-from dra_scheduling.cycle.order import SortKey
 from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
+from dra_scheduling.cycle.pending.sort_keys import SortKey
 from dra_scheduling.cycle.pending.tenant_rate_limit import TenantRateLimiter
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSets
 from dra_scheduling.devices.ledger import special_owner

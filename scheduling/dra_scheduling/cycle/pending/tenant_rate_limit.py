@@ -13,8 +13,8 @@ import msgspec
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.cycle import search_policy as policy
-from dra_scheduling.cycle.order import SortKey
 from dra_scheduling.cycle.pending.queue_state import QueueEntry, RateLimitState
+from dra_scheduling.cycle.pending.sort_keys import SortKey
 from dra_scheduling.cycle.search_policy import FloodTerms
 
 

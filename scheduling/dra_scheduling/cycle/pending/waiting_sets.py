@@ -7,8 +7,8 @@ from math import inf
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.order import JobSortKey
 from dra_scheduling.cycle.pending.queue_state import EquivalenceKey, QueueEntry, SetSeat, SetTerms
+from dra_scheduling.cycle.pending.sort_keys import JobSortKey
 from dra_scheduling.jobs.members.membership import member_rank
 
 MOST_SETS = 256

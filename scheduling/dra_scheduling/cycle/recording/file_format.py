@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 
 from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.decisions import BindGroup, Decisions, PodCondition
 from dra_scheduling.cycle.events import (
     BindRequestWrite,
@@ -27,7 +28,6 @@ from dra_scheduling.cycle.events import (
 )
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
-from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.disruption import Create, Step
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

@@ -39,7 +39,7 @@ class Sink(Protocol):
 
 
 class RecordedDeadlines:
-    """SearchDeadlines of somebody else's, and which of their searches the clock has ended."""
+    """Deadlines that wrap others, and note which searches the clock has ended."""
 
     def __init__(self, deadlines: SearchDeadlines) -> None:
         self._deadlines = deadlines

@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobSortKey
+from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod

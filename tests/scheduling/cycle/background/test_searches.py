@@ -13,12 +13,12 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes
 from dra_cases.victim_fleets import full, with_gangs
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.recording.file_format import event_line, read_line
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import SMALL_CROWD
-from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.gangs.job_placement import MANY_PODS
 from dra_scheduling.model.pods import Node, Pod
 

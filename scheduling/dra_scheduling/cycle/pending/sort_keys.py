@@ -5,7 +5,6 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from dra_deprecated.old_members import OldAttribute
-from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.inventory import place_in
@@ -112,7 +111,7 @@ class JobPositions:
         return list(filter(self._cluster.is_pending, self._cluster.jobs.members(job)))[:missing]
 
     def decided(self, pod: Pod) -> None:
-        """Take note that the pod has had its attempt."""
+        """Take note that the pod has been tried."""
         job = self._cluster.jobs.group_of(pod)
         if job is not None and self._missing.get(job.key, -1) >= 0 and not self._cluster.is_pending(pod):
             del self._missing[job.key]
@@ -157,6 +156,3 @@ def _place(cluster: Cluster, pod: Pod) -> int | None:
     for claim, _ in cluster.nodes_made_for(pod) if cluster.inventory.claims else ():
         return place_in(claim, pod)
     return None
-
-
-keep_old_names(__name__)
