@@ -4,32 +4,23 @@ Refused jobs that are equal wait as one set. A change wakes only the first of a 
 Once that one has a place or a promise, the next is ready, so a release costs about as many attempts as it starts jobs.
 """
 
-from collections.abc import Iterable
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.attempts.prechecks import PrecheckResult
-from dra_scheduling.cycle.attempts.prechecks import Prechecks
+from dra_scheduling.cycle.attempts.prechecks import PrecheckResult, Prechecks
 from dra_scheduling.cycle.evictions.preempt import Preemption
-from dra_scheduling.cycle.pending.equivalence import equivalence_key_of
-from dra_scheduling.cycle.pending.equivalence import owners_of
-from dra_scheduling.cycle.pending.equivalence import refusal_of_equal
-from dra_scheduling.cycle.pending.queue_state import EntryState
-from dra_scheduling.cycle.pending.queue_state import EquivalenceKey
-from dra_scheduling.cycle.pending.queue_state import QueueEntry
-from dra_scheduling.cycle.pending.queue_state import SetSeat
-from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
-from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.cycle.pending.equivalence import equivalence_key_of, owners_of, refusal_of_equal
+from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat
+from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
-from dra_scheduling.model.crds.holds import Hold
-from dra_scheduling.model.crds.holds import MOVE
-from dra_scheduling.model.crds.holds import RESERVATION
+from dra_scheduling.model.crds.holds import MOVE, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome
-from dra_scheduling.state.assignments import Unschedulable
-from msgspec.structs import replace
+from dra_scheduling.state.assignments import Outcome, Unschedulable
 
 COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
 """What `Prechecks` counts. A job that waits for none of this would have more attempts in a set than alone."""

@@ -24,7 +24,7 @@ from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.backfill_reservations import MOST_RESERVATIONS
 from dra_scheduling.cycle.holds.lent_holds import places_for
 from dra_scheduling.cycle.holds.overdue_jobs import reserving_line
-from dra_scheduling.cycle.order import Fullness, JobPositions, JobSortKey
+from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.reserved_nodes import ShareRank, passes_reservation, share_rank
