@@ -50,7 +50,7 @@ def position_of(cluster: Cluster, waiting: WaitingJob, starts: Mapping[ObjectKey
     return QueuePosition(waiting.position, "" if start is None else time_of(start), nodes)
 
 
-@old_arguments(reported="reported")
+@old_arguments(told="reported")
 def is_outdated(reported: QueuePosition | None, place: QueuePosition, now: float) -> bool:
     """Whether a position differs enough from the one that was reported to be worth a write.
 
