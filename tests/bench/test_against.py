@@ -1,8 +1,11 @@
+from pathlib import Path
+
 import pytest
 
 from dra_bench import against
 from dra_bench.__main__ import SECTIONS
 from dra_bench.against import Change, changes, dearer, figures, table
+from dra_checkout import ROOT
 
 ROW = {"nodes": 500, "placed": 7, "podsPerCpuSecond": 100.0, "podsPerSecond": 90.0, "searchSteps": 8}
 TIMED = {"world": "T1", "target": 50.0, "ours": {"wall": 3.0, "cpu": 2.0}, "theirs": {"milliseconds": 9.0}}
@@ -49,3 +52,18 @@ def test_a_commit_that_is_not_there_is_named() -> None:
 @pytest.mark.parametrize("section", against.USUAL)
 def test_what_is_compared_usually_is_a_section_of_the_benchmark(section: str) -> None:
     assert section in SECTIONS
+
+
+def test_a_section_that_fails_on_the_commit_is_measured_by_its_own_benchmark(monkeypatch: pytest.MonkeyPatch) -> None:
+    place, said = ("s", "row", "cpu"), []
+
+    def measured(section: str, product: Path, benchmark: Path) -> against.Figures:
+        if product != benchmark:
+            raise RuntimeError("no such keyword")
+        return {place: 2.0 if product == ROOT else 1.0}
+
+    monkeypatch.setattr(against, "unpacked", lambda *_: None)
+    monkeypatch.setattr(against, "_measured", measured)
+
+    assert against.compare("abc", ("s",), said.append) == [Change(place, 1.0, 2.0)]
+    assert sum("no such keyword" in one and "its own benchmark" in one for one in said) == 1

@@ -1,6 +1,7 @@
 """The operator's role `podgroups` in simulated time: its API answers at once, and its work queue is a table."""
 
 from contextlib import suppress
+from inspect import signature
 from types import SimpleNamespace
 
 from msgspec.structs import replace
@@ -17,6 +18,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import read, write
 
 SETTINGS = Settings()
+REPORT_EVENT = "report_event" if "report_event" in signature(PodGroupsRole).parameters else "tell"
+"""The keyword has another name before 0.7.0, which histories are played against, too."""
 
 
 class SimulatedGrouping(PodGroupsRole):
@@ -24,7 +27,7 @@ class SimulatedGrouping(PodGroupsRole):
 
     def __init__(self, store: SimulatedApi) -> None:
         leadership = SimpleNamespace(is_leading=True)
-        super().__init__(SETTINGS, api=self, cache=store, report_event=_fail, leadership=leadership)
+        super().__init__(SETTINGS, api=self, cache=store, leadership=leadership, **{REPORT_EVENT: _fail})
         self._queue, self._store = self, store
         self._workloads: dict[str, dict] = {}
         self.due: dict = {}
