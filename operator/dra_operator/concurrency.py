@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable
-from contextlib import asynccontextmanager, nullcontext
+from contextlib import asynccontextmanager, nullcontext, suppress
 
 LONG_PAUSE = 0.2
 """Giving a slot away for less is not worth it."""
@@ -10,7 +10,7 @@ POLL_SECONDS = 0.02
 
 
 async def run_all(jobs: Iterable[Coroutine[None, None, None]]) -> None:
-    """Run the jobs until cancelled. The first that fails ends the others, and its error is raised as it is."""
+    """Run the jobs until cancelled. The first error ends the others, and is raised once they have all ended."""
     tasks = [asyncio.create_task(job) for job in jobs]
     try:
         await asyncio.gather(*tasks)
@@ -18,6 +18,9 @@ async def run_all(jobs: Iterable[Coroutine[None, None, None]]) -> None:
         for task in tasks:
             task.cancel()
         raise
+    finally:
+        # `gather` returns with the first job that ends, and a Lease must not be given back before the last.
+        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def wait_until(is_done: Callable[[], bool], seconds: float, poll_seconds: float = POLL_SECONDS) -> None:
@@ -26,6 +29,14 @@ async def wait_until(is_done: Callable[[], bool], seconds: float, poll_seconds: 
     end = clock() + seconds
     while not is_done() and clock() < end:  # noqa: ASYNC110  nothing signals these conditions
         await asyncio.sleep(poll_seconds)
+
+
+async def wait_for_event(event: asyncio.Event, seconds: float | None) -> None:
+    """Return when the event is set, and after so many seconds at the latest."""
+    with suppress(TimeoutError):
+        # Before Python 3.12, wait_for loses a cancellation that comes together with the event.
+        async with asyncio.timeout(seconds):
+            await event.wait()
 
 
 class Slot:
@@ -65,8 +76,6 @@ class Slots:
     Only one new task at a time competes with those that come back from a wait. Otherwise the members of a gang would
     queue behind the whole backlog after their first Binding.
     """
-
-    __slots__ = ("_entry", "_semaphore")
 
     def __init__(self, number: int) -> None:
         self._semaphore = asyncio.Semaphore(number)

@@ -84,9 +84,6 @@ def _renderers(settings: Settings) -> Sequence[Processor]:
     if chosen is LogFormat.AUTO:
         chosen = LogFormat.CONSOLE if sys.stderr.isatty() else LogFormat.JSON
     if chosen is LogFormat.CONSOLE:
-        return (
-            structlog.dev.ConsoleRenderer(
-                colors=sys.stderr.isatty(), exception_formatter=structlog.dev.plain_traceback
-            ),
-        )
+        tracebacks = structlog.dev.plain_traceback
+        return (structlog.dev.ConsoleRenderer(colors=sys.stderr.isatty(), exception_formatter=tracebacks),)
     return (structlog.processors.format_exc_info, structlog.processors.JSONRenderer(sort_keys=True))

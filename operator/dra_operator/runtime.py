@@ -12,19 +12,13 @@ from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
+from dra_operator.api import permissions
 from dra_operator.api.client import HttpApi, Transport
 from dra_operator.api.credentials import Access, NoAccessError, open_connection
 from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api.events import Recorder
 from dra_operator.api.leader_election import Election, Leadership, has_work, leader_name, provider_role
-from dra_operator.api.permissions import (
-    Permission,
-    kinds_of_provider,
-    missing,
-    needed,
-    needed_by_provider,
-    needed_in_management_cluster,
-)
+from dra_operator.api.permissions import Permission
 from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
 from dra_operator.host import HOST, OperatorHost, monotonic
 from dra_operator.logs import announce, log
@@ -45,7 +39,7 @@ from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.device_problems import DeviceProblems
-from dra_operator.watch.intake import BadInput, CacheListener, Intake, PodRefused, UnusableListener
+from dra_operator.watch.intake import BadInput, CacheListener, Intake
 from dra_operator.watch.kopf_settings import WATCH_SECONDS
 from dra_operator.watch.resync import Audit
 from dra_operator.watch.served_kinds import Upgrades
@@ -69,15 +63,12 @@ class RunningRole(CacheListener, Protocol):
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Start, and return what is to run on the event loop until it is cancelled."""
-        ...
 
     def leadership_changed(self) -> None:
         """Begin or stop to write."""
-        ...
 
     async def stop(self, seconds: float) -> None:
         """End within that time."""
-        ...
 
 
 class Runtime:
@@ -106,7 +97,7 @@ class Runtime:
         self._provider = provider
         self.settings = settings
         self.failure = ""
-        self._stop_process = stop_process or _terminate
+        self._stop_process = stop_process or partial(signal.raise_signal, signal.SIGTERM)
         self._clock = clock
         self._silent: tuple[str, ...] = ()
         self._kinds = WatchedKinds.of(settings.roles) if provider is None else LAUNCHER_KINDS
@@ -226,22 +217,20 @@ class Runtime:
             if not has_work(role, self.settings, self.watches.resources):
                 _log.info("this version does nothing in this role", role=role.value)
                 continue
-            name = leader_name(role, self.settings)
-            self._leaderships[role] = Leadership(name, partial(self._leadership_changed, role), self._clock)
-            self._roles[role] = self._role(role, api, recorder, self._leaderships[role])
+            leadership = self._new_leadership(role, leader_name(role, self.settings))
+            self._roles[role] = self._role(role, api, recorder, leadership)
         if self._provider is not None:
             name = provider_role(self._provider.name)
-            self._leaderships[name] = Leadership(name, partial(self._leadership_changed, name), self._clock)
             self._roles[name] = Launcher(
                 self._provider,
                 api=api,
                 cache=self.cache,
                 recorder=recorder,
-                leadership=self._leaderships[name],
+                leadership=self._new_leadership(name, name),
                 features=self.settings.feature_gates,
                 progress=self._progress,
             )
-        bad_input = BadInput(recorder, self._pod_refused(), self._supply())
+        bad_input = self._new_bad_input(recorder)
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
         self._intake = self._new_intake(api, recorder, bad_input, (self.view, device_problems, *self._roles.values()))
         api.learn = self._intake.learn
@@ -255,14 +244,8 @@ class Runtime:
                 # Otherwise most entries are not to be decoded at all.
                 watch.take_values = partial(self._take_page, partial(self._intake.take_values, resource.kind))
             WATCH_VERSION.labels(resource.name).set_function(partial(self._progress, resource.kind))
-        audit = Audit(
-            api,
-            self.cache,
-            self.watches,
-            self._intake,
-            clock=self._clock,
-            quiet_seconds=self.settings.watch_silence_seconds,
-        )
+        quiet_seconds = self.settings.watch_silence_seconds
+        audit = Audit(api, self.cache, self.watches, self._intake, clock=self._clock, quiet_seconds=quiet_seconds)
         self._spawn(recorder.run(), audit.run(), self._watch_the_watches(), self._go(api))
 
     def _new_intake(
@@ -284,51 +267,34 @@ class Runtime:
         return self.watches[kind].progress
 
     def _role(self, role: Role, api: HttpApi, recorder: Recorder, leadership: Leadership) -> RunningRole:
+        settings, cache, progress = self.settings, self.cache, self._progress
         if role is Role.SCHEDULER:
             return SchedulerRole(
-                self.settings,
+                settings,
                 api=api,
-                cache=self.cache,
+                cache=cache,
                 recorder=recorder,
                 leadership=leadership,
                 clock=self._clock,
                 gate=self._gate,
-                progress=self._progress,
+                progress=progress,
                 failed=self.fail,
                 served=self._optional,
             )
         if role is Role.BINDER:
             report = EventReport(recorder)
-            return BinderRole(
-                self.settings, api=api, view=self.view, report=report, leadership=leadership, gate=self._gate
-            )
+            return BinderRole(settings, api=api, view=self.view, report=report, leadership=leadership, gate=self._gate)
         if role is Role.NODECLAIMS:
-            return NodeClaimsRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
+            return NodeClaimsRole(settings, api=api, cache=cache, recorder=recorder, leadership=leadership)
         if role is Role.PODGROUPS:
-            return PodGroupsRole(
-                self.settings, api=api, cache=self.cache, report_event=recorder.report, leadership=leadership
-            )
-        if role is Role.CLUSTER_API:
-            return ClusterApiRole(
-                self.settings,
-                api=api,
-                management=self._management,
-                cache=self.cache,
-                recorder=recorder,
-                leadership=leadership,
-                progress=self._progress,
-            )
-        return KwokRole(
-            self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership, progress=self._progress
-        )
+            return PodGroupsRole(settings, api=api, cache=cache, report_event=recorder.report, leadership=leadership)
+        launcher = partial(ClusterApiRole, management=self._management) if role is Role.CLUSTER_API else KwokRole
+        return launcher(settings, api=api, cache=cache, recorder=recorder, leadership=leadership, progress=progress)
 
-    def _pod_refused(self) -> PodRefused | None:
-        scheduler = self._roles.get(Role.SCHEDULER)
-        return scheduler.refused if isinstance(scheduler, SchedulerRole) else None
-
-    def _supply(self) -> UnusableListener | None:
-        keeper = self._roles.get(Role.NODECLAIMS)
-        return keeper if isinstance(keeper, NodeClaimsRole) else None
+    def _new_bad_input(self, recorder: Recorder) -> BadInput:
+        scheduler, supply = self._roles.get(Role.SCHEDULER), self._roles.get(Role.NODECLAIMS)
+        pod_refused = scheduler.refused if isinstance(scheduler, SchedulerRole) else None
+        return BadInput(recorder, pod_refused, supply if isinstance(supply, NodeClaimsRole) else None)
 
     async def _until_served(self, api: HttpApi) -> tuple[str, ...]:
         """Wait for a cluster that has every kind, since Kopf looks only once; return a line if it is too old."""
@@ -337,28 +303,24 @@ class Runtime:
         while True:
             try:
                 if self._provider is not None:
-                    self._kinds = await kinds_of_provider(api)
+                    self._kinds = await permissions.kinds_of_provider(api)
                 lines = await unserved(api, self._kinds)
                 self._optional = await optional(api, self._kinds)
                 outdated = await too_old(api)
                 self.access.accepted()
             except ApiError as error:
-                await self._check_refusal(error)
+                if error.code == HTTPStatus.UNAUTHORIZED and not await self.access.refused():
+                    raise NoAccessError(f"the API server refuses our credentials: {error}") from error
                 lines = (f"the API server cannot be asked what it serves: {error}",)
             if not lines:
-                _log.info(
-                    "optional kinds", watched=tuple(f"{one.plural} in {one.api_version}" for one in self._optional)
-                )
+                watched = tuple(f"{one.plural} in {one.api_version}" for one in self._optional)
+                _log.info("optional kinds", watched=watched)
                 return outdated
             self._unready = lines
             if lines != logged:
                 _log.warning("waiting", problems=lines)
                 logged = lines
             await asyncio.sleep(POLL_SECONDS)
-
-    async def _check_refusal(self, error: ApiError) -> None:
-        if error.code == HTTPStatus.UNAUTHORIZED and not await self.access.refused():
-            raise NoAccessError(f"the API server refuses our credentials: {error}")
 
     async def _go(self, api: HttpApi) -> None:
         """Let the roles begin once every kind was listed."""
@@ -380,19 +342,19 @@ class Runtime:
             self._spawn(election.run())
 
     def _permission_checks(self, api: HttpApi) -> Iterator[Coroutine[None, None, None]]:
-        wanted = needed(self.settings, self.watches.resources)
+        wanted = permissions.needed(self.settings, self.watches.resources)
         if self._provider is not None:
-            wanted = needed_by_provider(self.settings, self._provider.name, self.watches.resources)
+            wanted = permissions.needed_by_provider(self.settings, self._provider.name, self.watches.resources)
         yield self._check_permissions(api, wanted)
         if self._management is not None and isinstance(role := self._roles.get(Role.CLUSTER_API), ClusterApiRole):
-            wanted_there = needed_in_management_cluster(self.settings)
+            wanted_there = permissions.needed_in_management_cluster(self.settings)
             yield self._check_permissions(role.management, wanted_there, " of the management cluster")
 
     async def _check_permissions(self, api: HttpApi, wanted: Sequence[Permission], where: str = "") -> None:
         while True:
             before = self._missing.get(where, ())
             try:
-                lacking = tuple(line + where for line in await missing(api, wanted))
+                lacking = tuple(line + where for line in await permissions.missing(api, wanted))
             except ApiError as error:
                 if error.code == HTTPStatus.FORBIDDEN:
                     return
@@ -438,8 +400,9 @@ class Runtime:
         if not self._synced.is_set() and self.watches.are_synced:
             self._synced.set()
 
-    def _leadership_changed(self, role: str, _: str) -> None:
-        self._roles[role].leadership_changed()
+    def _new_leadership(self, role: str, name: str) -> Leadership:
+        self._leaderships[role] = Leadership(name, lambda _: self._roles[role].leadership_changed(), self._clock)
+        return self._leaderships[role]
 
     def _spawn(self, *jobs: Coroutine[None, None, None]) -> None:
         for job in jobs:
@@ -451,10 +414,6 @@ class Runtime:
         self._tasks.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
             self.fail(f"a part of the operator failed: {error!r}")
-
-
-def _terminate() -> None:
-    signal.raise_signal(signal.SIGTERM)
 
 
 keep_old_names(__name__)

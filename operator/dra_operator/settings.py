@@ -10,16 +10,17 @@ from collections.abc import Mapping
 from difflib import get_close_matches
 from enum import StrEnum
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Literal
 
 import msgspec
 from msgspec import Meta
 
 from dra_deprecated.old_places import keep_old_names
-from dra_operator.default_queue import default_queue_of
+from dra_kube.api import Json
 from dra_operator.host import new_id
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
 from dra_scheduling.jobs.owners.owner_kinds import FURTHER_KIND
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.shards import SHARD_LABEL, SHARD_NAME, Shard
 from dra_scheduling.settings.setting import (
     Setting,
@@ -80,6 +81,24 @@ class LogLevel(StrEnum):
     INFO = "info"
     WARNING = "warning"
     ERROR = "error"
+
+
+_Terms = dict[Literal["quota", "limit", "overQuotaWeight"], Annotated[float, Meta(ge=-1)]]
+_Resources = dict[Literal["gpu", "cpu", "memory"], _Terms]
+
+
+def default_queue_of(text: str) -> Json:
+    """Return the Queue of DRA_DEFAULT_QUEUE, whose `spec.resources` is this JSON. Raises `ValueError`."""
+    try:
+        resources = msgspec.json.decode(text, type=_Resources)
+    except msgspec.DecodeError as error:
+        raise ValueError(f"expected a Queue's spec.resources as JSON: {error}") from None
+    return {
+        "apiVersion": "scheduling.run.ai/v2",
+        "kind": "Queue",
+        "metadata": {"name": DEFAULT_QUEUE, "labels": {"app.kubernetes.io/part-of": "dra-scheduler"}},
+        "spec": {"resources": resources},
+    }
 
 
 class Settings(SchedulingOptions, frozen=True, kw_only=True):

@@ -18,9 +18,8 @@ from dra_manifests.rendered_files import HEAD, rendered_files
 from dra_node.image import IMAGE
 from dra_operator.alerts import ALERTS
 from dra_operator.api.permissions import needed
-from dra_operator.default_queue import default_queue_of
 from dra_operator.metrics import METRICS, PREFIX
-from dra_operator.settings import Settings
+from dra_operator.settings import Settings, default_queue_of
 from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kinds import REGISTRY
 from dra_tools.programs import program

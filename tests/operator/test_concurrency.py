@@ -42,3 +42,22 @@ async def test_the_first_job_that_fails_ends_the_others_and_its_error_is_raised(
     with pytest.raises(LookupError):
         await run_all((endless(), failing()))
     await asyncio.wait_for(ended.wait(), 30)
+
+
+async def test_jobs_that_are_cancelled_together_have_all_ended_when_their_runner_has() -> None:
+    ended = []
+
+    async def job(name: str, last_turns: int) -> None:
+        try:
+            await asyncio.Event().wait()
+        finally:
+            for _ in range(last_turns):
+                await asyncio.sleep(0)
+            ended.append(name)
+
+    runner = asyncio.create_task(run_all((job("quick", 0), job("slow", 20))))
+    await settle()
+    runner.cancel()
+    await asyncio.gather(runner, return_exceptions=True)
+
+    assert ended == ["quick", "slow"]

@@ -27,13 +27,14 @@ from dra_scheduling.model.persistent_volumes import (
     PersistentVolumeClaim,
 )
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
-from dra_scheduling.wire import KubernetesObject, write, write_value
+from dra_scheduling.wire import write, write_value
 from kube_cel.quantity import Quantity
 
 DRY_RUN = "?dryRun=All"
 T = TypeVar("T", Pod, PersistentVolume, PersistentVolumeClaim)
 POD_SCHEDULED = "PodScheduled"
 UNREADABLE = "Unreadable"
+DELETE_OPTIONS: Json = {"apiVersion": "v1", "kind": "DeleteOptions"}
 
 
 class _Port:
@@ -79,7 +80,7 @@ class KubeClaims(_Port):
 
     async def delete(self, claim: ResourceClaim) -> ResourceClaim | None:
         """Delete the claim unless it has changed; return it while finalizers hold it."""
-        options = _only(claim) | {"preconditions": as_seen(claim)}
+        options = DELETE_OPTIONS | {"preconditions": as_seen(claim)}
         answer = await self._api.request("DELETE", CLAIMS.object_path(claim.key), options)
         if answer.get("kind") != ResourceClaim.__name__:
             return None
@@ -183,7 +184,8 @@ class KubeBindRequests(_Port):
 
     async def delete(self, request: BindRequest) -> None:
         """Delete the object."""
-        await self._api.request("DELETE", BIND_REQUESTS.object_path(request.key), _only(request))
+        options = DELETE_OPTIONS | {"preconditions": {"uid": request.metadata.uid}}
+        await self._api.request("DELETE", BIND_REQUESTS.object_path(request.key), options)
 
 
 class KubeDryRuns(_Port):
@@ -251,10 +253,6 @@ async def _get(api: Api, kind: type[T], key: ObjectKey) -> T:
 def _reference(claim: PersistentVolumeClaim) -> Json:
     names = {"namespace": claim.metadata.namespace, "name": claim.metadata.name}
     return {"apiVersion": "v1", "kind": PersistentVolumeClaim.__name__, **names, **as_seen(claim)}
-
-
-def _only(value: KubernetesObject) -> Json:
-    return {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": value.metadata.uid}}
 
 
 def _claim(answer: Json, key: ObjectKey) -> ResourceClaim:

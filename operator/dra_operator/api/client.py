@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import aclosing
+from functools import partial
 from http import HTTPStatus
 from typing import NamedTuple, Protocol, runtime_checkable
 
@@ -50,15 +51,12 @@ class Transport(Protocol):
         self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
     ) -> HttpAnswer:
         """Return the whole answer."""
-        ...
 
     def stream(self, path: str, headers: Mapping[str, str], seconds: float) -> AsyncGenerator[HttpAnswer]:
         """Yield the answer to a GET piece by piece; a refusal is one piece."""
-        ...
 
     async def close(self) -> None:
         """Close every connection."""
-        ...
 
 
 class _Sockets:
@@ -94,7 +92,7 @@ class HttpApi:
     def __init__(self, access: Access | Connection | Transport) -> None:
         way = access.connection if isinstance(access, Access) else access
         self._transport = way if isinstance(way, Transport) else _Sockets(way)
-        self.learn: Callable[[Json], None] = _ignore
+        self.learn: Callable[[Json], None] = lambda _: None
         """Called with the answer to every write that was no dry run."""
 
     async def close(self) -> None:
@@ -105,10 +103,7 @@ class HttpApi:
         self, method: str, path: str, body: Json | None = None, *, content_type: str = JSON, accept: str = JSON
     ) -> Json:
         """Return the decoded answer. Raises `ApiError`."""
-
-        async def send() -> Json:
-            return await self._send(method, path, body, content_type=content_type, accept=accept)
-
+        send = partial(self._send, method, path, body, content_type=content_type, accept=accept)
         return await retry(send, READS, asyncio.sleep) if method == "GET" else await send()
 
     async def watch(
@@ -149,10 +144,6 @@ class HttpApi:
         if method not in {"GET", "DELETE"} and "dryRun=" not in path:
             self.learn(answer)
         return answer
-
-
-def _ignore(_: Json) -> None:
-    """Learn nothing."""
 
 
 def _decoded(content: bytes) -> Json:

@@ -34,7 +34,6 @@ class Opener(Protocol):
         self, headers: Mapping[str, str], tls: None, accepted: Callable[[], None], /, *, connection: Connection
     ) -> aiohttp.ClientSession:
         """Return a session that follows the connection; `accepted` is to be called when the server has let it in."""
-        ...
 
 
 def open_connection(kubeconfig: Path | None = None, context: str = "") -> Connection:

@@ -2,7 +2,7 @@
 
 import asyncio
 import hashlib
-from collections import Counter, OrderedDict
+from collections import Counter, OrderedDict, defaultdict
 from collections.abc import Callable
 from enum import StrEnum
 from functools import partial
@@ -137,14 +137,13 @@ class Recorder:
         self._sleep = sleep
         self._identity = identity
         self._counts: OrderedDict[str, int] = OrderedDict()
-        self._clock = clock
         self._waiting: asyncio.Queue[EventMessage] = asyncio.Queue()
         self._left: Counter[str] = Counter()
-        self._buckets: dict[str, TokenBucket] = {}
+        self._buckets = defaultdict[str, TokenBucket](partial(TokenBucket, rate=PER_SECOND, burst=AT_ONCE, clock=clock))
 
     def report(self, notice: EventMessage) -> None:
         """Write the notice soon, or never."""
-        if self._left[notice.reason] >= MAX_WAITING or not self._bucket(notice.reason).take():
+        if self._left[notice.reason] >= MAX_WAITING or not self._buckets[notice.reason].take():
             EVENTS.labels(notice.reason, "dropped").inc()
             return
         self._left[notice.reason] += 1
@@ -164,17 +163,12 @@ class Recorder:
             else:
                 EVENTS.labels(notice.reason, "written").inc()
 
-    def _bucket(self, reason: str) -> TokenBucket:
-        if reason not in self._buckets:
-            self._buckets[reason] = TokenBucket(rate=PER_SECOND, burst=AT_ONCE, clock=self._clock)
-        return self._buckets[reason]
-
     async def _write(self, notice: EventMessage) -> None:
         name, path = notice.name, f"{notice.collection}/{notice.name}"
         count = self._counts.pop(name, 0)
         if count:
             try:
-                await self._patch(path, self._repetition(notice, count + 1))
+                await self._repeat(path, notice, count + 1)
             except MissingError:
                 count = 0
         if not count:
@@ -182,12 +176,13 @@ class Recorder:
                 await self._api.request("POST", notice.collection, self._event(notice))
             except ConflictError:
                 count = int((await self._api.request("GET", path)).get("count") or 1)
-                await self._patch(path, self._repetition(notice, count + 1))
+                await self._repeat(path, notice, count + 1)
         self._counts[name] = count + 1
         if len(self._counts) > MAX_REMEMBERED:
             self._counts.popitem(last=False)
 
-    async def _patch(self, path: str, body: Json) -> None:
+    async def _repeat(self, path: str, notice: EventMessage, count: int) -> None:
+        body = {"count": count, "message": notice.message[:MAX_MESSAGE], "lastTimestamp": timestamp()}
         await self._api.request("PATCH", path, body, content_type=STRATEGIC_PATCH)
 
     def _event(self, notice: EventMessage) -> Json:
@@ -208,9 +203,6 @@ class Recorder:
             "reportingComponent": COMPONENT,
             "reportingInstance": self._identity,
         }
-
-    def _repetition(self, notice: EventMessage, count: int) -> Json:
-        return {"count": count, "message": notice.message[:MAX_MESSAGE], "lastTimestamp": timestamp()}
 
 
 keep_old_names(__name__)

@@ -128,6 +128,8 @@ class Election:
         self._api = api
         self._leadership = leadership
         self._namespace = settings.namespace
+        self._collection = leases_path(settings.namespace)
+        self._name = lease_name(leadership.role)
         self._identity = settings.identity
         self._seconds = settings.lease_seconds
         self._clock = clock
@@ -140,14 +142,6 @@ class Election:
         self.problem = ""
         """Why no replica can take the Lease, with the remedy; empty if nothing is known against it."""
         self._log = _log.bind(lease=self._name, identity=self._identity)
-
-    @property
-    def _name(self) -> str:
-        return lease_name(self._leadership.role)
-
-    @property
-    def _collection(self) -> str:
-        return leases_path(self._namespace)
 
     async def run(self) -> None:
         """Take part until cancelled."""
@@ -213,11 +207,8 @@ class Election:
             return True
         freed = {"holderIdentity": "", "leaseDurationSeconds": 1, "renewTime": micro_timestamp()}
         notes = {**(lease["metadata"].get("annotations") or {}), SETTLED: spec.get("acquireTime") or ""}
-        try:
-            await self._write({**lease, "metadata": lease["metadata"] | {"annotations": notes}, "spec": spec | freed})
-        except ConflictError:
-            return False
-        return True
+        metadata = lease["metadata"] | {"annotations": notes}
+        return await self._write({**lease, "metadata": metadata, "spec": spec | freed})
 
     async def _is_superseded(self) -> bool:
         lease = await get_or_none(self._api, f"{self._collection}/{self._superior}") or {}
@@ -300,15 +291,15 @@ class Election:
         is_same = spec.get("holderIdentity") == self._identity
         acquired = spec.get("acquireTime") or micro_timestamp() if is_same else micro_timestamp()
         transitions = int(spec.get("leaseTransitions") or 0) + (not is_same)
+        return await self._write({**lease, "spec": self._spec(acquired=acquired, transitions=transitions)})
+
+    async def _write(self, lease: Json) -> bool:
+        """Return False after a conflict: the Lease has its resourceVersion, so of two replicas only one gets it."""
         try:
-            await self._write({**lease, "spec": self._spec(acquired=acquired, transitions=transitions)})
+            self._written = await self._api.request("PUT", f"{self._collection}/{self._name}", lease)
         except ConflictError:
             return False
         return True
-
-    async def _write(self, lease: Json) -> None:
-        # With its resourceVersion, so that of two replicas only one gets it.
-        self._written = await self._api.request("PUT", f"{self._collection}/{self._name}", lease)
 
     def _spec(self, *, acquired: str, transitions: int) -> Json:
         return {

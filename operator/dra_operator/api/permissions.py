@@ -4,36 +4,15 @@ from collections.abc import Iterable
 from http import HTTPStatus
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
+from dra_operator import api_resources as kinds
 from dra_operator.api.cluster_api_kinds import CORE_GROUP, ClonedKind
 from dra_operator.api.leader_election import leader_name, lease_name, provider_role
-from dra_operator.api_resources import (
-    BIND_REQUESTS,
-    CLAIM_TEMPLATES,
-    CLAIMS,
-    CSI_NODES,
-    DEVICE_USAGES,
-    EVICTION_RECORDS,
-    HOLD_SETS,
-    INSTANCE_TYPES,
-    LAUNCHER_KINDS,
-    LIMIT_KINDS,
-    NODE_CLAIMS,
-    NODE_POOLS,
-    NODES,
-    POD_GROUPS,
-    PODS,
-    QUEUE_USAGES,
-    QUEUES,
-    SLICES,
-    VOLUME_CLAIMS,
-    VOLUMES,
-    WATCHED,
-    WatchedKinds,
-)
+from dra_operator.api_resources import WatchedKinds
 from dra_operator.logs import log
 from dra_operator.settings import BindRequestsMode, Role, Settings
 from dra_scheduling.jobs.families.family import OwnerKind
@@ -65,52 +44,52 @@ class Permission(msgspec.Struct, frozen=True, kw_only=True):
         return f"{self.verb} {what} {f'in namespace {self.namespace}' if self.namespace else 'in every namespace'}"
 
 
-def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Permission, ...]:
+def needed(settings: Settings, served: Iterable[Resource] = kinds.WATCHED) -> tuple[Permission, ...]:
     """Return what the roles of this process need where these kinds are served, of which they watch theirs."""
-    kinds = WatchedKinds.of(settings.roles)
-    watched = tuple(one for one in served if one in {*kinds.required, *kinds.optional})
-    wanted = [_on(resource, verb) for resource in watched for verb in ("list", "watch")]
+    of_roles = WatchedKinds.of(settings.roles)
+    watched = tuple(one for one in served if one in {*of_roles.required, *of_roles.optional})
+    wanted = _on_each(watched, "list", "watch")
     if Role.SCHEDULER in settings.roles:
         wanted += _for_scheduler(settings, frozenset(watched))
     if Role.BINDER in settings.roles:
-        wanted += [_on(CLAIMS, verb) for verb in ("get", "create", "patch", "delete")]
-        # Since 1.36 whoever writes allocation or reservedFor needs the second one as well, for the whole cluster.
-        wanted += [_on(CLAIMS, verb, below) for below in ("status", "binding") for verb in ("update", "patch")]
-        wanted += [_on(PODS, "get"), _on(PODS, "patch", "status"), _on(PODS, "create", "binding")]
-        wanted += [_on(resource, verb) for resource in (VOLUMES, VOLUME_CLAIMS) for verb in ("get", "patch")]
-        wanted.append(_on(PODS, "create", "eviction"))
+        wanted += _on(kinds.CLAIMS, "get", "create", "patch", "delete")
+        # Since 1.36 whoever writes allocation or reservedFor needs `binding` as well, for the whole cluster.
+        wanted += _on(kinds.CLAIMS, "update status", "patch status", "update binding", "patch binding")
+        wanted += _on(kinds.PODS, "get", "patch status", "create binding")
+        wanted += _on(kinds.VOLUMES, "get", "patch") + _on(kinds.VOLUME_CLAIMS, "get", "patch")
+        wanted += _on(kinds.PODS, "create eviction")
         if settings.budgets is BudgetPolicy.BEST_EFFORT:
-            wanted.append(_on(PODS, "delete"))
-        wanted += [_on(BIND_REQUESTS, "patch", "status"), _on(BIND_REQUESTS, "delete")]
+            wanted += _on(kinds.PODS, "delete")
+        wanted += _on(kinds.BIND_REQUESTS, "patch status", "delete")
     if Role.NODECLAIMS in settings.roles:
         wanted += _for_nodeclaims(settings.nodeclaims, frozenset(watched))
-    if Role.PODGROUPS in settings.roles and POD_GROUPS in watched:
+    if Role.PODGROUPS in settings.roles and kinds.POD_GROUPS in watched:
         wanted += _for_podgroups(watched_owners(settings.owner_kinds))
-    if Role.KWOK in settings.roles and NODE_CLAIMS in watched:
+    if Role.KWOK in settings.roles and kinds.NODE_CLAIMS in watched:
         wanted += _for_kwok()
-    if Role.CLUSTER_API in settings.roles and NODE_CLAIMS in watched:
+    if Role.CLUSTER_API in settings.roles and kinds.NODE_CLAIMS in watched:
         wanted += _for_cluster_api(settings)
     return tuple(dict.fromkeys((*wanted, *_for_leases(settings, sorted(settings.roles & LEADING)))))
 
 
 def needed_by_provider(settings: Settings, provider: str, watched: Iterable[Resource]) -> tuple[Permission, ...]:
     """Return what a program needs that runs the provider of that name, and no role."""
-    watches = (_on(resource, verb) for resource in watched for verb in ("list", "watch"))
+    watches = _on_each(watched, "list", "watch")
     return (*watches, *_for_launcher(), *_for_leases(settings, (provider_role(provider),)))
 
 
 async def kinds_of_provider(api: Api) -> WatchedKinds:
     """Return what a provider's program watches. With the rules of 0.5.0 it runs on. Raises `ApiError`."""
     try:
-        lacking = await missing(api, (_on(one, verb) for one in LIMIT_KINDS for verb in ("list", "watch")))
+        lacking = await missing(api, _on_each(kinds.LIMIT_KINDS, "list", "watch"))
     except ApiError as error:
         if error.code != HTTPStatus.FORBIDDEN:
             raise
         lacking = (str(error),)
     if lacking:
         log("launcher").warning("the limits of NodePools are not checked before a launch", problems=lacking)
-        return LAUNCHER_KINDS
-    return LAUNCHER_KINDS._replace(optional=(*LAUNCHER_KINDS.optional, *LIMIT_KINDS))
+        return kinds.LAUNCHER_KINDS
+    return kinds.LAUNCHER_KINDS._replace(optional=(*kinds.LAUNCHER_KINDS.optional, *kinds.LIMIT_KINDS))
 
 
 def _for_leases(settings: Settings, roles: Iterable[str]) -> list[Permission]:
@@ -121,66 +100,62 @@ def _for_leases(settings: Settings, roles: Iterable[str]) -> list[Permission]:
     names = [lease_name(leader_name(role, settings)) for role in roles]
     return [
         lease,
-        *([msgspec.structs.replace(lease, verb="get", name=lease_name(Role.SCHEDULER))] if settings.shard else ()),
-        *([msgspec.structs.replace(lease, verb="list")] if settings.shard == DEFAULT_SHARD else ()),
-        *(msgspec.structs.replace(lease, verb=verb, name=one) for one in names for verb in ("get", "update")),
+        *([replace(lease, verb="get", name=lease_name(Role.SCHEDULER))] if settings.shard else ()),
+        *([replace(lease, verb="list")] if settings.shard == DEFAULT_SHARD else ()),
+        *(replace(lease, verb=verb, name=one) for one in names for verb in ("get", "update")),
     ]
 
 
 def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Permission]:
-    wanted = [_on(BIND_REQUESTS, verb) for verb in ("get", "create", "update", "delete")]
-    wanted.append(_on(PODS, "patch", "status"))
-    wanted += [_on(DEVICE_USAGES, verb) for verb in ("get", "create", "update") if DEVICE_USAGES in watched]
-    wanted += [_on(CLAIM_TEMPLATES, verb) for verb in ("create", "delete")]
-    wanted += [_on(HOLD_SETS, verb) for verb in ("create", "update", "delete") if HOLD_SETS in watched]
-    wanted += [
-        _on(resource, "update", "status") for resource in (QUEUES, QUEUE_USAGES, POD_GROUPS) if resource in watched
-    ]
-    wanted += [_on(resource, "patch", "status") for resource in watched if issubclass(resource.kind, KubernetesGroup)]
-    if settings.eviction is EvictionMode.ON and POD_GROUPS in watched:
-        wanted.append(_on(PODS, "create", "eviction"))
-    if settings.default_queue and QUEUES in watched:
-        wanted += [msgspec.structs.replace(_on(QUEUES, verb), name=DEFAULT_QUEUE) for verb in ("create", "patch")]
-    if EVICTION_RECORDS in watched:
-        wanted += [_on(EVICTION_RECORDS, verb) for verb in ("create", "update", "delete")]
+    def if_watched(resource: Resource, *verbs: str) -> list[Permission]:
+        return _on(resource, *verbs) if resource in watched else []
+
+    wanted = _on(kinds.BIND_REQUESTS, "get", "create", "update", "delete") + _on(kinds.PODS, "patch status")
+    wanted += if_watched(kinds.DEVICE_USAGES, "get", "create", "update")
+    wanted += _on(kinds.CLAIM_TEMPLATES, "create", "delete")
+    wanted += if_watched(kinds.HOLD_SETS, "create", "update", "delete")
+    for resource in (kinds.QUEUES, kinds.QUEUE_USAGES, kinds.POD_GROUPS):
+        wanted += if_watched(resource, "update status")
+    wanted += _on_each((one for one in watched if issubclass(one.kind, KubernetesGroup)), "patch status")
+    if settings.eviction is EvictionMode.ON and kinds.POD_GROUPS in watched:
+        wanted += _on(kinds.PODS, "create eviction")
+    if settings.default_queue:
+        wanted += [replace(one, name=DEFAULT_QUEUE) for one in if_watched(kinds.QUEUES, "create", "patch")]
+    wanted += if_watched(kinds.EVICTION_RECORDS, "create", "update", "delete")
     if settings.bind_requests is BindRequestsMode.DEVICES:
-        wanted += [_on(PODS, "get"), _on(PODS, "create", "binding")]
-    if settings.nodeclaims.creates and NODE_CLAIMS in watched:
-        wanted += [_on(PODS, "get"), *(_on(NODE_CLAIMS, verb) for verb in ("get", "create", "patch", "delete"))]
+        wanted += _on(kinds.PODS, "get", "create binding")
+    if settings.nodeclaims.creates and kinds.NODE_CLAIMS in watched:
+        wanted += _on(kinds.PODS, "get") + _on(kinds.NODE_CLAIMS, "get", "create", "patch", "delete")
         # For the blocking owner of a NodeClaim, under OwnerReferencesPermissionEnforcement.
-        wanted += [_on(NODE_POOLS, "update", "finalizers")] if NODE_POOLS in watched else []
+        wanted += if_watched(kinds.NODE_POOLS, "update finalizers")
         if settings.disruption:
-            wanted += [_on(NODES, "get"), _on(NODES, "patch")]
+            wanted += _on(kinds.NODES, "get", "patch")
     return wanted
 
 
 def _for_nodeclaims(mode: NodeClaimsMode, watched: frozenset[Resource]) -> list[Permission]:
     if mode is NodeClaimsMode.OFF:
         return []
-    wanted = [_on(INSTANCE_TYPES, "patch", "status")] if INSTANCE_TYPES in watched else []
-    if NODE_CLAIMS not in watched or mode is NodeClaimsMode.PLAN:
+    wanted = _on(kinds.INSTANCE_TYPES, "patch status") if kinds.INSTANCE_TYPES in watched else []
+    if kinds.NODE_CLAIMS not in watched or mode is NodeClaimsMode.PLAN:
         return wanted
-    wanted += [_on(NODES, verb) for verb in ("get", "patch")]
-    if mode.creates:
-        wanted += [_on(NODE_CLAIMS, verb) for verb in ("patch", "delete")]
-        wanted += [_on(NODE_CLAIMS, "patch", "status"), _on(PODS, "create", "eviction"), _on(PODS, "delete")]
-        # For the blocking owner of a Node, under OwnerReferencesPermissionEnforcement.
-        wanted += [_on(NODES, "delete"), _on(NODE_CLAIMS, "update", "finalizers")]
-        wanted += [_on(NODE_POOLS, "patch", "status")] if NODE_POOLS in watched else []
-    else:
+    wanted += _on(kinds.NODES, "get", "patch")
+    if not mode.creates:
         # To finish Karpenter's NodeClaims whose extended resource is served by DRA.
-        wanted.append(_on(NODE_CLAIMS, "patch", "status"))
-    return wanted
+        return wanted + _on(kinds.NODE_CLAIMS, "patch status")
+    wanted += _on(kinds.NODE_CLAIMS, "patch", "delete", "patch status") + _on(kinds.PODS, "create eviction", "delete")
+    # For the blocking owner of a Node, under OwnerReferencesPermissionEnforcement.
+    wanted += _on(kinds.NODES, "delete") + _on(kinds.NODE_CLAIMS, "update finalizers")
+    return wanted + (_on(kinds.NODE_POOLS, "patch status") if kinds.NODE_POOLS in watched else [])
 
 
-def _for_podgroups(kinds: Iterable[OwnerKind]) -> list[Permission]:
-    watches = (Permission(verb="watch", group=kind.group, resource=kind.plural) for kind in kinds)
-    return [_on(POD_GROUPS, "create"), _on(POD_GROUPS, "patch"), *watches]
+def _for_podgroups(owners: Iterable[OwnerKind]) -> list[Permission]:
+    watches = [Permission(verb="watch", group=kind.group, resource=kind.plural) for kind in owners]
+    return _on(kinds.POD_GROUPS, "create", "patch") + watches
 
 
 def _for_launcher() -> list[Permission]:
-    wanted = [_on(NODE_CLAIMS, verb) for verb in ("get", "patch", "delete")] + [_on(NODE_CLAIMS, "patch", "status")]
-    return wanted + [_on(NODES, verb) for verb in ("get", "delete")]
+    return _on(kinds.NODE_CLAIMS, "get", "patch", "delete", "patch status") + _on(kinds.NODES, "get", "delete")
 
 
 def _for_cluster_api(settings: Settings) -> list[Permission]:
@@ -190,12 +165,12 @@ def _for_cluster_api(settings: Settings) -> list[Permission]:
 
 def needed_in_management_cluster(settings: Settings) -> list[Permission]:
     """Return what the role cluster-api needs where its Machines are."""
-    kinds, read = ClonedKind.all_of(settings.cluster_api_kinds), ("get", "list", "watch")
+    cloned, read = ClonedKind.all_of(settings.cluster_api_kinds), ("get", "list", "watch")
     rules = [
         (CORE_GROUP, "machinedeployments", read),
         (CORE_GROUP, "machines", (*read, "create", "patch", "delete")),
-        *((kind.group, kind.template_plural, read) for kind in kinds),
-        *((kind.group, kind.plural, (*read, "create", "delete")) for kind in kinds),
+        *((kind.group, kind.template_plural, read) for kind in cloned),
+        *((kind.group, kind.plural, (*read, "create", "delete")) for kind in cloned),
     ]
     there, cluster = settings.cluster_api_namespace, settings.cluster_api_cluster
     crd = Permission(verb="get", group="apiextensions.k8s.io", resource="customresourcedefinitions")
@@ -206,17 +181,15 @@ def needed_in_management_cluster(settings: Settings) -> list[Permission]:
             for group, plural, verbs in rules
             for verb in verbs
         ),
-        *(msgspec.structs.replace(crd, name=kind.template_crd) for kind in kinds),
+        *(replace(crd, name=kind.template_crd) for kind in cloned),
     ]
 
 
 def _for_kwok() -> list[Permission]:
-    wanted = [*_for_launcher(), _on(NODES, "create"), _on(NODES, "patch", "status")]
-    wanted.append(_on(CSI_NODES, "create"))
-    wanted += [_on(SLICES, verb) for verb in ("create", "update", "delete")]
-    wanted += [_on(PODS, "delete"), _on(PODS, "patch", "status")]
+    wanted = _for_launcher() + _on(kinds.NODES, "create", "patch status") + _on(kinds.CSI_NODES, "create")
+    wanted += _on(kinds.SLICES, "create", "update", "delete") + _on(kinds.PODS, "delete", "patch status")
     lease = Permission(verb="", group="coordination.k8s.io", resource="leases", namespace="kube-node-lease")
-    return wanted + [msgspec.structs.replace(lease, verb=verb) for verb in ("create", "patch", "delete")]
+    return wanted + [replace(lease, verb=verb) for verb in ("create", "patch", "delete")]
 
 
 async def missing(api: Api, permissions: Iterable[Permission]) -> tuple[str, ...]:
@@ -231,8 +204,14 @@ async def denied(
     return [one for one in permissions if not await _is_granted(api, one, account)]
 
 
-def _on(resource: Resource, verb: str, subresource: str = "") -> Permission:
-    return Permission(verb=verb, group=resource.group, resource=resource.plural, subresource=subresource)
+def _on(resource: Resource, *verbs: str) -> list[Permission]:
+    """Return the permissions for verbs on a resource; a subresource follows its verb, as in `patch status`."""
+    whole = Permission(verb="", group=resource.group, resource=resource.plural)
+    return [replace(whole, verb=verb, subresource=below) for verb, _, below in (one.partition(" ") for one in verbs)]
+
+
+def _on_each(resources: Iterable[Resource], *verbs: str) -> list[Permission]:
+    return [one for resource in resources for one in _on(resource, *verbs)]
 
 
 async def _is_granted(api: Api, permission: Permission, account: tuple[str, str] | None) -> bool:

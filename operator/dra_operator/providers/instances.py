@@ -47,8 +47,6 @@ def is_decided(claim: NodeClaim) -> bool:
 class LaunchableTypes:
     """The InstanceTypes that are sound, each made ready once."""
 
-    __slots__ = ("_features", "_types")
-
     def __init__(self, features: Features) -> None:
         self._features = features
         self._types: dict[str, tuple[InstanceType, Expanded]] = {}

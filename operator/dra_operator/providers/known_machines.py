@@ -31,8 +31,6 @@ class _Known(msgspec.Struct):
 class KnownMachines:
     """The provider behind a memory. Every call raises `ProviderError`, whatever the provider has raised."""
 
-    __slots__ = ("_changed", "_known", "_listed", "_provider", "_touched")
-
     def __init__(self, provider: MachineProvider, changed: Callable[[str], None]) -> None:
         self._provider = provider
         self._changed = changed

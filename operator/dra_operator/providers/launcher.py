@@ -4,13 +4,13 @@ import asyncio
 import itertools
 import math
 from collections.abc import Callable, Coroutine
-from contextlib import suppress
 
 from dra_kube.api import Api
 from dra_kube.resources import Kind
 from dra_kube.retry import Backoff
 from dra_operator.api.events import Recorder
 from dra_operator.api.leader_election import Leadership
+from dra_operator.concurrency import wait_for_event
 from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.providers.instances import LaunchableTypes, provider_of_claim
@@ -82,31 +82,24 @@ class Launcher:
     def changed(self, value: KubernetesObject) -> None:
         """Enqueue everything that the object concerns."""
         self._limits.changed(value)
-        match value:
-            case NodeClaim():
-                self._steps.claims.set(ObjectKey("", value.name), filter(None, (value.status.provider_id,)))
-                self._claim_changed(value)
-            case Node():
-                self._node_changed(value, value.spec.provider_id)
-            case InstanceType():
-                if self._types.apply(value):
-                    self._type_changed(value.instance_type)
-            case _:
-                pass
+        if isinstance(value, NodeClaim):
+            self._steps.claims.set(ObjectKey("", value.name), filter(None, (value.status.provider_id,)))
+            self._claim_changed(value)
+        elif isinstance(value, Node):
+            self._node_changed(value, value.spec.provider_id)
+        elif isinstance(value, InstanceType) and self._types.apply(value):
+            self._type_changed(value.instance_type)
 
     def removed(self, value: KubernetesObject) -> None:
         """Enqueue everything that the object concerned."""
         self._limits.removed(value)
-        match value:
-            case NodeClaim():
-                self._claim_gone(value)
-            case Node():
-                self._node_changed(value, "")
-            case InstanceType():
-                self._types.remove(value.name)
-                self._type_changed(value.instance_type)
-            case _:
-                pass
+        if isinstance(value, NodeClaim):
+            self._claim_gone(value)
+        elif isinstance(value, Node):
+            self._node_changed(value, "")
+        elif isinstance(value, InstanceType):
+            self._types.remove(value.name)
+            self._type_changed(value.instance_type)
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
@@ -148,11 +141,8 @@ class Launcher:
                 self._is_listed = True
                 for claim in self._cache.of_kind(NodeClaim):
                     self._claim_changed(claim)
-            with suppress(TimeoutError):
-                async with asyncio.timeout(
-                    PROVIDER_PAUSES.pause(failures) if failures else self._provider.list_seconds
-                ):
-                    await self._has_begun.wait()
+            pause = PROVIDER_PAUSES.pause(failures) if failures else self._provider.list_seconds
+            await wait_for_event(self._has_begun, pause)
 
     async def _reconcile(self, name: str) -> None:
         # The first list spares a question about each machine.

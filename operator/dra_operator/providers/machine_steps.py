@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Collection
+from dataclasses import KW_ONLY, dataclass, field
 
 from dra_operator.api_resources import INSTANCE_TYPES
 from dra_operator.host import monotonic
@@ -36,6 +37,7 @@ def may_be_removed(claim: NodeClaim) -> bool:
     return claim.metadata.is_deleting and drained is not None and drained.is_true
 
 
+@dataclass(eq=False)
 class MachineSteps:
     """One step at a time, each from what server and provider show, so that any may be the last before a kill.
 
@@ -43,27 +45,19 @@ class MachineSteps:
     `ProviderError`.
     """
 
-    def __init__(  # noqa: PLR0913  its parts
-        self,
-        provider: MachineProvider,
-        writer: LaunchWriter,
-        *,
-        machines: KnownMachines,
-        choice: OfferingChoice,
-        types: LaunchableTypes,
-        cache: Cache,
-        freshness: Freshness,
-    ) -> None:
-        self._provider = provider
-        self._writer = writer
-        self._machines = machines
-        self._choice = choice
-        self._types = types
-        self._cache = cache
-        self._freshness = freshness
-        self.nodes: InvertedIndex[str] = InvertedIndex()
-        self.claims: InvertedIndex[str] = InvertedIndex()
-        """Nodes and NodeClaims by their provider ids."""
+    provider: MachineProvider
+    writer: LaunchWriter
+    _: KW_ONLY
+    machines: KnownMachines
+    choice: OfferingChoice
+    types: LaunchableTypes
+    cache: Cache
+    freshness: Freshness
+    nodes: InvertedIndex[str] = field(init=False, default_factory=InvertedIndex)
+    claims: InvertedIndex[str] = field(init=False, default_factory=InvertedIndex)
+    """Nodes and NodeClaims by their provider ids."""
+
+    def __post_init__(self) -> None:
         self._with_node: set[str] = set()
         """The NodeClaims whose node was seen: if it is not in the cache, it is gone."""
         self._pending: dict[str, tuple[str, float]] = {}
@@ -85,12 +79,12 @@ class MachineSteps:
 
     async def of_stray(self, name: str) -> bool:
         """Remove the machine of that name if the server has no NodeClaim for it; return whether that is under way."""
-        machine = await self._machines.get(name)
+        machine = await self.machines.get(name)
         before, seen = self._leaving.get(name, (None, set()))
         if machine is not None and (before is None or before.claim_uid != machine.claim_uid):
-            if not await self._writer.is_orphan(machine):
+            if not await self.writer.is_orphan(machine):
                 # The next list brings it up again, if its NodeClaim has not been seen by then.
-                self._machines.forget(name)
+                self.machines.forget(name)
                 self._leaving.pop(name, None)
                 return False
             _log.warning("removing a machine without a NodeClaim", machine=name, provider_id=machine.provider_id)
@@ -98,13 +92,13 @@ class MachineSteps:
             before = machine if machine.provider_id or before is None else before
             seen |= {node.metadata.uid for node in self._nodes_of(machine.provider_id)}
             self._leaving[name] = (before, seen)
-            if not await self._machines.delete(machine, is_drained=False):
+            if not await self.machines.delete(machine, is_drained=False):
                 return True
         if before is not None:
             own = tuple(one for one in self._nodes_of(before.provider_id) if _is_node_of(one, before.claim_uid, seen))
             await self._delete_nodes(before.provider_id, "", own)
         self._leaving.pop(name, None)
-        self._machines.forget(name)
+        self.machines.forget(name)
         return False
 
     def is_leaving(self, name: str) -> bool:
@@ -121,17 +115,17 @@ class MachineSteps:
         self._leaving.clear()
 
     async def _launch(self, claim: NodeClaim) -> float:
-        order = self._types.order(claim, self._provider.name) if is_decided(claim) else None
-        expanded = self._types.launched(claim)
+        order = self.types.order(claim, self.provider.name) if is_decided(claim) else None
+        expanded = self.types.launched(claim)
         if order is None or expanded is None:
             return await self._without_offering(claim)
         try:
-            machine = await self._machines.create(order)
+            machine = await self.machines.create(order)
         except LaunchFailedError as error:
             await self._fail(claim, error.reason, error.message)
             return 0.0
         except ProviderError as error:
-            await self._writer.say(claim, LAUNCHED, "Unknown", error.reason, error.message)
+            await self.writer.say(claim, LAUNCHED, "Unknown", error.reason, error.message)
             raise
         if not _is_of(machine, claim):
             # That of an earlier NodeClaim of the name goes first.
@@ -139,7 +133,7 @@ class MachineSteps:
         if machine.is_deleting:
             await self._give_up(claim, machine)
         elif machine.provider_id:
-            await self._writer.show(claim, launched_status(claim, expanded.capacity, expanded.offered, machine))
+            await self.writer.show(claim, launched_status(claim, expanded.capacity, expanded.offered, machine))
         elif machine.reason:
             return await self._show_pending(claim, machine)
         return 0.0
@@ -153,18 +147,18 @@ class MachineSteps:
         left = self._pending[uid][1] + (NEXT_WAIT_SECONDS if is_ordinary else PENDING_SECONDS) - now
         if left > 0:
             return left
-        await self._writer.say(claim, LAUNCHED, "Unknown", machine.reason, machine.message)
+        await self.writer.say(claim, LAUNCHED, "Unknown", machine.reason, machine.message)
         self._pending.pop(uid, None)
         return 0.0
 
     async def _without_offering(self, claim: NodeClaim) -> float:
         """Choose again, unless a machine was made under the offering that has gone."""
-        if not await self._freshness.has_all(INSTANCE_TYPES):
+        if not await self.freshness.has_all(INSTANCE_TYPES):
             return BEHIND_SECONDS
-        if is_decided(claim) and self._types.order(claim, self._provider.name) is not None:
+        if is_decided(claim) and self.types.order(claim, self.provider.name) is not None:
             return BEHIND_SECONDS
         if await self._machine_of(claim) is None:
-            return await self._choice.take(claim)
+            return await self.choice.take(claim)
         await self._fail(claim, OFFERING_GONE, "its InstanceType or offering went away during the launch")
         return 0.0
 
@@ -174,19 +168,17 @@ class MachineSteps:
             return BEHIND_SECONDS
         if machine is None and any(map(_is_ready, self._nodes_of(claim.status.provider_id))):
             # A provider that looks in the wrong place must not drain the fleet.
-            self._writer.report(claim, MACHINE_NOT_FOUND, "the provider knows no such machine, but its node is ready")
+            self.writer.report(claim, MACHINE_NOT_FOUND, "the provider knows no such machine, but its node is ready")
             return 0.0
         if machine is None or machine.is_deleting:
             await self._give_up(claim, machine)
-            return 0.0
-        order = self._types.order(claim, self._provider.name)
         # Without its offering there is nothing to compare with, and what was said stays.
-        if order is not None:
-            drift = self._provider.drift(order, machine)
+        elif (order := self.types.order(claim, self.provider.name)) is not None:
+            drift = self.provider.drift(order, machine)
             if drift is None:
-                await self._writer.unsay(claim, MACHINE_DRIFTED)
+                await self.writer.unsay(claim, MACHINE_DRIFTED)
             else:
-                await self._writer.say(claim, MACHINE_DRIFTED, "True", drift.reason, drift.message)
+                await self.writer.say(claim, MACHINE_DRIFTED, "True", drift.reason, drift.message)
         return 0.0
 
     async def _remove(self, claim: NodeClaim) -> float:
@@ -194,7 +186,7 @@ class MachineSteps:
         provider_id = claim.status.provider_id
         if machine is not None and machine.provider_id and not provider_id:
             # Once the machine is gone, nothing else leads to its node.
-            await self._writer.show(claim, {"providerID": machine.provider_id})
+            await self.writer.show(claim, {"providerID": machine.provider_id})
             return 0.0
         if not await self._has_seen_nodes(claim):
             return BEHIND_SECONDS
@@ -205,36 +197,36 @@ class MachineSteps:
             return 0.0
         if machine is not None and own != nodes:
             # They are its nodes only if it is still there, now that they have been seen.
-            self._machines.forget(claim.name)
+            self.machines.forget(claim.name)
             if (machine := await self._machine_of(claim)) is not None:
-                await self._writer.note_nodes(claim, nodes)
+                await self.writer.note_nodes(claim, nodes)
                 return 0.0
-        if machine is not None and not await self._machines.delete(machine, is_drained=is_drained):
+        if machine is not None and not await self.machines.delete(machine, is_drained=is_drained):
             return 0.0
         await self._delete_nodes(provider_id, claim.name, own)
         if own != nodes:
             # Or the role `nodeclaims` would drain somebody else's node, and wait for it to go.
-            await self._writer.show(claim, {"providerID": ""})
+            await self.writer.show(claim, {"providerID": ""})
         else:
-            _log.info("removed", nodeclaim=claim.name, provider=self._provider.name)
-            await self._writer.release(claim)
+            _log.info("removed", nodeclaim=claim.name, provider=self.provider.name)
+            await self.writer.release(claim)
         return 0.0
 
     async def _machine_of(self, claim: NodeClaim) -> ProviderMachine | None:
-        machine = await self._machines.get(claim.name)
+        machine = await self.machines.get(claim.name)
         if machine is not None and not _is_of(machine, claim):
             # It may be from a list that was behind.
-            self._machines.forget(claim.name)
-            machine = await self._machines.get(claim.name)
+            self.machines.forget(claim.name)
+            machine = await self.machines.get(claim.name)
         return machine if machine is not None and _is_of(machine, claim) else None
 
     async def _has_seen_nodes(self, claim: NodeClaim) -> bool:
-        return claim.metadata.uid in self._with_node or await self._freshness.has_node_of(claim)
+        return claim.metadata.uid in self._with_node or await self.freshness.has_node_of(claim)
 
     async def _fail(self, claim: NodeClaim, reason: str, message: str) -> None:
         _log.warning("launch failed", nodeclaim=claim.name, reason=reason, error=message)
-        await self._writer.say(claim, LAUNCHED, "False", reason, message)
-        self._writer.report(claim, reason, message)
+        await self.writer.say(claim, LAUNCHED, "False", reason, message)
+        self.writer.report(claim, reason, message)
 
     async def _give_up(self, claim: NodeClaim, machine: ProviderMachine | None) -> None:
         """End the NodeClaim of a machine that somebody else deletes, so that its node is drained by our rules."""
@@ -242,8 +234,8 @@ class MachineSteps:
         said = "its machine is gone" if machine is None else "its machine is being deleted by somebody else"
         message = f"{said}: {why}" if why else said
         if claim.status.node_name or self._nodes_of(claim.status.provider_id):
-            await self._writer.delete_claim(claim)
-            self._writer.report(claim, MACHINE_DELETED, message)
+            await self.writer.delete_claim(claim)
+            self.writer.report(claim, MACHINE_DELETED, message)
         else:
             # A cloud may end each machine as it boots: without a back-off the next would follow at once.
             await self._fail(claim, MACHINE_DELETED, message)
@@ -252,10 +244,10 @@ class MachineSteps:
         # A host that is used again has its id again, under another NodeClaim.
         if all(key.name == claim for key in self.claims.keys_with(provider_id)):
             for node in nodes:
-                await self._writer.delete_node(node)
+                await self.writer.delete_node(node)
 
     def _nodes_of(self, provider_id: str) -> tuple[Node, ...]:
-        return self._cache.get_all(Node, self.nodes.keys_with(provider_id))
+        return self.cache.get_all(Node, self.nodes.keys_with(provider_id))
 
 
 def _is_node_of(node: Node, claim_uid: str, seen: Collection[str]) -> bool:

@@ -5,6 +5,7 @@ NodeClaim is counted with all that were stored before it. Of those that are laun
 """
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import KW_ONLY, dataclass
 
 from dra_kube.resources import Kind
 from dra_operator.api_resources import INSTANCE_TYPES, NODE_POOLS
@@ -34,25 +35,19 @@ SUPPLY = (NodePool, InstanceType, DeviceClass)
 _log = log("launcher")
 
 
+@dataclass(eq=False)
 class PoolLimitCheck:
     """The check of limits, counted as in plans. Without `progress`, the cache must fill in the server's order."""
 
-    __slots__ = ("_cache", "_cluster", "_freshness", "_progress", "_within", "_writer")
+    writer: LaunchWriter
+    _: KW_ONLY
+    cache: Cache
+    freshness: Freshness
+    features: Features
+    progress: Callable[[Kind], int] | None
 
-    def __init__(
-        self,
-        writer: LaunchWriter,
-        *,
-        cache: Cache,
-        freshness: Freshness,
-        features: Features,
-        progress: Callable[[Kind], int] | None,
-    ) -> None:
-        self._writer = writer
-        self._cache = cache
-        self._freshness = freshness
-        self._progress = progress
-        self._cluster = Cluster(features=features)
+    def __post_init__(self) -> None:
+        self._cluster = Cluster(features=self.features)
         self._within: dict[str, int] = {}
         """By NodePool, the version up to which its NodeClaims were within its limits: one count serves a burst."""
 
@@ -73,24 +68,24 @@ class PoolLimitCheck:
         template = self._cluster.inventory.template(pool)
         if template is None or not template.limits or version(claim) <= self._within.get(pool, -1):
             return None
-        seen = version(claim) if self._progress is None else self._progress(NodeClaim)
+        seen = version(claim) if self.progress is None else self.progress(NodeClaim)
         if seen < version(claim):
             return WATCH_SECONDS
         if not self._exceeded(pool):
             self._within[pool] = seen
             return None
-        is_current = await self._freshness.has_all(NODE_POOLS) and await self._freshness.has_all(INSTANCE_TYPES)
+        is_current = await self.freshness.has_all(NODE_POOLS) and await self.freshness.has_all(INSTANCE_TYPES)
         if not is_current or not (exceeded := self._exceeded(pool)):
             return BEHIND_SECONDS
         message = f"with it, NodePool {pool} would exceed its limit of {', '.join(exceeded)}"
         _log.warning("not launched", nodeclaim=claim.name, reason=message)
-        await self._writer.say(claim, LAUNCHED, "False", OVER_POOL_LIMIT, message)
-        self._writer.report(claim, OVER_POOL_LIMIT, message)
+        await self.writer.say(claim, LAUNCHED, "False", OVER_POOL_LIMIT, message)
+        self.writer.report(claim, OVER_POOL_LIMIT, message)
         return 0.0
 
     def _exceeded(self, pool: str) -> list[str]:
         template = self._cluster.inventory.template(pool)
-        claims = _counted(self._cache.of_kind(NodeClaim))
+        claims = _counted(self.cache.of_kind(NodeClaim))
         return [] if template is None else Limits(self._cluster).exceeded_by(template, claims)
 
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+from dataclasses import KW_ONLY, dataclass
 
 from dra_operator.api_resources import INSTANCE_TYPES
 from dra_operator.host import monotonic
@@ -24,22 +25,21 @@ YIELD_SECONDS = 15.0
 _log = log("launcher")
 
 
+@dataclass(eq=False)
 class OfferingChoice:
     """The choice of an offering. Every launcher chooses among those of all providers, so they agree without talking.
 
     Should they disagree, the first write wins: it names the version of the NodeClaim.
     """
 
-    __slots__ = ("_cache", "_freshness", "_provider", "_reservations", "_types", "_writer", "_yielded")
+    provider: str
+    writer: LaunchWriter
+    _: KW_ONLY
+    types: LaunchableTypes
+    cache: Cache
+    freshness: Freshness
 
-    def __init__(
-        self, provider: str, writer: LaunchWriter, *, types: LaunchableTypes, cache: Cache, freshness: Freshness
-    ) -> None:
-        self._provider = provider
-        self._writer = writer
-        self._types = types
-        self._cache = cache
-        self._freshness = freshness
+    def __post_init__(self) -> None:
         self._reservations = asyncio.Lock()
         self._yielded: dict[str, float] = {}
 
@@ -47,13 +47,13 @@ class OfferingChoice:
         """Write the choice, or why there is none; return the seconds until the next reconcile. Raises `ApiError`."""
         pause = await self._choose(claim)
         if pause is None:
-            if not await self._freshness.has_all(INSTANCE_TYPES):
+            if not await self.freshness.has_all(INSTANCE_TYPES):
                 return BEHIND_SECONDS
             pause = await self._choose(claim)
         if pause is None:
             message = "no instance type that it allows has room for it and an offering that is available"
-            await self._writer.say(claim, LAUNCHED, "False", NO_CAPACITY, message)
-            self._writer.report(claim, NO_CAPACITY, message)
+            await self.writer.say(claim, LAUNCHED, "False", NO_CAPACITY, message)
+            self.writer.report(claim, NO_CAPACITY, message)
         return pause or 0.0
 
     def forget(self, claim: NodeClaim) -> None:
@@ -63,29 +63,27 @@ class OfferingChoice:
     async def _choose(self, claim: NodeClaim) -> float | None:
         """Return None where no provider has a machine for it."""
         node_class = claim.spec.node_class_ref.name
-        is_limited = any(
-            one.capacity is not None for each in self._types.of_class(node_class) for one in each.offerings
-        )
+        is_limited = any(one.capacity is not None for each in self.types.of_class(node_class) for one in each.offerings)
         # One at a time, or each of them takes the last machine of a reservation.
         async with self._reservations if is_limited else contextlib.nullcontext():
-            claims, nodes = self._cache.of_kind(NodeClaim), self._cache.of_kind(Node)
+            claims, nodes = self.cache.of_kind(NodeClaim), self.cache.of_kind(Node)
             in_use = machines_in_use(claims, nodes) if is_limited else NOTHING_IN_USE
             is_free = provider_of_claim(claim) is None
-            best = chosen(claim, self._types.of_class(node_class), in_use) if is_free else None
-            owner = self._provider if best is None else self._types.provider(best.expanded, best.offering)
-            if owner != self._provider and (left := self._left_to_others(claim)):
+            best = chosen(claim, self.types.of_class(node_class), in_use) if is_free else None
+            owner = self.provider if best is None else self.types.provider(best.expanded, best.offering)
+            if owner != self.provider and (left := self._left_to_others(claim)):
                 return left
             own = best
-            if best is None or owner != self._provider:
-                own = chosen(claim, self._types.of_provider(node_class, self._provider), in_use)
+            if best is None or owner != self.provider:
+                own = chosen(claim, self.types.of_provider(node_class, self.provider), in_use)
             if own is not None:
-                _log.info("launch", nodeclaim=claim.name, type=own.expanded.name, provider=self._provider)
-                await self._writer.decide(claim, self._provider, own.labels)
+                _log.info("launch", nodeclaim=claim.name, type=own.expanded.name, provider=self.provider)
+                await self.writer.decide(claim, self.provider, own.labels)
                 return 0.0
         if best is None:
             return None
         message = f"{best.expanded.name} in {best.offering.zone} is of the provider {owner}, which has not taken it"
-        await self._writer.say(claim, LAUNCHED, "Unknown", NO_PROVIDER, message)
+        await self.writer.say(claim, LAUNCHED, "Unknown", NO_PROVIDER, message)
         return 0.0
 
     def _left_to_others(self, claim: NodeClaim) -> float:

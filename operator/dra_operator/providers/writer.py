@@ -32,7 +32,6 @@ LONGEST_MESSAGE = 1024
 class LaunchWriter:
     """The launcher's writer of NodeClaims and nodes. Every request raises `ApiError`."""
 
-    __slots__ = ("_api", "_recorder")
     tell = OldAttribute("report")
 
     def __init__(self, api: Api, recorder: Recorder) -> None:

@@ -1,6 +1,7 @@
 """Writes the latest wanted value of each key, and forgets it once it is written, unless it was replaced meanwhile."""
 
 from collections.abc import Awaitable, Callable
+from dataclasses import KW_ONLY, dataclass
 from typing import Generic, TypeVar
 
 from dra_operator.concurrency import run_all, wait_until
@@ -9,6 +10,7 @@ from dra_operator.watch.workqueue import K, WorkQueue
 V = TypeVar("V")
 
 
+@dataclass(eq=False)
 class DesiredState(Generic[K, V]):
     """The values that are still to be written, behind a work queue. One key is written by one worker at a time.
 
@@ -16,19 +18,16 @@ class DesiredState(Generic[K, V]):
     write is dropped; with `outlasts_term` it is kept for `requeue`.
     """
 
-    def __init__(
-        self,
-        role: str,
-        write: Callable[[K, V], Awaitable[None]],
-        may_write: Callable[[], bool],
-        *,
-        tries_once: bool = False,
-        outlasts_term: bool = False,
-    ) -> None:
-        self._write, self._may_write = write, may_write
-        self._tries_once, self._outlasts_term = tries_once, outlasts_term
+    role: str
+    write: Callable[[K, V], Awaitable[None]]
+    may_write: Callable[[], bool]
+    _: KW_ONLY
+    tries_once: bool = False
+    outlasts_term: bool = False
+
+    def __post_init__(self) -> None:
         self._wanted: dict[K, V] = {}
-        self._queue = WorkQueue[K](role)
+        self._queue = WorkQueue[K](self.role)
 
     def submit(self, key: K, value: V) -> None:
         """Write the value soon, in the place of one that is not written yet."""
@@ -46,15 +45,15 @@ class DesiredState(Generic[K, V]):
 
     async def drain(self, seconds: float) -> None:
         """Return when all is written or nothing may be written any more, and after so many seconds at the latest."""
-        await wait_until(lambda: not self._wanted or not self._may_write(), seconds)
+        await wait_until(lambda: not self._wanted or not self.may_write(), seconds)
 
     async def _reconcile(self, key: K) -> None:
         if key not in self._wanted:
             return
-        value = self._wanted.pop(key) if self._tries_once else self._wanted[key]
-        if self._may_write():
-            await self._write(key, value)
-        if self._tries_once or (self._outlasts_term and not self._may_write()):
+        value = self._wanted.pop(key) if self.tries_once else self._wanted[key]
+        if self.may_write():
+            await self.write(key, value)
+        if self.tries_once or (self.outlasts_term and not self.may_write()):
             return
         if self._wanted[key] is value:
             del self._wanted[key]

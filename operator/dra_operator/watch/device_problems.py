@@ -30,18 +30,13 @@ class DeviceProblems:
 
     def changed(self, value: KubernetesObject) -> None:
         """Check an object that is new or different."""
-        match value:
-            case ResourceSlice():
-                key = PoolKey(value.spec.driver, value.spec.pool.name)
-                problem = self._problem_of(key)
-                if problem is not None and problem.reason == INVALID:
-                    self._report(value, INVALID, f"pool {key} hands out no devices: {problem.text}")
-            case DeviceClass():
-                problems = tuple(_selector_problems(value))
-                if problems:
-                    self._report(value, INVALID_SELECTOR, "; ".join(problems))
-            case _:
-                pass
+        if isinstance(value, ResourceSlice):
+            key = PoolKey(value.spec.driver, value.spec.pool.name)
+            problem = self._problem_of(key)
+            if problem is not None and problem.reason == INVALID:
+                self._report(value, INVALID, f"pool {key} hands out no devices: {problem.text}")
+        elif isinstance(value, DeviceClass) and (problems := tuple(_selector_problems(value))):
+            self._report(value, INVALID_SELECTOR, "; ".join(problems))
 
     def removed(self, value: KubernetesObject) -> None:
         """Forget an object that is gone."""

@@ -17,7 +17,6 @@ class WatchingApi(Api, Protocol):
 
     def watch(self, path: str, version: str, *, accept: str = JSON, seconds: int = ...) -> AsyncGenerator[Json]:
         """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
-        ...
 
 
 async def follow_collection(api: WatchingApi, path: str, accept: str = JSON) -> AsyncIterator[tuple[str, Json]]:

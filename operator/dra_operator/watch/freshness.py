@@ -32,8 +32,6 @@ class Freshness:
     The answer holds for what was there when the question was put: whoever asks has to look into the cache after that.
     """
 
-    __slots__ = ("_api", "_cache", "_lists", "_slots", "_under_way")
-
     def __init__(self, api: Api, cache: Cache) -> None:
         self._api = api
         self._cache = cache

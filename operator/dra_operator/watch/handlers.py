@@ -33,19 +33,15 @@ class Operator(Protocol):
     @property
     def watched(self) -> tuple[Resource, ...]:
         """What Kopf is to watch; known after `start`."""
-        ...
 
     async def start(self) -> None:
         """Return when Kopf may begin to watch."""
-        ...
 
     async def stop(self) -> None:
         """Take everything down."""
-        ...
 
     def observe(self, kind: Kind, event: Mapping[str, Any]) -> None:
         """Take in a watch event."""
-        ...
 
 
 def register(build: Callable[[Settings], Operator]) -> None:

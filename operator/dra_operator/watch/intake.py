@@ -6,6 +6,7 @@ say what is wrong with it.
 
 from collections import Counter, OrderedDict
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Protocol
 
 from dra_deprecated.old_members import OldAttribute
@@ -52,11 +53,9 @@ class CacheListener(Protocol):
 
     def changed(self, value: KubernetesObject) -> None:
         """The object is new, or differs from before in something a decision could depend on."""
-        ...
 
     def removed(self, value: KubernetesObject) -> None:
         """The object, as last seen, is gone or cannot be used any more."""
-        ...
 
 
 class UnusableListener(Protocol):
@@ -64,35 +63,28 @@ class UnusableListener(Protocol):
 
     def refused(self, kind: Kind, raw: Raw, problem: str) -> None:
         """The object cannot be used."""
-        ...
 
     def deleted(self, kind: Kind, uid: str) -> None:
         """The object has gone, whether it could be used or not."""
-        ...
 
     def listed(self, kind: Kind, uids: frozenset[str]) -> None:
         """There are no other objects of the kind than these."""
-        ...
 
 
+@dataclass(eq=False)
 class BadInput:
     """The reporter of unusable objects: one Event for each problem.
 
-    `pod_refused` also gets the pods, and `supply` every object, since people look for the reason in
-    conditions.
+    `pod_refused` also gets the pods, and `supply` every object, since people look for the reason in conditions.
     """
 
     tell, has_told = OldAttribute("report"), OldAttribute("has_reported")
 
-    def __init__(
-        self,
-        recorder: Recorder,
-        pod_refused: PodRefused | None = None,
-        supply: UnusableListener | None = None,
-    ) -> None:
-        self._recorder = recorder
-        self._pod_refused = pod_refused
-        self._supply = supply
+    recorder: Recorder
+    pod_refused: PodRefused | None = None
+    supply: UnusableListener | None = None
+
+    def __post_init__(self) -> None:
         self._reported: OrderedDict[str, str] = OrderedDict()
 
     def has_reported(self, uid: str) -> bool:
@@ -101,21 +93,21 @@ class BadInput:
 
     def deleted(self, kind: Kind, uid: str) -> None:
         """Pass on that an object has gone: of one that could not be used, nobody else knows."""
-        if self._supply is not None:
-            self._supply.deleted(kind, uid)
+        if self.supply is not None:
+            self.supply.deleted(kind, uid)
 
     def listed(self, kind: Kind, uids: frozenset[str]) -> None:
         """Pass on which objects of a kind there are."""
-        if self._supply is not None:
-            self._supply.listed(kind, uids)
+        if self.supply is not None:
+            self.supply.listed(kind, uids)
 
     def report(self, kind: Kind, raw: Raw, error: InvalidObjectError) -> None:
         """Log the problem and write it as an Event of the object."""
         resource, metadata = BY_KIND[kind], raw["metadata"]
         INVALID_OBJECTS.labels(resource.name).inc()
         uid, problem = str(metadata.get("uid")), f"{error.path}: {error.problem}"
-        if self._supply is not None:
-            self._supply.refused(kind, raw, problem.removeprefix("$."))
+        if self.supply is not None:
+            self.supply.refused(kind, raw, problem.removeprefix("$."))
         if self._reported.get(uid) == problem:
             return
         self._reported[uid] = problem
@@ -131,13 +123,13 @@ class BadInput:
             name=str(metadata.get("name")),
             uid=uid,
         )
-        self._recorder.report(warning(regarding, INVALID_REASON, problem))
+        self.recorder.report(warning(regarding, INVALID_REASON, problem))
         spec = raw.get("spec") or {}
-        if kind is Pod and self._pod_refused is not None and not spec.get("nodeName"):
+        if kind is Pod and self.pod_refused is not None and not spec.get("nodeName"):
             # Nothing else of it can be relied on.
             name = {key: metadata.get(key) for key in ("name", "namespace", "uid")}
             known = {"metadata": name, "spec": {"schedulerName": str(spec.get("schedulerName"))}}
-            self._pod_refused(read_as(Pod, known), INVALID_REASON, problem)
+            self.pod_refused(read_as(Pod, known), INVALID_REASON, problem)
 
 
 class Intake:
@@ -236,12 +228,8 @@ class Intake:
         novelty = self._cache.put_listed(value) if event is None else self._cache.put(value)
         if novelty is Novelty.NEWS:
             for path, problem in format_problems(value.metadata.annotations) if kind in WITH_JSON else ():
-                _log.warning(
-                    "an annotation cannot be read",
-                    object=f"{kind.__name__} {key_of(value)}",
-                    path=path,
-                    problem=problem,
-                )
+                subject = f"{kind.__name__} {key_of(value)}"
+                _log.warning("an annotation cannot be read", object=subject, path=path, problem=problem)
             for listener in self._listeners:
                 self._notify(listener.changed, value)
         return novelty

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Iterable, Iterator
+from itertools import chain, repeat
 from typing import Any
 
 import kopf
@@ -60,9 +61,7 @@ class Forever(Iterable[float]):
     """Growing pauses without an end: an API server that is away for an hour is waited for."""
 
     def __iter__(self) -> Iterator[float]:
-        yield from PAUSES
-        while True:
-            yield PAUSES[-1]
+        return chain(PAUSES, repeat(PAUSES[-1]))
 
 
 def tune(settings: kopf.OperatorSettings) -> None:

@@ -9,6 +9,7 @@ In between, a list of one object shows that it could be compared. While lists fa
 import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable
+from dataclasses import KW_ONLY, dataclass
 from typing import NamedTuple
 
 from dra_deprecated.old_members import OldAttribute
@@ -47,82 +48,76 @@ class Identity(NamedTuple):
     version: int
 
 
+@dataclass(eq=False)
 class Audit:
     """The resync of the cache: it compares and repairs one kind after the other."""
 
     look_at = OldAttribute("reconcile")
 
-    def __init__(
-        self,
-        api: Api,
-        cache: Cache,
-        watches: Watches,
-        intake: Intake,
-        *,
-        clock: Clock = monotonic,
-        quiet_seconds: float = QUIET_SECONDS,
-    ) -> None:
-        self._api = api
-        self._clock = clock
-        self._quiet_seconds = quiet_seconds
-        self._pace = min(PACE_SECONDS, quiet_seconds / 2)
+    api: Api
+    cache: Cache
+    watches: Watches
+    intake: Intake
+    _: KW_ONLY
+    clock: Clock = monotonic
+    quiet_seconds: float = QUIET_SECONDS
+
+    def __post_init__(self) -> None:
+        self._pace = min(PACE_SECONDS, self.quiet_seconds / 2)
         self._compared: dict[Kind, float] = {}
         self._quiet_rounds: Counter[Kind] = Counter()
-        self._cache = cache
-        self._watches = watches
-        self._intake = intake
 
     async def run(self) -> None:
-        """Compare every kind once a period, and at quiet ones sooner, until cancelled."""
+        """Compare every kind once a period, and quiet ones sooner, until cancelled."""
         while True:
             await asyncio.sleep(self._pace)
-            for resource in self._watches.behind_own_writes(self._quiet_seconds):
+            for resource in self.watches.behind_own_writes(self.quiet_seconds):
                 _log.warning("a watch does not tell of own writes", kind=resource.name)
-                self._watches[resource.kind].expire()
-            for resource in self._watches.stalled(self._quiet_seconds):
+                self.watches[resource.kind].expire()
+            for resource in self.watches.stalled(self.quiet_seconds):
                 _log.warning("an event has not reached its handler", kind=resource.name)
-                self._watches[resource.kind].expire()
+                self.watches[resource.kind].expire()
             await self.check()
 
     async def check(self) -> None:
         """Compare the kinds that are due, and probe the other quiet ones."""
         due = self.due()
-        probed = (one for one in self._watches.resources if one not in due and self._is_unchecked(one))
+        probed = (one for one in self.watches.resources if one not in due and self._is_unchecked(one))
         # Together: each waits for what is only on its way, and one mute watch seldom comes alone.
         await asyncio.gather(
             *(self._check(one, self.reconcile(one)) for one in due),
-            *(self._check(one, self._api.request("GET", f"{one.path}?limit=1", accept=NAMES_ONLY)) for one in probed),
+            *(self._check(one, self.api.request("GET", f"{one.path}?limit=1", accept=NAMES_ONLY)) for one in probed),
         )
 
     def _is_unchecked(self, resource: Resource) -> bool:
-        watch = self._watches[resource.kind]
-        since = self._clock() - max(watch.last_news, watch.last_check)
-        return watch.is_synced and not watch.failed_checks and since >= self._quiet_seconds
+        watch = self.watches[resource.kind]
+        since = self.clock() - max(watch.last_news, watch.last_check)
+        return watch.is_synced and not watch.failed_checks and since >= self.quiet_seconds
 
     async def _check(self, resource: Resource, asking: Awaitable[object]) -> None:
-        watch = self._watches[resource.kind]
+        watch = self.watches[resource.kind]
         try:
             await asking
         except ApiError as error:
             _log.warning("a kind cannot be listed", kind=resource.name, error=str(error))
-            if self._clock() - watch.last_news >= self._quiet_seconds:
+            if self.clock() - watch.last_news >= self.quiet_seconds:
                 watch.checked(str(error))
         else:
             watch.checked()
 
     def due(self) -> tuple[Resource, ...]:
         """Return the kinds to compare now, and count on that being done."""
-        now, found = self._clock(), []
-        for resource in self._watches.resources:
-            watch = self._watches[resource.kind]
+        now, found = self.clock(), []
+        for resource in self.watches.resources:
+            watch = self.watches[resource.kind]
             kind, news = resource.kind, watch.last_news
             last = self._compared.setdefault(kind, news)
             if news > last:
                 self._quiet_rounds[kind] = 0
-            pause = min(self._quiet_seconds * 2.0 ** min(self._quiet_rounds[kind], 16), PERIOD_SECONDS)
-            is_quiet = now - news >= self._quiet_seconds * (2 if self._cache.count(kind) > MANY_OBJECTS else 1)
+            pause = min(self.quiet_seconds * 2.0 ** min(self._quiet_rounds[kind], 16), PERIOD_SECONDS)
+            is_quiet = now - news >= self.quiet_seconds * (2 if self.cache.count(kind) > MANY_OBJECTS else 1)
             if watch.failed_checks:
-                if now - watch.last_check >= doubling_pause(watch.failed_checks, self._pace, self._quiet_seconds):
+                if now - watch.last_check >= doubling_pause(watch.failed_checks, self._pace, self.quiet_seconds):
                     found.append(resource)
             elif now - last >= (pause if is_quiet else PERIOD_SECONDS):
                 self._compared[kind] = now
@@ -132,7 +127,7 @@ class Audit:
 
     async def reconcile(self, resource: Resource, patience: float = PATIENCE_SECONDS) -> int:
         """Put right what differs now and still differs a while later; return how much that was. Raises `ApiError`."""
-        before = await self._differences(resource) if self._watches[resource.kind].is_synced else {}
+        before = await self._differences(resource) if self.watches[resource.kind].is_synced else {}
         if not before:
             return 0
         await asyncio.sleep(patience)
@@ -141,9 +136,9 @@ class Audit:
         for key in lasting:
             _log.warning("a watch has missed something", kind=resource.name, object=str(key))
             REPAIRS.labels(resource.name).inc()
-            await self._repair(resource, key)
+            self.intake.correct(resource.kind, key, await get_or_none(self.api, resource.object_path(key)))
         if lasting:
-            self._watches[resource.kind].expire()
+            self.watches[resource.kind].expire()
         return len(lasting)
 
     async def _differences(self, resource: Resource) -> dict[ObjectKey, tuple[Identity | None, Identity | None]]:
@@ -152,26 +147,23 @@ class Audit:
         found: dict[ObjectKey, tuple[Identity | None, Identity | None]] = {}
         compared: set[str] = set()
         async for key, listed in self._names(resource):
-            if self._intake.is_unusable(listed.uid):
+            if self.intake.is_unusable(listed.uid):
                 continue
-            value = self._cache.get(resource.kind, key)
+            value = self.cache.get(resource.kind, key)
             cached = None if value is None else _identity(value)
             if cached is not None:
                 compared.add(cached.uid)
             if cached != listed:
                 found[key] = listed, cached
-        for value in self._cache.values(resource.kind):
+        for value in self.cache.values(resource.kind):
             if value.metadata.uid not in compared:
                 found.setdefault(key_of(value), (None, _identity(value)))
         return found
 
     async def _names(self, resource: Resource) -> AsyncIterator[tuple[ObjectKey, Identity]]:
-        async for item in list_metadata(self._api, resource, labels=self._watches[resource.kind].selector):
-            if not self._intake.is_left_out(resource.kind, raw_key(item), item["metadata"]["uid"]):
+        async for item in list_metadata(self.api, resource, labels=self.watches[resource.kind].selector):
+            if not self.intake.is_left_out(resource.kind, raw_key(item), item["metadata"]["uid"]):
                 yield raw_key(item), Identity(item["metadata"]["uid"], version_of(item))
-
-    async def _repair(self, resource: Resource, key: ObjectKey) -> None:
-        self._intake.correct(resource.kind, key, await get_or_none(self._api, resource.object_path(key)))
 
 
 def _identity(value: KubernetesObject) -> Identity:

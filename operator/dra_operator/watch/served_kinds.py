@@ -5,6 +5,7 @@ Kopf looks for kinds only once, and of a kind that has gone what was last seen s
 
 import asyncio
 from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
 
 from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Api
@@ -24,6 +25,7 @@ CONFIRM_SECONDS = 2.5
 _log = log("upgrades")
 
 
+@dataclass(eq=False)
 class Upgrades:
     """A periodic check of the served kinds. `changed` gets the reason, once, when other optional kinds stay.
 
@@ -32,23 +34,18 @@ class Upgrades:
 
     look = OldAttribute("check")
 
-    def __init__(
-        self,
-        api: Api,
-        watched: tuple[Resource, ...],
-        changed: Callable[[str], None],
-        kinds: WatchedKinds = EVERY_KIND,
-    ) -> None:
-        self._api = api
-        self._kinds = kinds
-        self._watched = watched
-        self._changed = changed
-        self._served = watched
+    api: Api
+    watched: tuple[Resource, ...]
+    changed: Callable[[str], None]
+    kinds: WatchedKinds = EVERY_KIND
+    problems: tuple[str, ...] = field(init=False, default=())
+    """A line for each kind that the cluster has to serve, and does not serve at present."""
+    outdated: tuple[str, ...] = field(init=False, default=())
+    """A line if the API server is too old. What works with it goes on."""
+
+    def __post_init__(self) -> None:
+        self._served = self.watched
         self._times = 0
-        self.problems: tuple[str, ...] = ()
-        """A line for each kind that the cluster has to serve, and does not serve at present."""
-        self.outdated: tuple[str, ...] = ()
-        """A line if the API server is too old. What works with it goes on."""
 
     @property
     def pause(self) -> float:
@@ -74,25 +71,20 @@ class Upgrades:
 
     async def check(self) -> None:
         """Ask once. Raises `ApiError`."""
-        self.take_version(await too_old(self._api))
-        lines = await unserved(self._api, self._kinds)
-        if lines != self.problems:
-            _report(lines)
+        self.take_version(await too_old(self.api))
+        lines = await unserved(self.api, self.kinds)
+        if lines and lines != self.problems:
+            _log.warning("kinds are not served any more", problems=lines)
+        elif self.problems and not lines:
+            _log.info("every kind is served again")
         self.problems = lines
-        served = await optional(self._api, self._kinds)
+        served = await optional(self.api, self.kinds)
         is_same = served == self._served
         self._served = served
-        self._times = 0 if served == self._watched else self._times + 1 if is_same else 1
+        self._times = 0 if served == self.watched else self._times + 1 if is_same else 1
         if self._times == CONFIRMATIONS:
-            new, gone = _names(served, self._watched), _names(self._watched, served)
-            self._changed(f"the cluster serves other kinds now (new: {new}; gone: {gone}); start the operator again")
-
-
-def _report(lines: tuple[str, ...]) -> None:
-    if lines:
-        _log.warning("kinds are not served any more", problems=lines)
-    else:
-        _log.info("every kind is served again")
+            new, gone = _names(served, self.watched), _names(self.watched, served)
+            self.changed(f"the cluster serves other kinds now (new: {new}; gone: {gone}); start the operator again")
 
 
 def _names(some: Iterable[Resource], others: Iterable[Resource]) -> str:

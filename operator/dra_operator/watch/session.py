@@ -20,7 +20,6 @@ from aiohttp.connector import Connection
 
 from dra_access.connection import Connection as ApiConnection
 from dra_deprecated.old_places import keep_old_names
-from dra_kube.resources import Resource
 from dra_operator.api.sessions import new_session
 from dra_operator.api_resources import BY_PATH
 from dra_operator.logs import log
@@ -130,7 +129,7 @@ class _Response(aiohttp.ClientResponse):
         return take_page(watch, await self.read(), first="continue" not in self.url.query)
 
     def _watch(self) -> Watch | None:
-        resource: Resource | None = BY_PATH.get(self.url.path)
+        resource = BY_PATH.get(self.url.path)
         if resource is None or self.status != HTTPStatus.OK or self.method != "GET":
             return None
         return self.book[resource.kind]
@@ -150,12 +149,8 @@ def take_page(watch: Watch, content: bytes, *, first: bool) -> Any:  # noqa: ANN
     metadata = page.get("metadata") or {}
     for item in items:
         item["metadata"].pop("managedFields", None)
-    watch.page(
-        ((item["metadata"]["uid"], version_of(item)) for item in items),
-        version_of(page),
-        first=first,
-        last=not metadata.get("continue"),
-    )
+    versions = ((item["metadata"]["uid"], version_of(item)) for item in items)
+    watch.page(versions, version_of(page), first=first, last=not metadata.get("continue"))
     if watch.take_entries is not None:
         watch.take_entries(items)
         page["items"] = []

@@ -16,19 +16,12 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.api.object_requests import get_or_none
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
+from dra_operator.watch import shard_needs
 from dra_operator.watch.cache import Cache, Novelty, raw_key, version
 from dra_operator.watch.intake import BadInput, CacheListener, Intake, Raw
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_operator.watch.session import version_of
-from dra_operator.watch.shard_needs import (
-    SHARD_PLACE,
-    LeftOut,
-    Omission,
-    ShardNeeds,
-    node_place,
-    pool_place,
-    speaker_place,
-)
+from dra_operator.watch.shard_needs import LeftOut, Omission, ShardNeeds
 from dra_operator.watch.watches import Watches
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, speakers_of
@@ -99,8 +92,8 @@ class ShardIntake(Intake):
     def set_led_shards(self, shards: frozenset[str] | None) -> None:
         """Take in the pending pods of all other shards than these; with None, of no other shard."""
         before, self._needs.led_shards = self._needs.led_shards, shards
-        for place in self._left_out.places(SHARD_PLACE) if shards != before else ():
-            if self._needs.is_leaderless(place.removeprefix(SHARD_PLACE)):
+        for place in self._left_out.places(shard_needs.SHARD_PLACE) if shards != before else ():
+            if self._needs.is_leaderless(place.removeprefix(shard_needs.SHARD_PLACE)):
                 self._want_place(place)
 
     def observe(self, kind: Kind, event: str | None, raw: Raw) -> None:
@@ -206,9 +199,9 @@ class ShardIntake(Intake):
     def _is_incomplete(self, value: KubernetesObject) -> bool:
         """Count a node or a slice's pool as the shard's; return whether it is new, and something on it is left out."""
         if isinstance(value, Node):
-            index, place = self._nodes, node_place(value.name)
+            index, place = self._nodes, shard_needs.node_place(value.name)
         elif isinstance(value, ResourceSlice):
-            index, place = self._pools, pool_place(value.spec.driver, value.spec.pool.name)
+            index, place = self._pools, shard_needs.pool_place(value.spec.driver, value.spec.pool.name)
         else:
             return False
         return index.set(key_of(value), (place,)) and self._want_place(place)
@@ -223,7 +216,7 @@ class ShardIntake(Intake):
             keys += self._members.keys_with(name)
             shard = self._scope.named_by(name)
             if shard in {"", self._scope.shard.name} or self._needs.is_leaderless(shard):
-                self._want_place(speaker_place(name))
+                self._want_place(shard_needs.speaker_place(name))
         for key in keys:
             if (pod := self._cache.get(Pod, key)) is not None:
                 self._keep(pod, None)

@@ -46,7 +46,7 @@ def speaker_place(speaker: str) -> str:
 
 
 class ShardNeeds:
-    """`has_place` says which nodes and pools are the shard's.
+    """The rules for what a shard keeps. `has_place` says which nodes and pools are the shard's.
 
     Only the default shard writes the templates of fractions, so it needs all shareable devices and the pods that ask.
     """
@@ -173,7 +173,10 @@ class LeftOut:
     def get(self, kind: Kind, key: ObjectKey) -> Omission | None:
         """Return what is remembered under this name."""
         text = self._by_kind[kind].get(_name(key))
-        return None if text is None else _omission(text)
+        if text is None:
+            return None
+        uid, *places = text.split("\n")
+        return Omission(uid, tuple(places))
 
     def keep_only(self, kind: Kind, uids: frozenset[str]) -> None:
         """Forget the objects of a kind that a whole list does not have."""
@@ -207,8 +210,3 @@ def _name(key: ObjectKey) -> str:
 
 def _key(name: str) -> ObjectKey:
     return ObjectKey(*name.split("/", 1))
-
-
-def _omission(text: str) -> Omission:
-    uid, *places = text.split("\n")
-    return Omission(uid, tuple(places))

@@ -24,43 +24,9 @@ BATCH = 32
 """So many events are gathered while more are on their way: each one alone would wake the scheduling thread."""
 
 
-def _nothing() -> None:
-    """Break off no watch: none was accepted yet."""
-
-
 class Watch:
     """The state of one kind's watch. Resource versions are numbers, comparable since Kubernetes 1.35."""
 
-    __slots__ = (
-        "_awaited",
-        "_clock",
-        "_close",
-        "_first_known",
-        "_handled",
-        "_is_listing",
-        "_known",
-        "_list_version",
-        "_on_listed",
-        "_sent",
-        "_uids",
-        "_unhandled",
-        "_unhandled_since",
-        "_unseen",
-        "drops",
-        "failed_checks",
-        "is_mute",
-        "last_attempt",
-        "last_check",
-        "last_failure",
-        "last_news",
-        "last_word",
-        "listed_after",
-        "lists",
-        "resource",
-        "selector",
-        "take_entries",
-        "take_values",
-    )
     is_level = OldAttribute("is_caught_up")
 
     def __init__(self, resource: Resource, clock: Clock, on_listed: Listed) -> None:
@@ -85,7 +51,7 @@ class Watch:
         self.failed_checks = 0
         """How often in a row it could not be since the last news; `last_failure` says why."""
         self.last_failure = ""
-        self._close: Callable[[], None] = _nothing
+        self._close: Callable[[], None] = lambda: None
         self._clock = clock
         self._on_listed = on_listed
         self._is_listing = False
@@ -252,7 +218,6 @@ class Watch:
 class Watches:
     """The watches of the kinds that a process has to have, and of those that are added."""
 
-    __slots__ = ("_clock", "_on_listed", "_watches")
     are_level = OldAttribute("are_caught_up")
 
     def __init__(self, clock: Clock, on_listed: Listed, required: Iterable[Resource] = WATCHED) -> None:

@@ -21,8 +21,6 @@ class WorkQueue(Generic[K]):
     Failures are logged under the name of the `role`.
     """
 
-    __slots__ = ("_again", "_busy", "_failures", "_is_closed", "_log", "_ready", "_timers", "_waiting")
-
     def __init__(self, role: str) -> None:
         self._log = log(role)
         self._is_closed = False

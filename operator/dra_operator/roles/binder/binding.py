@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable
+from dataclasses import KW_ONLY, dataclass, field
 from typing import Protocol
 
 from structlog.typing import FilteringBoundLogger
@@ -37,34 +38,28 @@ class Carrier(Protocol):
 
     async def run(self, request: BindRequest, log: FilteringBoundLogger, slot: Slot) -> Ending:
         """Bind or undo."""
-        ...
 
     async def clean(self, leftover: Leftover, log: FilteringBoundLogger) -> None:
         """Undo what a sweep found."""
-        ...
 
 
+@dataclass(eq=False)
 class Binding:
     """The runner of binds, on the event loop, while this replica is the active one."""
 
     look = OldAttribute("reconcile")
 
-    def __init__(
-        self,
-        carrier: Carrier,
-        view: ClusterView,
-        changes: ChangeHub,
-        *,
-        concurrency: int,
-        may_write: Callable[[], bool],
-        clock: Clock,
-    ) -> None:
-        self._carrier = carrier
-        self._view = view
-        self._changes = changes
-        self.slots = Slots(concurrency)
-        self._may_write = may_write
-        self._clock = clock
+    carrier: Carrier
+    view: ClusterView
+    changes: ChangeHub
+    _: KW_ONLY
+    concurrency: int
+    may_write: Callable[[], bool]
+    clock: Clock
+    slots: Slots = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.slots = Slots(self.concurrency)
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._ended: dict[str, int] = {}
         self._suspects: dict[str, float] = {}
@@ -73,14 +68,11 @@ class Binding:
     def changed(self, value: object) -> None:
         """Take note of a BindRequest to run, or of a claim that may be left over, and wake who waits for the object."""
         self._wake(value)
-        match value:
-            case BindRequest():
-                self._consider(value)
-                self._suspect([value.pod_uid])
-            case ResourceClaim():
-                self._suspect(self._view.pods_of_claim(value.key))
-            case _:
-                pass
+        if isinstance(value, BindRequest):
+            self._consider(value)
+            self._suspect([value.pod_uid])
+        elif isinstance(value, ResourceClaim):
+            self._suspect(self.view.pods_of_claim(value.key))
 
     def removed(self, value: object) -> None:
         """Take note of a BindRequest that is gone, and wake who waits for the object."""
@@ -91,14 +83,14 @@ class Binding:
 
     def is_busy(self) -> bool:
         """Whether some bind is under way that does not wait for a device, a volume or its gang."""
-        return len(self._tasks) > self._changes.waiting_count
+        return len(self._tasks) > self.changes.waiting_count
 
     def lead(self) -> None:
         """Take up everything that is unfinished; to be called when this replica becomes the active one."""
-        due = filter(self._is_due, self._view.bind_requests())
+        due = filter(self._is_due, self.view.bind_requests())
         for request in sorted(due, key=lambda one: one.metadata.creation_timestamp):
             self._consider(request)
-        self._suspect((pod.metadata.uid for pod in self._view.pods() if self._may_have_leftovers(pod)), wait=0.0)
+        self._suspect((pod.metadata.uid for pod in self.view.pods() if self._may_have_leftovers(pod)), wait=0.0)
 
     def drop(self) -> None:
         """Leave everything as it is at this moment; every step can be repeated by whoever leads next."""
@@ -108,8 +100,8 @@ class Binding:
 
     async def finish(self, seconds: float) -> None:
         """Take up nothing more, let what is under way end if it does so soon, and leave the rest."""
-        self._may_write = _never
-        for task in self._changes.waiting:
+        self.may_write = lambda: False
+        for task in self.changes.waiting:
             task.cancel()
         if self._tasks:
             await asyncio.wait(self._tasks.values(), timeout=seconds)
@@ -127,27 +119,25 @@ class Binding:
 
     def reconcile(self) -> None:
         """Begin to undo what has looked left over for long enough."""
-        now = self._clock()
+        now = self.clock()
         due = [uid for uid, when in self._suspects.items() if when <= now]
         for uid in due:
             del self._suspects[uid]
-        if due and self._may_write():
+        if due and self.may_write():
             for leftover in self._leftovers(due):
                 # In the place of a bind, so that none runs for this pod at the same time.
                 self._start(leftover.uid, leftover.pod, self._clean(leftover))
 
     def _wake(self, value: object) -> None:
-        match value:
-            case BindRequest() | ResourceClaim() | Pod() | PersistentVolumeClaim():
-                self._changes.changed(value.key)
-            case Node() | PersistentVolume():
-                self._changes.changed(ObjectKey("", value.name))
-            case _:
-                pass
+        if isinstance(value, (BindRequest, ResourceClaim, Pod, PersistentVolumeClaim)):
+            self.changes.changed(value.key)
+        elif isinstance(value, (Node, PersistentVolume)):
+            self.changes.changed(ObjectKey("", value.name))
 
     def _consider(self, request: BindRequest) -> None:
-        pod_uid = _whose(request)
-        if not self._is_due(request) or pod_uid in self._tasks or not self._may_write():
+        # One bind at a time runs for a pod, or for the BindRequest itself where it names none.
+        pod_uid = request.pod_uid or str(request.key)
+        if not self._is_due(request) or pod_uid in self._tasks or not self.may_write():
             return
         self._start(pod_uid, request.key, self._run(request))
 
@@ -167,8 +157,8 @@ class Binding:
         self._tasks.pop(pod_uid, None)
         BINDING.set(len(self._tasks))
         # It may have changed, or another one for the same pod may have come, while this one ran.
-        current = self._view.bind_request(key)
-        for request in (*([current] if current is not None else ()), *self._view.bind_requests_of_pod(pod_uid)):
+        current = self.view.bind_request(key)
+        for request in (*([current] if current is not None else ()), *self.view.bind_requests_of_pod(pod_uid)):
             self._consider(request)
 
     async def _run(self, request: BindRequest) -> None:
@@ -185,13 +175,13 @@ class Binding:
 
     async def _attempt(self, request: BindRequest, slot: Slot) -> Ending:
         try:
-            return await self._carrier.run(request, _log, slot)
+            return await self.carrier.run(request, _log, slot)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this pod alone
             _log.exception("a bind failed", bindrequest=str(request.key), node=request.spec.selected_node)
             return Unfinished(repr(error), after=LONG_RETRY_SECONDS)
 
     def _suspect(self, uids: Iterable[str], wait: float = SUSPICION_SECONDS) -> None:
-        when = self._clock() + wait
+        when = self.clock() + wait
         for uid in uids:
             self._suspects[uid] = when
             self._has_suspects.set()
@@ -202,33 +192,24 @@ class Binding:
             return True
         status = pod.status.extended_resource_claim_status
         return status is not None and any(
-            claim.metadata.name != status.resource_claim_name for claim in self._view.claims_of_pod(pod.metadata.uid)
+            claim.metadata.name != status.resource_claim_name for claim in self.view.claims_of_pod(pod.metadata.uid)
         )
 
     def _leftovers(self, uids: Iterable[str]) -> tuple[Leftover, ...]:
         waiting = [uid for uid in uids if uid not in self._tasks]
-        claims = {claim.key: claim for uid in waiting for claim in self._view.claims_of_pod(uid)}
-        requests = {one.key: one for uid in waiting for one in self._view.bind_requests_of_pod(uid)}
+        claims = {claim.key: claim for uid in waiting for claim in self.view.claims_of_pod(uid)}
+        requests = {one.key: one for uid in waiting for one in self.view.bind_requests_of_pod(uid)}
         keys = {key for claim in claims.values() for key, _ in consumer_keys(claim)}
-        pods = {key: pod for key in keys if (pod := self._view.pod(key)) is not None}
-        found = sweep(requests.values(), claims.values(), pods, self._view.scheduler_names)
+        pods = {key: pod for key in keys if (pod := self.view.pod(key)) is not None}
+        found = sweep(requests.values(), claims.values(), pods, self.view.scheduler_names)
         return tuple(leftover for leftover in found.leftovers if leftover.uid in waiting)
 
     async def _clean(self, leftover: Leftover) -> None:
         try:
-            await self._carrier.clean(leftover, _log)
+            await self.carrier.clean(leftover, _log)
         except ApiError as error:
             _log.warning("could not undo leftovers yet", pod=str(leftover.pod), error=str(error))
             self._suspect([leftover.uid], CLEAN_RETRY_SECONDS)
         except Exception:  # noqa: BLE001  whatever it is, it concerns this pod alone
             _log.exception("leftovers could not be undone", pod=str(leftover.pod))
             self._suspect([leftover.uid], LONG_RETRY_SECONDS)
-
-
-def _whose(request: BindRequest) -> str:
-    """Return what only one bind may run for at a time: the pod, or the BindRequest itself where it names none."""
-    return request.pod_uid or str(request.key)
-
-
-def _never() -> bool:
-    return False

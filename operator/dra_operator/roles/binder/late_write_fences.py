@@ -21,8 +21,6 @@ from dra_scheduling.model.pods import Pod
 class LeadersApi:
     """An `Api` that writes only while this replica leads. Binds are cancelled only once the loss is announced."""
 
-    __slots__ = ("_api", "_leadership")
-
     def __init__(self, api: Api, leadership: Leadership) -> None:
         self._api = api
         self._leadership = leadership

@@ -59,14 +59,9 @@ class Rivals:
                 index.set(pod.key, ())
             return
         self._pods_by_claim.set(pod.key, claim_keys(pod).values())
-        self._pods_by_template.set(pod.key, _templates(pod))
+        names = filter(None, (one.resource_claim_template_name for one in pod.spec.resource_claims))
+        self._pods_by_template.set(pod.key, (ObjectKey(pod.metadata.namespace, name) for name in names))
         self._pods_by_resource.set(pod.key, _extended_names(pod))
-
-
-def _templates(pod: Pod) -> Iterator[ObjectKey]:
-    for reference in pod.spec.resource_claims:
-        if reference.resource_claim_template_name:
-            yield ObjectKey(pod.metadata.namespace, reference.resource_claim_template_name)
 
 
 def _extended_names(pod: Pod) -> Iterator[str]:

@@ -7,6 +7,7 @@ same, so whoever finds the BindRequest unfinished after a crash has only this wr
 import asyncio
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
+from dataclasses import KW_ONLY, dataclass
 from typing import NamedTuple
 
 from dra_binder.ports import BindRequests
@@ -36,24 +37,19 @@ class _Success(NamedTuple):
         return meant == (request.metadata.uid, request.metadata.generation) and not request.has_ended
 
 
+@dataclass(eq=False)
 class SuccessWriter:
     """The successes that are not written yet. `shown` reads the cache; `is_binding` while binds are under way."""
 
-    def __init__(
-        self,
-        requests: BindRequests,
-        shown: Callable[[ObjectKey], BindRequest | None],
-        slots: Slots,
-        *,
-        is_binding: Callable[[], bool],
-        may_write: Callable[[], bool],
-    ) -> None:
-        self._requests = requests
-        self._shown = shown
-        self._slots = slots
-        self._is_binding = is_binding
-        self._may_write = may_write
-        self._unwritten = DesiredState("binding", self._write, may_write, outlasts_term=True)
+    requests: BindRequests
+    shown: Callable[[ObjectKey], BindRequest | None]
+    slots: Slots
+    _: KW_ONLY
+    is_binding: Callable[[], bool]
+    may_write: Callable[[], bool]
+
+    def __post_init__(self) -> None:
+        self._unwritten = DesiredState("binding", self._write, self.may_write, outlasts_term=True)
         self._busy_until = 0.0
 
     def submit(self, request: BindRequest, status: BindRequestStatus) -> None:
@@ -75,14 +71,14 @@ class SuccessWriter:
         await self._unwritten.drain(seconds)
 
     async def _write(self, key: ObjectKey, success: _Success) -> None:
-        while self._is_binding() and monotonic() < min(success.due, self._busy_until):  # noqa: ASYNC110  only in a burst
+        while self.is_binding() and monotonic() < min(success.due, self._busy_until):  # noqa: ASYNC110  only in a burst
             await asyncio.sleep(POLL_SECONDS)
         # It has waited already, and behind a backlog of binds it would not keep its deadline.
-        async with self._slots.taken(ahead=True):
-            shown = self._shown(key)
-            if self._may_write() and shown is not None and success.is_news_to(shown):
+        async with self.slots.taken(ahead=True):
+            shown = self.shown(key)
+            if self.may_write() and shown is not None and success.is_news_to(shown):
                 with suppress(MissingError):
-                    await self._requests.patch_status(shown, success.status)
+                    await self.requests.patch_status(shown, success.status)
 
 
 class LateSuccesses:

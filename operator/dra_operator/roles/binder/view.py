@@ -3,6 +3,7 @@
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
 from itertools import starmap
+from typing import TypeVar
 
 from dra_binder.allocations import consumer_keys, devices_of
 from dra_binder.gang_barrier import gang_keys
@@ -28,10 +29,9 @@ from dra_scheduling.volumes.in_tree import may_access
 from dra_scheduling.wire import KubernetesObject
 
 SEPARATOR = " of counter set "
-
-
 CONTENDED_SECONDS = 600.0
 MAX_REMEMBERED = 10_000
+_Indexed = TypeVar("_Indexed", BindRequest, ResourceClaim)
 
 
 class Accounts:
@@ -145,7 +145,9 @@ class ClusterView:
             case Node():
                 self._pools.forget_node(value.name)
             case Pod() if value.spec.scheduler_name in self.scheduler_names:
-                self._remember(value.metadata.uid)
+                self._gone[value.metadata.uid] = None
+                if len(self._gone) > MAX_REMEMBERED:
+                    self._gone.popitem(last=False)
             case _:
                 pass
 
@@ -163,7 +165,7 @@ class ClusterView:
 
     def bind_requests_holding(self, device: DeviceID) -> Iterator[BindRequest]:
         """Yield the BindRequests that name the device and have neither succeeded nor failed."""
-        return self._requests_in(self._requests_by_device, device)
+        return self._found(BindRequest, self._requests_by_device, device)
 
     def bind_requests(self) -> Iterator[BindRequest]:
         """Yield all BindRequests."""
@@ -179,17 +181,15 @@ class ClusterView:
 
     def bind_requests_of_pod(self, uid: str) -> Iterator[BindRequest]:
         """Yield the BindRequests that mean this pod, whatever became of them."""
-        return self._requests_in(self._requests_by_pod, uid)
+        return self._found(BindRequest, self._requests_by_pod, uid)
 
     def gang_members(self, gang: ObjectKey) -> Iterator[BindRequest]:
         """Yield the BindRequests of the gang with this namespace and id, in any phase."""
-        return self._requests_in(self._requests_by_gang, gang)
+        return self._found(BindRequest, self._requests_by_gang, gang)
 
     def pods_using(self, claim: ObjectKey) -> Iterator[Pod]:
         """Yield the pods that refer to the claim. Only failed binds and releases ask, which is not worth an index."""
-        return (
-            pod for pod in self._cache.of_kind(Pod) if pod.spec.resource_claims and claim in claim_keys(pod).values()
-        )
+        return (pod for pod in self.pods() if pod.spec.resource_claims and claim in claim_keys(pod).values())
 
     def claim(self, key: ObjectKey) -> ResourceClaim | None:
         """Return the claim."""
@@ -197,7 +197,7 @@ class ClusterView:
 
     def claims_holding(self, device: DeviceID) -> Iterator[ResourceClaim]:
         """Yield the claims whose allocation names the device."""
-        return self._claims_in(self._claims_by_device, device)
+        return self._found(ResourceClaim, self._claims_by_device, device)
 
     def draws(self, allocation: AllocationResult) -> Iterator[Draw]:
         """Yield what the allocation draws from amounts that claims share, as far as its devices are published."""
@@ -214,7 +214,7 @@ class ClusterView:
 
     def claims_of_pod(self, uid: str) -> Iterator[ResourceClaim]:
         """Yield the claims that this pod controls or is in reservedFor of."""
-        return self._claims_in(self._claims_by_pod, uid)
+        return self._found(ResourceClaim, self._claims_by_pod, uid)
 
     def pods_of_claim(self, key: ObjectKey) -> frozenset[str]:
         """Return the UIDs of the pods that control the claim or are in its reservedFor."""
@@ -230,7 +230,7 @@ class ClusterView:
 
     def bind_requests_binding(self, claim: ObjectKey) -> Iterator[BindRequest]:
         """Return the BindRequests that name the PersistentVolumeClaim and have neither succeeded nor failed."""
-        return self._requests_in(self._requests_by_volume_claim, claim)
+        return self._found(BindRequest, self._requests_by_volume_claim, claim)
 
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return the pod of that name, whatever its UID."""
@@ -276,14 +276,9 @@ class ClusterView:
         since = self._clock() - CONTENDED_SECONDS
         return any(self._contended.get(pool, since) > since for pool in pools) or any(map(self._rivals.want, classes))
 
-    def _requests_in(self, index: InvertedIndex[T], term: T) -> Iterator[BindRequest]:
+    def _found(self, kind: type[_Indexed], index: InvertedIndex[T], term: T) -> Iterator[_Indexed]:
         for key in index.keys_with(term):
-            if (value := self._cache.get(BindRequest, key)) is not None:
-                yield value
-
-    def _claims_in(self, index: InvertedIndex[T], term: T) -> Iterator[ResourceClaim]:
-        for key in index.keys_with(term):
-            if (value := self._cache.get(ResourceClaim, key)) is not None:
+            if (value := self._cache.get(kind, key)) is not None:
                 yield value
 
     def _claim_changed(self, claim: ResourceClaim) -> None:
@@ -303,11 +298,6 @@ class ClusterView:
         claim = self.claim(key)
         if claim is not None and not all(starmap(self._is_ours, consumer_keys(claim))):
             self._contended.update((device.pool_key, taken) for device in devices_of(claim.status.allocation))
-
-    def _remember(self, uid: str) -> None:
-        self._gone[uid] = None
-        if len(self._gone) > MAX_REMEMBERED:
-            self._gone.popitem(last=False)
 
     def _is_ours(self, key: ObjectKey, uid: str) -> bool:
         if uid in self._gone:

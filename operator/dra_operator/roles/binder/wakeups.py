@@ -3,9 +3,9 @@
 import asyncio
 from collections.abc import Iterable, Iterator
 from collections.abc import Set as AbstractSet
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager
 
-from dra_operator.concurrency import Slot
+from dra_operator.concurrency import Slot, wait_for_event
 from dra_scheduling.model.ids import ObjectKey
 
 
@@ -31,10 +31,7 @@ class SlotChange:
         async with self._slot.released():
             self._waiting.add(task)
             try:
-                with suppress(TimeoutError):
-                    # Before Python 3.12, wait_for loses a cancellation that comes together with the event.
-                    async with asyncio.timeout(seconds):
-                        await self._happened.wait()
+                await wait_for_event(self._happened, seconds)
             finally:
                 self._waiting.discard(task)
 

@@ -149,6 +149,5 @@ def _named(template: PatternTemplate) -> str:
 
 def _hash(content: Json) -> str:
     # Labels and annotations are no reason to replace a machine.
-    return hashlib.sha256(orjson.dumps(content.get("spec") or {}, option=orjson.OPT_SORT_KEYS)).hexdigest()[
-        :HASH_LENGTH
-    ]
+    spec = orjson.dumps(content.get("spec") or {}, option=orjson.OPT_SORT_KEYS)
+    return hashlib.sha256(spec).hexdigest()[:HASH_LENGTH]

@@ -2,12 +2,13 @@
 
 import asyncio
 from collections.abc import Callable, Container, Sequence
-from functools import partial
 from http import HTTPStatus
 
-from dra_kube.api import Api, Json
+from msgspec.structs import replace
+
+from dra_kube.api import JSON, Api, Json
 from dra_kube.errors import ApiError, ConflictError
-from dra_operator.api.cluster_api_kinds import ClonedKind, cloned_version, collection_in
+from dra_operator.api.cluster_api_kinds import CORE_VERSION, ClonedKind, cloned_version, collection_in
 from dra_operator.host import wall_time
 from dra_operator.logs import log
 from dra_operator.providers import (
@@ -18,16 +19,10 @@ from dra_operator.providers import (
     ProviderError,
     ProviderMachine,
 )
+from dra_operator.roles.cluster_api import machine_deployments as patterns
 from dra_operator.roles.cluster_api import machine_objects as objects
 from dra_operator.roles.cluster_api.followed_collection import FAILURES, UNAVAILABLE, FollowedCollection
-from dra_operator.roles.cluster_api.machine_deployments import (
-    MachinePattern,
-    UnusablePatternError,
-    changed_traits,
-    pattern_of,
-    references_of,
-    rollout_time,
-)
+from dra_operator.roles.cluster_api.machine_deployments import MachinePattern, UnusablePatternError
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.following import METADATA, WatchingApi
 from dra_scheduling.basics.times import seconds_of
@@ -49,21 +44,10 @@ class ClusterApiProvider(MachineProvider):
         self._home = objects.WorkloadCluster(name=settings.cluster_api_cluster, uid="")
         self._homeless = "the Cluster was not read yet"
         self._has_tried_home = asyncio.Event()
-        self._machines, self._deployments = (
-            FollowedCollection(management, plural, partial(self._locate, plural))
-            for plural in ("machines", "machinedeployments")
-        )
+        self._machines, self._deployments = self._collection("machines"), self._collection("machinedeployments")
         kinds = ClonedKind.all_of(settings.cluster_api_kinds)
-        self._templates = {
-            kind: FollowedCollection(
-                management, kind.template_plural, partial(self._locate, kind.template_plural, kind)
-            )
-            for kind in kinds
-        }
-        self._clones = {
-            kind: FollowedCollection(management, kind.plural, partial(self._locate, kind.plural, kind), METADATA)
-            for kind in kinds
-        }
+        self._templates = {kind: self._collection(kind.template_plural, kind) for kind in kinds}
+        self._clones = {kind: self._collection(kind.plural, kind, METADATA) for kind in kinds}
         self._parts = (self._machines, *self._clones.values())
         self._sources = (self._deployments, *self._templates.values())
 
@@ -144,9 +128,10 @@ class ClusterApiProvider(MachineProvider):
             return None
         if raw is None:
             return None
-        if changes := changed_traits(objects.traits_of(raw), objects.traits_for(pattern, order)):
+        if changes := patterns.changed_traits(objects.traits_of(raw), objects.traits_for(pattern, order)):
             return MachineDrift("TemplateChanged", f"MachineDeployment {pattern.name}: {'; '.join(changes)}")
-        if seconds_of(raw["metadata"].get("creationTimestamp", "")) < rollout_time(pattern.deployment) <= wall_time():
+        created = seconds_of(raw["metadata"].get("creationTimestamp", ""))
+        if created < patterns.rollout_time(pattern.deployment) <= wall_time():
             return MachineDrift("RolloutRequested", f"spec.rollout.after of MachineDeployment {pattern.name} has come")
         return None
 
@@ -188,7 +173,7 @@ class ClusterApiProvider(MachineProvider):
     def _pattern(self, order: MachineOrder) -> MachinePattern:
         name = order.offering.machine_deployment
         templates = {kind: collection.objects for kind, collection in self._templates.items()}
-        return pattern_of(name, self._deployments.objects.get(name), templates, self._home.name)
+        return patterns.pattern_of(name, self._deployments.objects.get(name), templates, self._home.name)
 
     async def _fresh_pattern(self, order: MachineOrder) -> MachinePattern:
         """Return the pattern; before the launch is given up for it, the server is asked."""
@@ -201,7 +186,8 @@ class ClusterApiProvider(MachineProvider):
         await self._deployments.until_known()
         await self._deployments.read(name)
         deployment = self._deployments.objects.get(name)
-        for kind, template in references_of(deployment["spec"]["template"]["spec"] if deployment else {}).items():
+        machine_spec = deployment["spec"]["template"]["spec"] if deployment else {}
+        for kind, template in patterns.references_of(machine_spec).items():
             if kind in self._templates:
                 if self._templates[kind].problem:
                     raise ProviderError(self._templates[kind].problem, reason=UNAVAILABLE)
@@ -232,7 +218,7 @@ class ClusterApiProvider(MachineProvider):
     def _clones_of(self, name: str) -> Sequence[tuple[ClonedKind, Json]]:
         """Return our clones of the name, but none that another's Machine has taken over."""
         other = None if self._ours(self._machines, name) else self._machines.objects.get(name)
-        used = references_of(other["spec"]) if other else {}
+        used = patterns.references_of(other["spec"]) if other else {}
         return [
             (kind, raw)
             for kind, collection in self._clones.items()
@@ -247,7 +233,7 @@ class ClusterApiProvider(MachineProvider):
         while True:
             await asyncio.sleep(ROLLOUT_LOOK_SECONDS)
             before, now = now, wall_time()
-            if any(before < rollout_time(one) <= now for one in self._deployments.objects.values()):
+            if any(before < patterns.rollout_time(one) <= now for one in self._deployments.objects.values()):
                 come()
 
     async def _read(self, name: str) -> None:
@@ -278,16 +264,16 @@ class ClusterApiProvider(MachineProvider):
                 self._has_tried_home.set()
                 await asyncio.sleep(FAILURES.pause(failures))
                 continue
-            self._home = objects.WorkloadCluster(
-                name=name, uid=system["metadata"]["uid"], hooks=objects.hooks_for(cluster)
-            )
+            self._home = replace(self._home, uid=system["metadata"]["uid"], hooks=objects.hooks_for(cluster))
             self._homeless = ""
         self._has_tried_home.set()
 
-    async def _locate(self, plural: str, kind: ClonedKind | None = None) -> str:
-        if kind is None:
-            return collection_in(self._namespace, plural)
-        return collection_in(self._namespace, plural, await cloned_version(self._management, kind))
+    def _collection(self, plural: str, kind: ClonedKind | None = None, accept: str = JSON) -> FollowedCollection:
+        async def locate() -> str:
+            version = CORE_VERSION if kind is None else await cloned_version(self._management, kind)
+            return collection_in(self._namespace, plural, version)
+
+        return FollowedCollection(self._management, plural, locate, accept)
 
 
 async def _create(collection: FollowedCollection, body: Json) -> None:

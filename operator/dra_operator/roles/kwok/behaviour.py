@@ -151,8 +151,6 @@ def _of(values: Mapping[str, str], driver: str) -> str:
 class Pauses:
     """The pauses that have begun."""
 
-    __slots__ = ("_begun", "_clock")
-
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._begun: dict[Hashable, float] = {}

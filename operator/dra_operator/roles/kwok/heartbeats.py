@@ -1,7 +1,6 @@
 """Leases of simulated nodes, all renewed by one timer: a wheel of slots, of which one is due each second."""
 
 import asyncio
-from collections.abc import Iterator
 
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.logs import log
@@ -18,8 +17,6 @@ _log = log("kwok")
 class Heartbeats:
     """The nodes that are alive. What is new or has failed is renewed at the next tick, then every `SLOTS` ticks."""
 
-    __slots__ = ("_has_nodes", "_index", "_new", "_next", "_slots", "_uids", "_writer")
-
     def __init__(self, writer: KwokWriter) -> None:
         self._writer = writer
         self._uids: dict[str, str] = {}
@@ -27,7 +24,7 @@ class Heartbeats:
         self._new: dict[str, None] = {}
         self._next = 0
         self._has_nodes = asyncio.Event()
-        self._index = asyncio.Semaphore(AT_ONCE)
+        self._renewals = asyncio.Semaphore(AT_ONCE)
 
     def __len__(self) -> int:
         """The number of nodes."""
@@ -71,28 +68,24 @@ class Heartbeats:
 
     async def tick(self) -> None:
         """Renew what is due, and go on to the next slot."""
-        await asyncio.gather(*map(self._renew, dict.fromkeys(self._due())))
-
-    def _due(self) -> Iterator[str]:
-        yield from tuple(self._new)
+        due = self._new | self._slots[self._next]
         self._new.clear()
-        yield from tuple(self._slots[self._next])
         self._next = (self._next + 1) % SLOTS
+        await asyncio.gather(*map(self._renew, due))
 
-    async def _renewed(self, name: str) -> None:
-        if name not in self._uids:
-            return
+    async def _renew(self, name: str) -> None:
+        async with self._renewals:
+            try:
+                if name in self._uids:
+                    await self._write_lease(name)
+            except ApiError as error:
+                self._new[name] = None
+                _log.warning("could not renew the lease of a node", node=name, error=str(error))
+
+    async def _write_lease(self, name: str) -> None:
         try:
             await self._writer.renew_lease(name)
         except MissingError:
             # Meanwhile the node may have died, and its Lease with it.
             if name in self._uids:
                 await self._writer.create_lease(name, self._uids[name])
-
-    async def _renew(self, name: str) -> None:
-        async with self._index:
-            try:
-                await self._renewed(name)
-            except ApiError as error:
-                self._new[name] = None
-                _log.warning("could not renew the lease of a node", node=name, error=str(error))

@@ -1,5 +1,7 @@
 """The kubelets of simulated nodes: they register their node, report it ready, and run and end its pods."""
 
+from dataclasses import KW_ONLY, dataclass
+
 from dra_deprecated.old_members import OldAttribute
 from dra_operator.api.events import Recorder, warning
 from dra_operator.providers.instances import LaunchableTypes
@@ -17,50 +19,48 @@ NAME_TAKEN_SECONDS = 10.0
 PHASES = ("launch", "register", "ready")
 
 
+@dataclass(eq=False)
 class NodeBoot:
     """The start of simulated nodes. `reconcile` returns the seconds until its next call, 0 for none."""
 
-    __slots__ = ("_catalogue", "_index", "_pauses", "_recorder", "_writer")
     look = OldAttribute("reconcile")
 
-    def __init__(
-        self, writer: KwokWriter, *, index: NodeIndex, catalogue: LaunchableTypes, pauses: Pauses, recorder: Recorder
-    ) -> None:
-        self._writer = writer
-        self._index = index
-        self._catalogue = catalogue
-        self._pauses = pauses
-        self._recorder = recorder
+    writer: KwokWriter
+    _: KW_ONLY
+    index: NodeIndex
+    catalogue: LaunchableTypes
+    pauses: Pauses
+    recorder: Recorder
 
     async def reconcile(self, claim: NodeClaim, behaviour: Behaviour) -> float:
         """Take the next step for the node of a NodeClaim. Raises `ApiError`."""
         launched = claim.condition(LAUNCHED)
         if claim.metadata.is_deleting or launched is None or not launched.is_true:
             return 0.0
-        node = self._index.node(claim.name)
+        node = self.index.node(claim.name)
         return await (self._come_up(claim, behaviour) if node is None else self._show_ready(claim, node, behaviour))
 
     def forget(self, claim: NodeClaim) -> None:
         """Wait for nothing of a NodeClaim any more."""
         for phase in PHASES:
-            self._pauses.end((claim.metadata.uid, phase))
+            self.pauses.end((claim.metadata.uid, phase))
 
     async def _come_up(self, claim: NodeClaim, behaviour: Behaviour) -> float:
         registered = claim.condition(REGISTERED)
         if "register" in behaviour.never or (registered is not None and registered.is_true):
             # A node that was there and is gone was taken away: no kubelet brings it back.
             return 0.0
-        left = self._pauses.left((claim.metadata.uid, "register"), behaviour.registration_delay)
+        left = self.pauses.left((claim.metadata.uid, "register"), behaviour.registration_delay)
         if left:
             return left
         is_ready = not behaviour.ready_delay and "ready" not in behaviour.never
-        expanded = self._catalogue.launched(claim)
+        expanded = self.catalogue.launched(claim)
         declared = () if expanded is None else expanded.declared_features
         # Like kubelet, it reports ready only once its CSINode exists, and that needs the uid of the node.
         is_ready &= expanded is None or not expanded.volume_attach_limits
-        if await self._writer.create_node(claim, declared, is_ready=is_ready):
+        if await self.writer.create_node(claim, declared, is_ready=is_ready):
             return 0.0
-        self._recorder.report(warning(claim, NAME_TAKEN, f"another node has the name {claim.name}"))
+        self.recorder.report(warning(claim, NAME_TAKEN, f"another node has the name {claim.name}"))
         return NAME_TAKEN_SECONDS
 
     async def _show_ready(self, claim: NodeClaim, node: Node, behaviour: Behaviour) -> float:
@@ -70,30 +70,30 @@ class NodeBoot:
         is_ready = node.ready is not None and node.ready.status == "True"
         if wanted == is_ready:
             return 0.0
-        left = self._pauses.left((claim.metadata.uid, "ready"), behaviour.ready_delay) if wanted else 0.0
+        left = self.pauses.left((claim.metadata.uid, "ready"), behaviour.ready_delay) if wanted else 0.0
         if left:
             return left
-        expanded = self._catalogue.launched(claim) if wanted else None
+        expanded = self.catalogue.launched(claim) if wanted else None
         if expanded is not None and (csi_node := expanded.csi_node(node.name, node_uid=node.metadata.uid)):
-            await self._writer.create_csi_node(csi_node)
-        await self._writer.show_ready(node, is_ready=wanted)
+            await self.writer.create_csi_node(csi_node)
+        await self.writer.show_ready(node, is_ready=wanted)
         return 0.0
 
 
+@dataclass(eq=False)
 class Kubelet:
     """The kubelets of all simulated nodes. `reconcile` returns the seconds until its next call, 0 for none.
 
     `usual_seconds` is how long pods run that do not say it; 0 is for ever.
     """
 
-    __slots__ = ("_pauses", "_recorder", "_usual_seconds", "_writer")
     look = OldAttribute("reconcile")
 
-    def __init__(self, writer: KwokWriter, *, pauses: Pauses, recorder: Recorder, usual_seconds: float) -> None:
-        self._writer = writer
-        self._pauses = pauses
-        self._recorder = recorder
-        self._usual_seconds = usual_seconds
+    writer: KwokWriter
+    _: KW_ONLY
+    pauses: Pauses
+    recorder: Recorder
+    usual_seconds: float
 
     async def reconcile(self, pod: Pod, node: Node, behaviour: Behaviour) -> float:
         """Take the next step for a pod on a node. Raises `ApiError`."""
@@ -102,32 +102,32 @@ class Kubelet:
         if pod.metadata.is_deleting:
             if pod.has_claims and pod.has_running_containers:
                 # Without this report it would look like a forced deletion, and its devices would stay taken.
-                await self._writer.show_pod(pod, stopped_status(pod))
-            await self._writer.end_pod(pod)
+                await self.writer.show_pod(pod, stopped_status(pod))
+            await self.writer.end_pod(pod)
             return 0.0
         if pod.is_finished:
             return 0.0
         if pod.status.phase != "Running":
-            await self._writer.show_pod(pod, running_status(pod, node))
+            await self.writer.show_pod(pod, running_status(pod, node))
             return 0.0
         seconds = self._seconds(pod)
         if seconds is None:
             return 0.0
-        left = self._pauses.left(pod.metadata.uid, seconds)
+        left = self.pauses.left(pod.metadata.uid, seconds)
         if not left:
-            await self._writer.show_pod(pod, succeeded_status(pod))
+            await self.writer.show_pod(pod, succeeded_status(pod))
         return left
 
     def forget(self, pod: Pod) -> None:
         """Wait for nothing of a pod any more."""
-        self._pauses.end(pod.metadata.uid)
+        self.pauses.end(pod.metadata.uid)
 
     def _seconds(self, pod: Pod) -> float | None:
         text = pod.metadata.annotations.get(RUNS_FOR)
         if text is None:
-            return self._usual_seconds or None
+            return self.usual_seconds or None
         try:
             return seconds_in(text)
         except ValueError as error:
-            self._recorder.report(warning(pod, BAD_ANNOTATION, f"{RUNS_FOR}={text}: {error}"))
+            self.recorder.report(warning(pod, BAD_ANNOTATION, f"{RUNS_FOR}={text}: {error}"))
             return None

@@ -15,8 +15,6 @@ from dra_scheduling.model.slices import ResourceSlice
 class NodeIndex(OldNodeIndex):
     """An index of simulated nodes, their pods and their slices, over the cache."""
 
-    __slots__ = ("_cache", "_pods", "_slices")
-
     def __init__(self, cache: Cache) -> None:
         self._cache = cache
         self._pods: InvertedIndex[str] = InvertedIndex()

@@ -19,8 +19,6 @@ if TYPE_CHECKING:
 class OldKwokWriter:
     """What `KwokWriter` had before all providers shared a launcher."""
 
-    __slots__ = ()
-
     async def decide(self, claim: NodeClaim, labels: Mapping[str, str]) -> None:
         """Write which machine a NodeClaim gets, and that the machine has to go before it."""
         await self._launch_writer("decide").decide(claim, "kwok", labels)
@@ -57,8 +55,6 @@ class OldKwokWriter:
 
 class OldNodeIndex:
     """What `NodeIndex` had."""
-
-    __slots__ = ()
 
     def machines_in_use(self: Any) -> Any:
         """Return how many machines there are of each offering."""

@@ -11,6 +11,7 @@ from functools import lru_cache
 import msgspec
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import old_arguments
 from dra_operator.roles.kwok.behaviour import PREFIX, PoolFaults
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
@@ -58,18 +59,19 @@ def wanted(expanded: Expanded, driver: str, faults: PoolFaults) -> WantedPool:
     return WantedPool(specs, hashlib.sha256(written).hexdigest()[:16], faults.withdrawals)
 
 
-def next_change(wish: WantedPool, node: Node, found: Iterable[ResourceSlice]) -> Publish | Withdraw | None:
+@old_arguments(wish="desired")
+def next_change(desired: WantedPool, node: Node, found: Iterable[ResourceSlice]) -> Publish | Withdraw | None:
     """Return the next write of a pool on a node, for the slices of it that are there; None where none is due."""
     there = {one.metadata.name: one for one in sorted(found, key=lambda one: one.metadata.name)}
-    gone = next((one for one in there.values() if not wish.specs or _is_of_former_life(one, wish, node)), None)
-    if gone is not None or not wish.specs:
+    gone = next((one for one in there.values() if not desired.specs or _is_of_former_life(one, desired, node)), None)
+    if gone is not None or not desired.specs:
         return None if gone is None else Withdraw(gone)
     generation = max((one.spec.pool.generation for one in there.values()), default=1)
     newest = [one for one in there.values() if one.spec.pool.generation == generation]
-    if any(one.metadata.annotations.get(CONTENT) != wish.content for one in newest):
+    if any(one.metadata.annotations.get(CONTENT) != desired.content for one in newest):
         generation += 1
-    for number, spec in enumerate(wish.specs):
-        new = _on(node, number, spec, wish, generation)
+    for number, spec in enumerate(desired.specs):
+        new = _on(node, number, spec, desired, generation)
         before = there.pop(new.metadata.name, None)
         if before is None or before.spec.pool.generation != generation:
             return Publish(new, before)
@@ -81,13 +83,13 @@ def is_published_here(value: ResourceSlice) -> bool:
     return CONTENT in value.metadata.annotations
 
 
-def _is_of_former_life(one: ResourceSlice, wish: WantedPool, node: Node) -> bool:
+def _is_of_former_life(one: ResourceSlice, desired: WantedPool, node: Node) -> bool:
     is_of_node = any(owner.uid == node.metadata.uid for owner in one.metadata.owner_references)
-    return not is_of_node or one.metadata.annotations.get(WITHDRAWALS, "") != wish.withdrawals
+    return not is_of_node or one.metadata.annotations.get(WITHDRAWALS, "") != desired.withdrawals
 
 
-def _on(node: Node, number: int, spec: ResourceSliceSpec, wish: WantedPool, generation: int) -> ResourceSlice:
-    notes = {CONTENT: wish.content} | ({WITHDRAWALS: wish.withdrawals} if wish.withdrawals else {})
+def _on(node: Node, number: int, spec: ResourceSliceSpec, desired: WantedPool, generation: int) -> ResourceSlice:
+    notes = {CONTENT: desired.content} | ({WITHDRAWALS: desired.withdrawals} if desired.withdrawals else {})
     owner = OwnerReference(api_version="v1", kind="Node", name=node.name, uid=node.metadata.uid, controller=True)
     metadata = ObjectMeta(
         name=f"{node.name}-{spec.driver.lower()}-{number}", annotations=notes, owner_references=(owner,)

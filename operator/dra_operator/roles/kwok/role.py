@@ -167,8 +167,7 @@ class KwokRole:
     async def _reconcile(self, task: KwokTask) -> None:
         if not self._leadership.is_leading:
             return
-        pause = await self._step(task)
-        if pause:
+        if pause := await self._step(task):
             self._queue.add_in(task, pause)
 
     async def _step(self, task: KwokTask) -> float:

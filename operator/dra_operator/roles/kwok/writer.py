@@ -23,8 +23,6 @@ LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{LEASE_NAMESPACE}/leases"
 class KwokWriter(OldKwokWriter):
     """The writer of simulated nodes, their Leases, slices and pods. Every method raises `ApiError`."""
 
-    __slots__ = ("_api", "_features")
-
     def __init__(self, api: Api, features: Features = DEFAULT_FEATURES) -> None:
         self._api = api
         self._features = features
@@ -38,7 +36,7 @@ class KwokWriter(OldKwokWriter):
             there = await self.node(claim.name)
             if not there:
                 raise error from None
-            return _is_machine_of(there, claim)
+            return bool((there.get("spec") or {}).get("providerID") == provider_id(claim))
         return True
 
     async def create_csi_node(self, csi_node: CSINode) -> None:
@@ -91,7 +89,3 @@ class KwokWriter(OldKwokWriter):
     async def node(self, name: str) -> Json:
         """Return the node that the server has under that name, whatever its machine is; empty where it has none."""
         return await get_or_none(self._api, NODES.object_path(ObjectKey("", name))) or {}
-
-
-def _is_machine_of(node: Json, claim: NodeClaim) -> bool:
-    return bool((node.get("spec") or {}).get("providerID") == provider_id(claim))

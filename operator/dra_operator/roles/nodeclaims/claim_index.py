@@ -19,9 +19,6 @@ from dra_scheduling.wire import KubernetesObject
 class ClaimIndex:
     """An index of NodeClaims over the cache. `changed` and `removed` return the NodeClaims that an event concerns."""
 
-    __slots__ = ("_cache", "_claims_by_pool", "_claims_by_provider", "_claims_by_type", "_features", "_nodes",
-                 "_pods", "_pools", "_types", "slices")  # fmt: skip
-
     def __init__(self, cache: Cache, features: Features) -> None:
         self._cache = cache
         self._features = features
@@ -56,17 +53,20 @@ class ClaimIndex:
             case NodeClaim():
                 for index in (self._claims_by_provider, self._claims_by_type, self._claims_by_pool):
                     index.set(_key(value.name), ())
-                return ()
             case Node():
                 return self._node_changed(value.name, "")
             case ResourceSlice():
                 return self._on_nodes(self.slices.remove(value.metadata.name))
             case Pod():
                 return self._pod_changed(value.key, "")
-            case InstanceType() | NodePool():
-                return self._supply_removed(value)
+            case InstanceType():
+                self._types.set(_key(value.name), ())
+                return _names(self._claims_by_type.keys_with(value.instance_type))
+            case NodePool():
+                self._pools.pop(value.name, None)
             case _:
-                return ()
+                pass
+        return ()
 
     @property
     def has_machines(self) -> bool:
@@ -136,16 +136,12 @@ class ClaimIndex:
         before = self._pools.get(value.name)
         self._pools[value.name] = value
         # Its status follows from its NodeClaims, and changes with each of them.
-        if before is not None and _demands(before) == _demands(value):
+        if before is not None and (before.spec, before.metadata.annotations) == (
+            value.spec,
+            value.metadata.annotations,
+        ):
             return []
         return _names(self._claims_by_pool.keys_with(value.name))
-
-    def _supply_removed(self, value: InstanceType | NodePool) -> list[str]:
-        if isinstance(value, InstanceType):
-            self._types.set(_key(value.name), ())
-            return _names(self._claims_by_type.keys_with(value.instance_type))
-        self._pools.pop(value.name, None)
-        return []
 
     def _node_changed(self, name: str, provider: str) -> list[str]:
         before = self._nodes.terms(_key(name))
@@ -171,10 +167,6 @@ class ClaimIndex:
 
     def _of_provider(self, provider: str) -> list[str]:
         return _names(self._claims_by_provider.keys_with(provider))
-
-
-def _demands(pool: NodePool) -> tuple[object, ...]:
-    return pool.spec, pool.metadata.annotations
 
 
 def _key(name: str) -> ObjectKey:

@@ -11,8 +11,6 @@ from dra_scheduling.nodeclaims.termination import is_drained_from
 class PodEvents:
     """Pods that do not belong to their nodes: bound, about to end, ended or gone. `clock` shows seconds since 1970."""
 
-    __slots__ = ("_clock", "_last", "_seen")
-
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
         self._seen: dict[ObjectKey, tuple[str, bool]] = {}

@@ -22,7 +22,7 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, Delete, Evict, Protect, Release, Step, Wait
 from dra_scheduling.nodeclaims.conditions_and_steps import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED, Notice
 from dra_scheduling.wire import KubernetesObject
@@ -108,7 +108,12 @@ class Stepper:
                 self._report_pods(claim, notice)
 
     async def _evict(self, claim: NodeClaim, step: Evict) -> float:
-        blocked = [found for pod in step.pods if (found := await self._evict_pod(claim, pod)) is not None]
+        blocked: list[Blocked] = []
+        for pod in step.pods:
+            if (found := await self._writer.evict(pod)) is not None:
+                blocked.append(found)
+                message = f"pod {pod.key} may not be evicted now: {found.why}"
+                self._report_once(claim, pod.metadata.uid, Notice(reason=EVICTION_BLOCKED, message=message))
         for pod in step.forced:
             await self._writer.end(pod)
         until = _pause_until(step.until)
@@ -116,13 +121,6 @@ class Stepper:
         # Where all that is left is blocked there is no need to reconcile before the first pause is over.
         is_under_way = len(blocked) < len(step.pods) or bool(step.forced)
         return max(0.0, min([*pauses, RECHECK_SECONDS] if is_under_way else pauses))
-
-    async def _evict_pod(self, claim: NodeClaim, pod: Pod) -> Blocked | None:
-        found = await self._writer.evict(pod)
-        if found is not None:
-            message = f"pod {pod.key} may not be evicted now: {found.why}"
-            self._report_once(claim, pod.metadata.uid, Notice(reason=EVICTION_BLOCKED, message=message))
-        return found
 
     def _report_pods(self, claim: NodeClaim, notice: Notice) -> None:
         """Leave the reason with the pods: their condition soon names the next NodeClaim, and this one is deleted."""

@@ -21,6 +21,7 @@ from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling import nodeclaims
 from dra_scheduling.disruption import ConditionInputs, Drift, deletion_reason_step, with_conditions_step
 from dra_scheduling.disruption.conditions import EVENT_SECONDS
 from dra_scheduling.instancetypes import Expanded, expand, namesake_fault, status_of
@@ -30,16 +31,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims import (
-    ChangeType,
-    Deadlines,
-    NodeClaimSituation,
-    Step,
-    is_own,
-    next_step,
-    pool_status,
-    termination_step,
-)
+from dra_scheduling.nodeclaims import ChangeType, Step, is_own
 from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, OWN_GROUP
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -82,7 +74,7 @@ class NodeClaimsRole:
     ) -> None:
         self._mode = settings.nodeclaims
         self._features = settings.feature_gates
-        self._deadlines = Deadlines(
+        self._deadlines = nodeclaims.Deadlines(
             launch=settings.launch_timeout_seconds,
             registration=settings.registration_timeout_seconds,
             gate=settings.gate_timeout_seconds,
@@ -106,7 +98,7 @@ class NodeClaimsRole:
             self._unusable.pop(Task(subject, value.metadata.name), None)
         self._concern(value, (*self._index.changed(value), *self._foreign.concerned(value, is_gone=False)))
         match value:
-            case NodeClaim():
+            case NodeClaim() | Node():
                 self._pool_concerned(value)
             case Pod():
                 self._pods_moved(self._pod_events.changed(value))
@@ -114,10 +106,7 @@ class NodeClaimsRole:
                 self._queue.add(Task(Subject.POOL, value.name))
             case InstanceType():
                 self._queue.add(Task(Subject.TYPE, value.name))
-                self._namesakes_concerned(value)
-                self._all_pools()
-            case Node() if NODE_POOL_LABEL in value.metadata.labels:
-                self._queue_later(Task(Subject.POOL, value.metadata.labels[NODE_POOL_LABEL]))
+                self._type_concerned(value)
             case _:
                 pass
 
@@ -133,12 +122,10 @@ class NodeClaimsRole:
             case Pod():
                 self._pods_moved(self._pod_events.removed(key_of(value)))
             case InstanceType():
-                self._namesakes_concerned(value)
-                self._all_pools()
+                self._type_concerned(value)
             case Node():
                 self._pod_events.forget(value.name)
-                if NODE_POOL_LABEL in value.metadata.labels:
-                    self._queue_later(Task(Subject.POOL, value.metadata.labels[NODE_POOL_LABEL]))
+                self._pool_concerned(value)
             case _:
                 pass
 
@@ -232,7 +219,7 @@ class NodeClaimsRole:
     def _next_step(self, claim: NodeClaim) -> tuple[Step, InstanceType | None]:
         nodes = self._index.nodes_of(claim)
         instance_type, expanded = self._index.type_of(claim)
-        at = NodeClaimSituation(
+        at = nodeclaims.NodeClaimSituation(
             claim=claim,
             nodes=nodes,
             slices=self._index.slices,
@@ -247,9 +234,9 @@ class NodeClaimsRole:
                 instance_type = self._cache.get(InstanceType, ObjectKey("", step.name))
             return step, instance_type
         if claim.metadata.is_deleting:
-            ending = termination_step(claim, nodes, self._index.pods_on(nodes), at.now)
+            ending = nodeclaims.termination_step(claim, nodes, self._index.pods_on(nodes), at.now)
             return deletion_reason_step(claim, at.now) or ending, instance_type
-        return with_conditions_step(next_step(at), self._condition_inputs(claim, at.now)), instance_type
+        return with_conditions_step(nodeclaims.next_step(at), self._condition_inputs(claim, at.now)), instance_type
 
     def _condition_inputs(self, claim: NodeClaim, now: str) -> ConditionInputs:
         pool = self._index.pool_of(claim)
@@ -276,7 +263,7 @@ class NodeClaimsRole:
             one.belongs_to(reference.name) and isinstance(expand(one, self._features), Expanded)
             for one in self._cache.of_kind(InstanceType)
         )
-        status = pool_status(pool, claims, nodes, has_types=has_types, now=timestamp())
+        status = nodeclaims.pool_status(pool, claims, nodes, has_types=has_types, now=timestamp())
         if status != pool.status:
             await self._writer.show_pool(pool, status)
 
@@ -310,23 +297,17 @@ class NodeClaimsRole:
         """Report at once that nodes are not to be consolidated; the time of the event can wait."""
         if not self._index.has_machines:
             return
-        claims = (claim for node in nodes for claim in self._index.claims_on(node))
-        for claim in (claim for claim in claims if is_own(claim)):
+        for claim in (claim for node in nodes for claim in self._index.claims_on(node) if is_own(claim)):
             is_said = claim.condition(CONSOLIDATABLE) is not None
             self._queue.add_in(Task(Subject.CLAIM, claim.name), 0.0 if is_said else EVENT_SECONDS)
 
-    def _pool_concerned(self, claim: NodeClaim) -> None:
-        name = claim.metadata.labels.get(NODE_POOL_LABEL)
-        if name:
-            self._queue_later(Task(Subject.POOL, name))
+    def _pool_concerned(self, value: NodeClaim | Node) -> None:
+        if name := value.metadata.labels.get(NODE_POOL_LABEL):
+            self._queue.add_in(Task(Subject.POOL, name), POOL_PAUSE)
 
-    def _namesakes_concerned(self, value: InstanceType) -> None:
+    def _type_concerned(self, value: InstanceType) -> None:
+        """Enqueue the other types of its name, and every pool."""
         for one in self._index.namesakes(value):
             self._queue.add(Task(Subject.TYPE, one.name))
-
-    def _all_pools(self) -> None:
-        for pool in self._cache.values(NodePool):
-            self._queue_later(Task(Subject.POOL, pool.metadata.name))
-
-    def _queue_later(self, task: Task) -> None:
-        self._queue.add_in(task, POOL_PAUSE)
+        for pool in self._cache.of_kind(NodePool):
+            self._queue.add_in(Task(Subject.POOL, pool.name), POOL_PAUSE)

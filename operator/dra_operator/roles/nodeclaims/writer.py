@@ -91,8 +91,6 @@ class Unusable(msgspec.Struct, frozen=True, kw_only=True):
 class StepWriter:
     """The writer of NodeClaims, their nodes and pods. Every method raises `ApiError`."""
 
-    __slots__ = ("_api", "_blocked", "_clock")
-
     def __init__(self, api: Api, clock: Clock) -> None:
         self._api = api
         self._clock = clock

@@ -7,6 +7,7 @@ from urllib.parse import quote
 
 from dra_kube.api import JSON, Json
 from dra_kube.errors import ApiError, MissingError
+from dra_operator.concurrency import wait_for_event
 from dra_operator.logs import log
 from dra_operator.watch.cache import raw_key
 from dra_operator.watch.following import LISTED, METADATA, RECONNECT_SECONDS, follow_collection
@@ -61,8 +62,7 @@ class WorkloadWatch:
         while True:
             self._needed.clear()
             if not await self._follow_any_version():
-                with suppress(TimeoutError):
-                    await asyncio.wait_for(self._needed.wait(), ABSENT_SECONDS)
+                await wait_for_event(self._needed, ABSENT_SECONDS)
             await asyncio.sleep(RECONNECT_SECONDS)
 
     async def _follow_any_version(self) -> bool:
@@ -96,16 +96,13 @@ class WorkloadWatch:
             elif event == "DELETED":
                 self._touch(self._grouper.set_workload(self._key(raw), None))
             else:
-                self._take(raw, api_version)
+                whole = {**raw, "apiVersion": api_version, "kind": self._kind.kind}
+                self._touch(self._grouper.set_workload(self._key(raw), whole))
                 if listed is not None:
                     listed.add(self._key(raw))
 
     def _key(self, raw: Json) -> WorkloadKey:
         return WorkloadKey(self._kind, raw_key(raw))
-
-    def _take(self, raw: Json, api_version: str) -> None:
-        whole = {**raw, "apiVersion": api_version, "kind": self._kind.kind}
-        self._touch(self._grouper.set_workload(self._key(raw), whole))
 
     def _keep_only(self, listed: set[WorkloadKey]) -> None:
         for name in self._grouper.workloads(self._kind):

@@ -1,4 +1,4 @@
-"""Runs the loop's long searches and the forecast of the line on a copy of the process, one at a time."""
+"""Runs the loop's long searches and the forecast of queue positions on a copy of the process, one at a time."""
 
 import threading
 from collections.abc import Callable
@@ -43,9 +43,9 @@ class CopyBackground:
     def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
         """Run a search. A forecast gives way to it."""
 
-        def done(finding: BackgroundResult | None) -> None:
-            BACKGROUND_SEARCHES.labels("failed" if finding is None else "finished").inc()
-            self._ended(SearchEnded(number, finding))
+        def done(result: BackgroundResult | None) -> None:
+            BACKGROUND_SEARCHES.labels("failed" if result is None else "finished").inc()
+            self._ended(SearchEnded(number, result))
 
         if not self.run(search, done):
             BACKGROUND_SEARCHES.labels("refused").inc()

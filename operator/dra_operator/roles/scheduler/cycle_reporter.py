@@ -4,24 +4,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import cache
 
+from dra_operator import metrics
 from dra_operator.host import monotonic
 from dra_operator.logs import log
-from dra_operator.metrics import (
-    CYCLE_SECONDS,
-    DEVICES,
-    DISRUPTION_SECONDS,
-    DISRUPTIONS,
-    IN_FLIGHT,
-    JOB_WAIT_SECONDS,
-    NOMINATED_PODS,
-    OUTCOMES,
-    PLAN_SECONDS,
-    QUEUE,
-    RESERVED_NODES,
-    RESERVING_JOBS,
-    STEP_SECONDS,
-    VICTIMS_IN_VAIN,
-)
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.background.searches import TooLongError
 from dra_scheduling.cycle.decisions import BindGroup
@@ -32,12 +17,16 @@ from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Nominated, Outcome
 
-SECONDS = {Phase.ALLOCATE: CYCLE_SECONDS, Phase.PLAN: PLAN_SECONDS, Phase.DISRUPT: DISRUPTION_SECONDS}
+SECONDS = {
+    Phase.ALLOCATE: metrics.CYCLE_SECONDS,
+    Phase.PLAN: metrics.PLAN_SECONDS,
+    Phase.DISRUPT: metrics.DISRUPTION_SECONDS,
+}
 SHOWN = 20
 LONGEST_EVENT = 1_000
 
 _log = log("cycle")
-_step_seconds = cache(STEP_SECONDS.labels)
+_step_seconds = cache(metrics.STEP_SECONDS.labels)
 
 
 class MetricsReporter(CycleReporter):
@@ -67,19 +56,19 @@ class MetricsReporter(CycleReporter):
 
     def decided(self, outcome: Outcome | Nominated) -> None:
         """Count a decision about a pod."""
-        OUTCOMES.labels(type(outcome).__name__.lower()).inc()
+        metrics.OUTCOMES.labels(type(outcome).__name__.lower()).inc()
 
     def evicted_in_vain(self, pods: int) -> None:
         """Count victims whose place was not used."""
-        VICTIMS_IN_VAIN.inc(pods)
+        metrics.VICTIMS_IN_VAIN.inc(pods)
 
     def nominated(self, pods: int) -> None:
         """Count pods that have a NodeClaim now."""
-        NOMINATED_PODS.inc(pods)
+        metrics.NOMINATED_PODS.inc(pods)
 
     def disrupting(self, decision: Decision) -> None:
         """Count and log the nodes that were chosen to be removed."""
-        DISRUPTIONS.labels(decision.reason).inc(len(decision.claims))
+        metrics.DISRUPTIONS.labels(decision.reason).inc(len(decision.claims))
         names = [claim.name for claim in decision.claims]
         _log.info("disrupting nodes", reason=decision.reason, nodeclaims=names[:SHOWN], why=decision.message)
 
@@ -95,14 +84,14 @@ class MetricsReporter(CycleReporter):
 
 def measure(backlog: Backlog) -> None:
     """Set the figures of /metrics to what is true now."""
-    DEVICES.labels("reserved").set(backlog.devices)
-    QUEUE.labels("ready").set(backlog.ready)
-    QUEUE.labels("waiting").set(backlog.waiting)
-    QUEUE.labels("held").set(backlog.held)
-    QUEUE.labels("planned").set(backlog.planned)
-    IN_FLIGHT.set(backlog.in_flight)
-    RESERVING_JOBS.set(backlog.reserving_jobs)
-    RESERVED_NODES.set(backlog.reserved_nodes)
+    metrics.DEVICES.labels("reserved").set(backlog.devices)
+    metrics.QUEUE.labels("ready").set(backlog.ready)
+    metrics.QUEUE.labels("waiting").set(backlog.waiting)
+    metrics.QUEUE.labels("held").set(backlog.held)
+    metrics.QUEUE.labels("planned").set(backlog.planned)
+    metrics.IN_FLIGHT.set(backlog.in_flight)
+    metrics.RESERVING_JOBS.set(backlog.reserving_jobs)
+    metrics.RESERVED_NODES.set(backlog.reserved_nodes)
 
 
 def measure_waits(placed: Sequence[BindGroup], now: float) -> None:
@@ -112,4 +101,4 @@ def measure_waits(placed: Sequence[BindGroup], now: float) -> None:
         created = min(seconds_of(member.pod.metadata.creation_timestamp) for member in group.members)
         if created and not first.follows:
             # The API server's clock may be ahead of ours.
-            JOB_WAIT_SECONDS.labels(first.queue).observe(max(now - created, 0.0))
+            metrics.JOB_WAIT_SECONDS.labels(first.queue).observe(max(now - created, 0.0))

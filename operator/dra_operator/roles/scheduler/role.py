@@ -53,12 +53,8 @@ from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.queues import USAGE_NAME
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.who_provisions import (
-    UNSCHEDULABLE,
-    WAITING_FOR_NODE,
-    karpenter_pools,
-    reason_beside_karpenter,
-)
+from dra_scheduling.provisioning import who_provisions
+from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, WAITING_FOR_NODE
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import KubernetesObject
@@ -114,14 +110,10 @@ class SchedulerRole:
         self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = False
-        line = LineSampler(
-            loop.cluster,
-            settings.reservation_seconds,
-            background=self._background if settings.background_searches else None,
-        )
-        self._group_sampler = GroupSampler(
-            loop.cluster, partial(self._call, self._groups.submit), line, settings.own_shard
-        )
+        background = self._background if settings.background_searches else None
+        positions = LineSampler(loop.cluster, settings.reservation_seconds, background=background)
+        deliver_groups = partial(self._call, self._groups.submit)
+        self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
         self._thread = SchedulingThread(
             loop,
@@ -223,9 +215,8 @@ class SchedulerRole:
         await HOST.get().join_thread(self._thread, seconds)
         self._background.stop()
         others = (writer.drain(seconds) for writer in self._writers if writer is not self._plain)
-        self._leadership.may_hand_over = (
-            all(await asyncio.gather(binds, *others)) and self._term.has_revoked_late_writes
-        )
+        is_drained = all(await asyncio.gather(binds, *others))
+        self._leadership.may_hand_over = is_drained and self._term.has_revoked_late_writes
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
 
@@ -281,9 +272,9 @@ class SchedulerRole:
 
     def _reasons(self, decisions: Decisions) -> dict[str, str]:
         """Return by UID the reasons that say who brings the node; none in a cluster without Karpenter's pools."""
-        self._is_beside_karpenter = bool(karpenter_pools(self._cluster))
+        self._is_beside_karpenter = bool(who_provisions.karpenter_pools(self._cluster))
         return {
-            one.pod.metadata.uid: reason_beside_karpenter(self._cluster, one, creates=self._creates)
+            one.pod.metadata.uid: who_provisions.reason_beside_karpenter(self._cluster, one, creates=self._creates)
             for one in decisions.conditions
             if self._is_beside_karpenter and not isinstance(one, Waiting)
         }
@@ -319,14 +310,14 @@ class SchedulerRole:
         self._thread.inbox.put(event)
 
     def _bind_request_written(self, pod: Pod, result: WriteResult) -> None:
-        self._thread.inbox.put(BindRequestWrite(pod.key, pod.metadata.uid, result))
+        self._observe(BindRequestWrite(pod.key, pod.metadata.uid, result))
 
     def _node_claim_written(self, order: NodeClaimOrder, result: WriteResult) -> None:
         if result is WriteResult.DONE:
             shown = WAITING_FOR_NODE if self._is_beside_karpenter else UNSCHEDULABLE
             for nominated in order.nominated:
                 self._status.decided(nominated, shown=shown)
-        self._thread.inbox.put(NodeClaimWrite(order.claim.name, result))
+        self._observe(NodeClaimWrite(order.claim.name, result))
 
     def _order_refused(self, order: NodeClaimOrder, message: str) -> None:
         for nominated in order.nominated:
@@ -343,9 +334,8 @@ def _loop(
     if sink is None:
         return Scheduler(settings, deadlines=deadlines, reporter=reporter, background=background)
     recorded = RecordedDeadlines(deadlines)
-    return RecordedScheduler(
-        Scheduler(settings, deadlines=recorded, reporter=reporter, background=background), recorded, sink
-    )
+    scheduler = Scheduler(settings, deadlines=recorded, reporter=reporter, background=background)
+    return RecordedScheduler(scheduler, recorded, sink)
 
 
 def _loop_settings(settings: Settings, served: tuple[Resource, ...]) -> SchedulerSettings:

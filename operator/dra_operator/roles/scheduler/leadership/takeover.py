@@ -4,6 +4,7 @@ import asyncio
 import math
 from collections.abc import Callable, Container, Iterator
 from contextlib import aclosing, suppress
+from dataclasses import dataclass
 from functools import partial
 
 from msgspec.structs import replace
@@ -11,7 +12,7 @@ from msgspec.structs import replace
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
-from dra_kube.retry import BEST_EFFORT, UNTIL_DONE, retry
+from dra_kube.retry import UNTIL_DONE, Backoff, RetryPolicy, retry
 from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import BIND_REQUESTS, EVICTION_RECORDS, HOLD_SETS, NODE_CLAIMS, PODS
 from dra_operator.concurrency import wait_until
@@ -28,6 +29,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import scheduler_of
 
 VERSIONS = replace(UNTIL_DONE, repeated=(ApiError,))
+REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
+"""Bounded: a pod whose status cannot be written must not stop the scheduling of all others."""
 BOOKMARK_SECONDS = 3
 """The shortest watch that gets a bookmark: the server sends one two seconds before the end."""
 RECORDS = (HOLD_SETS, EVICTION_RECORDS)
@@ -36,36 +39,31 @@ RECORDS = (HOLD_SETS, EVICTION_RECORDS)
 _log = log("scheduler")
 
 
+@dataclass(eq=False)
 class Takeover:
     """The start of a term. `progress` returns the resource version up to which the cache has all changes of a kind."""
 
-    def __init__(
-        self,
-        settings: Settings,
-        api: WatchingApi,
-        cache: Cache,
-        leadership: Leadership,
-        progress: Callable[[Kind], int],
-        served: Container[Resource] = (),
-    ) -> None:
-        self._records = tuple(one for one in RECORDS if one in served)
-        self._settings = settings
-        self._api = api
-        self._cache = cache
-        self._leadership = leadership
-        self._progress = progress
+    settings: Settings
+    api: WatchingApi
+    cache: Cache
+    leadership: Leadership
+    progress: Callable[[Kind], int]
+    served: Container[Resource] = ()
+
+    def __post_init__(self) -> None:
+        self._records = tuple(one for one in RECORDS if one in self.served)
 
     async def run(self, left: Callable[[Pod], None] = lambda _: None) -> None:
         """Return when it is safe to decide, or this replica no longer leads. `left` gets the pods still to revoke."""
-        if self._settings.nodeclaims.creates:
+        if self.settings.nodeclaims.creates:
             await self._learn_node_claims()
-        if not self._settings.leader_elect:
+        if not self.settings.leader_elect:
             # The process has only just listed everything.
             return
         await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
-        if not self._leadership.was_handed_over:
-            pods = filter(self._may_be_in_flight, self._cache.of_kind(Pod))
-            revocations = (self._revoke(pods, left) for _ in range(self._settings.bind_concurrency))
+        if not self.leadership.was_handed_over:
+            pods = filter(self._may_be_in_flight, self.cache.of_kind(Pod))
+            revocations = (self._revoke(pods, left) for _ in range(self.settings.bind_concurrency))
             if any(await asyncio.gather(*revocations)):
                 await self._catch_up_with_pods()
 
@@ -73,17 +71,16 @@ class Takeover:
         spec = pod.spec
         is_excluded = spec.node_name or spec.scheduling_gates or pod.metadata.is_deleting
         # A pod that has moved to another shard stays in the cache, and its request may still take room in this one.
-        return scheduler_of(pod) in self._settings.scheduler_name and not is_excluded
+        return scheduler_of(pod) in self.settings.scheduler_name and not is_excluded
 
     async def _revoke(self, pods: Iterator[Pod], left: Callable[[Pod], None]) -> int:
         """Revoke the late writes for pods; return how many of them may have been bound first."""
         unknown = 0
         for pod in pods:
-            if not self._leadership.is_leading:
+            if not self.leadership.is_leading:
                 break
             try:
-                # A pod whose status cannot be written must not stop the scheduling of all others.
-                unknown += await retry(partial(self._revoke_one, pod), BEST_EFFORT, asyncio.sleep)
+                unknown += await retry(partial(self._revoke_one, pod), REVOCATIONS, asyncio.sleep)
             except ApiError as error:
                 unknown += 1
                 left(pod)
@@ -91,24 +88,24 @@ class Takeover:
         return unknown
 
     async def _revoke_one(self, pod: Pod) -> bool:
-        seen = self._cache.get(BindRequest, pod.key)
-        return await revoke_late_writes(self._api, pod, seen, lambda: self._leadership.is_leading)
+        seen = self.cache.get(BindRequest, pod.key)
+        return await revoke_late_writes(self.api, pod, seen, lambda: self.leadership.is_leading)
 
     async def _catch_up_with_pods(self) -> None:
-        for name in sorted(self._settings.scheduler_name):
+        for name in sorted(self.settings.scheduler_name):
             await self._catch_up(PODS, f"spec.schedulerName={name}")
 
     async def _catch_up(self, resource: Resource, selector: str = "") -> None:
         """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
         version = await retry(partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_list_failed)
-        await wait_until(lambda: not self._leadership.is_leading or self._progress(resource.kind) >= version, math.inf)
+        await wait_until(lambda: not self.leadership.is_leading or self.progress(resource.kind) >= version, math.inf)
 
     async def _newest(self, resource: Resource, selector: str) -> int:
         """Return a version that the watch will reach, and then lack no change. Raises `ApiError`."""
-        if not self._leadership.is_leading:
+        if not self.leadership.is_leading:
             return 0
         newest, is_first = 0, True
-        async with aclosing(list_pages(self._api, resource.path, NAMES_ONLY, selector)) as pages:
+        async with aclosing(list_pages(self.api, resource.path, NAMES_ONLY, selector)) as pages:
             async for page in pages:
                 is_long = is_first and (page.get("metadata") or {}).get("continue")
                 if is_long and (changed := await self._last_change(resource, version_of(page))) is not None:
@@ -121,10 +118,10 @@ class Takeover:
 
         A second watch shows it in two seconds at most, where the rest of the list would take many.
         """
-        last = self._progress(resource.kind)
+        last = self.progress(resource.kind)
         if last >= until:
             return last
-        events = self._api.watch(resource.path, str(last), accept=METADATA.format(""), seconds=BOOKMARK_SECONDS)
+        events = self.api.watch(resource.path, str(last), accept=METADATA.format(""), seconds=BOOKMARK_SECONDS)
         with suppress(ApiError):
             async with aclosing(events):
                 async for event in events:
@@ -140,7 +137,7 @@ class Takeover:
         """Take in every NodeClaim there is, so that no pod gets a second node."""
 
         async def listed() -> Json:
-            return await self._api.request("GET", NODE_CLAIMS.path) if self._leadership.is_leading else {}
+            return await self.api.request("GET", NODE_CLAIMS.path) if self.leadership.is_leading else {}
 
         try:
             answer = await retry(listed, UNTIL_DONE, asyncio.sleep, failed=_list_failed)
@@ -148,7 +145,7 @@ class Takeover:
             _log.debug("there are no NodeClaims to list", error=str(error))
             return
         for item in answer.get("items") or ():
-            self._api.learn({"apiVersion": NODE_CLAIMS.api_version, "kind": NodeClaim.__name__, **item})
+            self.api.learn({"apiVersion": NODE_CLAIMS.api_version, "kind": NodeClaim.__name__, **item})
 
 
 def _list_failed(error: ApiError, _: int) -> None:

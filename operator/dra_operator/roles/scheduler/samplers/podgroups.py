@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 
 from msgspec.structs import replace
 
@@ -24,46 +25,45 @@ PREEMPTED = Condition(DISRUPTION_TARGET, "True", "PreemptionByScheduler", "all p
 _log = log("groups")
 
 
+@dataclass(eq=False)
 class GroupSampler:
-    """Calls `deliver` with each changed group that has an object; its report is None if it is gone or not ours."""
+    """The sampler of groups. With `line`, the reports on those that wait have their queue positions.
 
-    def __init__(
-        self,
-        cluster: Cluster,
-        deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None],
-        line: LineSampler | None = None,
-        shard: Shard | None = None,
-    ) -> None:
-        """With `line`, the reports on waiting groups have their places."""
-        self._line, self._shard = line, shard
+    It calls `deliver` with each changed group that has an object; its report is None if it is gone or not ours.
+    """
+
+    cluster: Cluster
+    deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None]
+    line: LineSampler | None = None
+    shard: Shard | None = None
+
+    def __post_init__(self) -> None:
         self._had_members: set[JobKey] = set()
-        self._cluster = cluster
-        self._deliver = deliver
         self._due = 0.0
         self._changed: set[JobKey] = set()
         self._refusals: dict[JobKey, dict[ObjectKey, PodCondition]] = {}
         self._victims: dict[JobKey, str] = {}
         """For each group that is being evicted as a whole, the UID of one of its victims."""
         self._counted: dict[JobKey, str] = {}
-        cluster.jobs.group_watchers.append(self._changed.add)
-        cluster.faults.watchers.append(self._fault_changed)
+        self.cluster.jobs.group_watchers.append(self._changed.add)
+        self.cluster.faults.watchers.append(self._fault_changed)
 
     def decided(self, decisions: Decisions) -> None:
         """Note why members wait, and which groups are victims."""
-        jobs = self._cluster.jobs
+        jobs = self.cluster.jobs
         for outcome in (*decisions.outcomes, *(one for order in decisions.node_claims for one in order.nominated)):
             if (membership := jobs.membership(outcome.pod)) is not None:
                 self._changed.add(membership.job)
                 if not isinstance(outcome, Assignment):
                     self._refusals.setdefault(membership.job, {})[outcome.pod.key] = outcome
-        for pod in filter(None, (self._cluster.pod(one.key) for one in decisions.victims)):
+        for pod in filter(None, (self.cluster.pod(one.key) for one in decisions.victims)):
             if (job := jobs.group_of(pod)) is not None and job.disruption is DisruptionMode.ALL:
                 self._victims[job.key] = pod.metadata.uid
                 self._changed.add(job.key)
 
     def unmarked(self, decisions: Decisions) -> frozenset[str]:
         """Return the UIDs of the refused pods whose group has `markUnschedulable: false`."""
-        jobs = ((one.pod, self._cluster.jobs.group_of(one.pod)) for one in decisions.conditions)
+        jobs = ((one.pod, self.cluster.jobs.group_of(one.pod)) for one in decisions.conditions)
         return frozenset(pod.metadata.uid for pod, job in jobs if job is not None and not job.marks_unschedulable)
 
     def run(self, now: float) -> float:
@@ -71,20 +71,20 @@ class GroupSampler:
         if now >= self._next_time():
             self._due = now + SAMPLE_SECONDS
             try:
-                self._deliver(self._sample(now))
+                self.deliver(self._sample(now))
             except Exception as error:  # noqa: BLE001  scheduling goes on without a report
                 _log.error("the state of the groups could not be read", exc_info=error)
         return self._next_time()
 
     def _fault_changed(self, key: ObjectKey) -> None:
-        if (pod := self._cluster.pod(key)) and (membership := self._cluster.jobs.membership(pod)):
+        if (pod := self.cluster.pod(key)) and (membership := self.cluster.jobs.membership(pod)):
             self._changed.add(membership.job)
 
     def _next_time(self) -> float:
-        return self._due if self._changed else max(self._due, math.inf if self._line is None else self._line.due)
+        return self._due if self._changed else max(self._due, math.inf if self.line is None else self.line.due)
 
     def _sample(self, now: float) -> list[tuple[JobKey, GroupReport | None]]:
-        line = self._line
+        line = self.line
         changed = sorted(self._changed.union(line.run(now) if line else ()))
         self._changed.clear()
         reports = self._reports(changed)
@@ -99,12 +99,12 @@ class GroupSampler:
     def _reports(self, changed: Sequence[JobKey]) -> list[tuple[JobKey, GroupReport | None]]:
         reports = {key: self._report(key) for key in changed}
         for key in changed:
-            if key.kind == COMPOSITE_GROUP and reports[key] and (job := self._cluster.jobs.get(key)):
-                reports |= {one.key: one for one in child_reports(self._cluster, job, self._refusals.get(key, {}))}
+            if key.kind == COMPOSITE_GROUP and reports[key] and (job := self.cluster.jobs.get(key)):
+                reports |= {one.key: one for one in child_reports(self.cluster, job, self._refusals.get(key, {}))}
         return list(reports.items())
 
     def _report(self, key: JobKey) -> GroupReport | None:
-        cluster, refusals, victim = self._cluster, self._pending_refusals(key), self._victims.pop(key, "")
+        cluster, refusals, victim = self.cluster, self._pending_refusals(key), self._victims.pop(key, "")
         job = cluster.jobs.get(key)
         if job is None or key not in cluster.jobs.groups:
             self._had_members.discard(key)
@@ -127,18 +127,18 @@ class GroupSampler:
 
     def _is_elsewhere(self, key: JobKey, *, is_ours: bool) -> bool:
         """Whether it may be another shard's group, which looks empty here."""
-        if self._shard is None:
+        if self.shard is None:
             return False
-        labels = self._cluster.jobs.groups[key].metadata.labels
-        if self._shard.label in labels:
-            return not is_ours and not self._shard.has(labels)
+        labels = self.cluster.jobs.groups[key].metadata.labels
+        if self.shard.label in labels:
+            return not is_ours and not self.shard.has(labels)
         if is_ours:
             self._had_members.add(key)
         return key not in self._had_members
 
     def _pending_refusals(self, key: JobKey) -> dict[ObjectKey, PodCondition]:
         """Return the latest refusals of the group's pending members, and forget the others."""
-        cluster, known = self._cluster, self._refusals.pop(key, {})
+        cluster, known = self.cluster, self._refusals.pop(key, {})
         pods = (pod for pod in map(cluster.pod, known) if pod is not None and cluster.is_pending(pod))
         kept = {pod.key: known[pod.key] for pod in pods if (one := cluster.jobs.membership(pod)) and one.job == key}
         if kept:

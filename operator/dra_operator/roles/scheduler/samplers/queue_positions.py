@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 
 from dra_deprecated.old_members import OldAttribute
@@ -26,22 +27,20 @@ _Round = tuple[dict[JobKey, QueuePosition], float]
 """The places that are worth a write, and the CPU seconds."""
 
 
+@dataclass(eq=False)
 class LineSampler:
     """The sampler of queue positions. It runs only while a group waits. `reserve_after` is the loop's setting."""
 
     told = OldAttribute("reported")
 
-    def __init__(
-        self,
-        cluster: Cluster,
-        reserve_after: float,
-        cpu_seconds: Callable[[], float] = cpu_seconds,
-        background: CopyBackground | None = None,
-    ) -> None:
-        self._background = background
+    cluster: Cluster
+    reserve_after: float
+    cpu_seconds: Callable[[], float] = cpu_seconds
+    background: CopyBackground | None = None
+
+    def __post_init__(self) -> None:
         self._ended: _Round | None = None
         self._took, self._tried_since = 0.0, math.inf
-        self._cluster, self._reserve_after, self._cpu_seconds = cluster, reserve_after, cpu_seconds
         self.reported: dict[JobKey, QueuePosition | None] = {}
         """For each waiting group, the place that its status is to show; None until the first round."""
         self._due, self._rest_until = math.inf, 0.0
@@ -60,7 +59,7 @@ class LineSampler:
                 self._ended, self._tried_since = None, math.inf
             self._due = min(self._due if self.reported else math.inf, now + FIRST_SECONDS)
             # What an earlier leader wrote may still hold.
-            self.reported[key] = stored_position(self._cluster, key)
+            self.reported[key] = stored_position(self.cluster, key)
         return self.reported.get(key)
 
     def run(self, now: float) -> list[JobKey]:
@@ -81,11 +80,11 @@ class LineSampler:
         return list(changed)
 
     def _round(self, now: float) -> _Round:
-        began = self._cpu_seconds()
+        began = self.cpu_seconds()
         try:
-            places = find_positions(self._cluster, now, self._reserve_after).places
+            places = find_positions(self.cluster, now, self.reserve_after).places
         finally:
-            self._took = self._cpu_seconds() - began
+            self._took = self.cpu_seconds() - began
         outdated = (
             key for key, shown in self.reported.items() if key in places and is_outdated(shown, places[key], now)
         )
@@ -93,11 +92,11 @@ class LineSampler:
         return {key: places[key] for key in changed}, self._took
 
     def _is_long(self) -> bool:
-        return len(self._cluster.placements.pods) > FEW_PODS or self._took > PATIENCE_SECONDS
+        return len(self.cluster.placements.pods) > FEW_PODS or self._took > PATIENCE_SECONDS
 
     def _in_background(self, now: float) -> bool:
         """Return whether the round is left to the background for now. Searches go first there, but not for ever."""
-        background, self._tried_since = self._background, min(self._tried_since, now)
+        background, self._tried_since = self.background, min(self._tried_since, now)
         if background is None or self._ended is not None or now > self._tried_since + LONGEST_WAIT:
             return False
         return not background.is_idle or background.run(partial(self._round, now), self._take)

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import KW_ONLY, dataclass, field
 from functools import partial
 
 from dra_binder.claim_locks import Turns
@@ -38,42 +39,34 @@ DOUBTS = RetryPolicy(attempts=10, backoff=Backoff(0.5, 16.0))
 _log = log("bindrequests")
 
 
+@dataclass(slots=True)
 class _GroupWrites:
     """The writes of one group so far. It `is_incomplete` once a member is certain to have no BindRequest."""
 
-    __slots__ = ("gang_id", "is_in_term", "is_incomplete", "results", "size")
-
-    def __init__(self, size: int, is_in_term: Callable[[], bool] = lambda: True) -> None:
-        self.is_in_term = is_in_term
-        self.size = size
-        self.gang_id = new_id()
-        self.results: list[tuple[Assignment, WriteResult]] = []
-        self.is_incomplete = False
+    size: int
+    is_in_term: Callable[[], bool] = lambda: True
+    gang_id: str = field(default_factory=new_id)
+    results: list[tuple[Assignment, WriteResult]] = field(default_factory=list)
+    is_incomplete: bool = False
 
 
+@dataclass(eq=False)
 class BindRequestWriter(QueuedWriter):
     """The writer of BindRequests, and of the revocations of those that may still arrive."""
 
     workers = WORKERS
 
-    def __init__(
-        self,
-        api: Api,
-        cache: Cache,
-        reports: Reports[Pod],
-        *,
-        backoff_limit: int,
-        may_write: Callable[[], bool],
-        gpu: DeviceResource = DEFAULT_GPU,
-    ) -> None:
+    api: Api
+    cache: Cache
+    reports: Reports[Pod]
+    _: KW_ONLY
+    backoff_limit: int
+    may_write: Callable[[], bool]
+    gpu: DeviceResource = DEFAULT_GPU
+
+    def __post_init__(self) -> None:
         super().__init__()
-        self._api = api
-        self._cache = cache
-        self._reports = reports
-        self._backoff_limit = backoff_limit
-        self._gpu = gpu
         self._crd = InstalledCrd()
-        self._may_write = may_write
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
         self._turns = Turns()
         self._unrevoked: dict[ObjectKey, Pod] = {}
@@ -114,7 +107,7 @@ class BindRequestWriter(QueuedWriter):
         """Write for so many seconds more; return whether no BindRequest can arrive afterwards."""
         if not await self._join(seconds):
             return False
-        self._may_write = lambda: False
+        self.may_write = lambda: False
         return not self._unrevoked
 
     async def write(self, assignment: Assignment) -> None:
@@ -122,11 +115,11 @@ class BindRequestWriter(QueuedWriter):
         await self._write_member(assignment, _GroupWrites(1))
 
     async def _write_member(self, assignment: Assignment, writes: _GroupWrites) -> None:
-        stored = StoredRequest(self._api, assignment.pod.key, self._crd)
+        stored = StoredRequest(self.api, assignment.pod.key, self._crd)
         try:
             result = WriteResult.DROPPED if writes.is_incomplete else await self._put(assignment, writes, stored)
         except BaseException:
-            self._reports.ended(assignment.pod, WriteResult.LOST)
+            self.reports.ended(assignment.pod, WriteResult.LOST)
             raise
         # A request in doubt may have completed the gang, which may be half bound by now. That is left to the binder.
         writes.is_incomplete |= result is not WriteResult.DONE and not stored.is_in_doubt
@@ -134,10 +127,10 @@ class BindRequestWriter(QueuedWriter):
         if len(writes.results) == writes.size:
             results = [await self._settle(*one, writes) for one in writes.results]
             for (member, _), final in zip(writes.results, results, strict=True):
-                self._reports.ended(member.pod, final)
+                self.reports.ended(member.pod, final)
 
     async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
-        pod, wanted = assignment.pod, bind_request(assignment, self._backoff_limit, writes.gang_id, self._gpu)
+        pod, wanted = assignment.pod, bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
         wanted = with_kept_queue(wanted, assignment.queue)
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
 
@@ -145,13 +138,13 @@ class BindRequestWriter(QueuedWriter):
             return writes.is_in_term() and self._is_wanted(pod)
 
         async with self._turns.at(pod.key):
-            wanted = with_pod_version(wanted, (self._cache.get(Pod, pod.key) or pod).metadata.resource_version)
+            wanted = with_pod_version(wanted, (self.cache.get(Pod, pod.key) or pod).metadata.resource_version)
             try:
-                is_there = await stored.put(wanted, self._cache.get(BindRequest, pod.key), is_wanted)
+                is_there = await stored.put(wanted, self.cache.get(BindRequest, pod.key), is_wanted)
                 result = WriteResult.DONE if is_there else WriteResult.DROPPED
             except ApiError as error:
                 line.warning("could not write a BindRequest", error=str(error))
-                self._reports.refused(pod, str(error))
+                self.reports.refused(pod, str(error))
                 result = result_of(error)
             if stored.is_in_doubt and await self._end_doubt(pod, wanted, stored, is_wanted):
                 result = WriteResult.DONE
@@ -168,12 +161,12 @@ class BindRequestWriter(QueuedWriter):
             if not is_wanted():
                 return False
             found = await stored.read()
-            is_bound = await revoke_late_writes(self._api, self._cache.get(Pod, pod.key) or pod, found, is_wanted)
+            is_bound = await revoke_late_writes(self.api, self.cache.get(Pod, pod.key) or pod, found, is_wanted)
             return is_bound or (found is not None and _is_same_decision(found, wanted))
 
         try:
             return await retry(
-                attempt, DOUBTS, asyncio.sleep, failed=lambda *_: self._reports.ended(pod, WriteResult.UNSETTLED)
+                attempt, DOUBTS, asyncio.sleep, failed=lambda *_: self.reports.ended(pod, WriteResult.UNSETTLED)
             )
         except ApiError as error:
             self.revoke(pod)
@@ -200,8 +193,8 @@ class BindRequestWriter(QueuedWriter):
         """Return whether this replica has nothing left to delete."""
         try:
             async with self._turns.at(pod.key):
-                if self._may_write():
-                    stored = StoredRequest(self._api, pod.key)
+                if self.may_write():
+                    stored = StoredRequest(self.api, pod.key)
                     await stored.delete_if(
                         lambda found: found.pod_uid == pod.metadata.uid and is_meant(found), self._revoke_repeats
                     )
@@ -214,29 +207,29 @@ class BindRequestWriter(QueuedWriter):
         """Revoke all but this request, before it is deleted. After a failure its removal brings that up again."""
         if (pod := self._exposed_by(request)) is not None:
             with suppress(ApiError):
-                await revoke_late_writes(self._api, pod, request, self._may_write)
+                await revoke_late_writes(self.api, pod, request, self.may_write)
 
     async def _revoke(self, key: ObjectKey) -> None:
         async with self._turns.at(key):
             pod = self._unrevoked.get(key)
             if pod is not None and self._is_wanted(pod):
-                seen = self._cache.get(BindRequest, key)
-                await revoke_late_writes(self._api, self._cache.get(Pod, key) or pod, seen, self._may_write)
+                seen = self.cache.get(BindRequest, key)
+                await revoke_late_writes(self.api, self.cache.get(Pod, key) or pod, seen, self.may_write)
             if self._unrevoked.get(key) is pod:
                 self._unrevoked.pop(key, None)
 
     def _exposed_by(self, request: BindRequest) -> Pod | None:
         """Return the request's pod, if it still waits and would allow a repetition of the request."""
-        pod = self._cache.get(Pod, request.pod_key)
+        pod = self.cache.get(Pod, request.pod_key)
         if pod is None or pod.metadata.uid != request.pod_uid or not self._is_wanted(pod):
             return None
         return pod if may_come_again(request, pod) else None
 
     def _is_wanted(self, pod: Pod) -> bool:
         """Whether the pod is still there to be bound, and this replica still the one to decide."""
-        current = self._cache.get(Pod, pod.key)
+        current = self.cache.get(Pod, pod.key)
         return (
-            self._may_write()
+            self.may_write()
             and current is not None
             and current.metadata.uid == pod.metadata.uid
             and not current.metadata.is_deleting

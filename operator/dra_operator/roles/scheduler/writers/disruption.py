@@ -4,8 +4,8 @@ Whatever was not written is found out again from what is.
 """
 
 from collections.abc import Callable
+from dataclasses import KW_ONLY, dataclass
 from functools import partial
-from typing import Any
 
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError
@@ -33,25 +33,20 @@ UNCONSOLIDATABLE = "Unconsolidatable"
 _log = log("disruption")
 
 
+@dataclass(eq=False)
 class DisruptionWriter(QueuedWriter):
     """The writer of disruption steps. `ended` gets the result of each list of steps."""
 
-    def __init__(
-        self,
-        api: Api,
-        cache: Cache,
-        recorder: Recorder,
-        *,
-        ended: Callable[[DisruptionWrites], None],
-        may_write: Callable[[], bool],
-    ) -> None:
+    api: Api
+    cache: Cache
+    recorder: Recorder
+    _: KW_ONLY
+    ended: Callable[[DisruptionWrites], None]
+    may_write: Callable[[], bool]
+
+    def __post_init__(self) -> None:
         super().__init__()
-        self._api = api
-        self._cache = cache
-        self._freshness = Freshness(api, cache)
-        self._report = recorder.report
-        self._ended = ended
-        self._may_write = may_write
+        self._freshness = Freshness(self.api, self.cache)
 
     def submit(self, steps: tuple[Step, ...]) -> None:
         """Make these writes soon."""
@@ -63,13 +58,13 @@ class DisruptionWriter(QueuedWriter):
         result = WriteResult.LOST
         try:
             for step in steps:
-                result = await self._taken(step) if self._may_write() else WriteResult.DROPPED
+                result = await self._taken(step) if self.may_write() else WriteResult.DROPPED
                 if result is not WriteResult.DONE:
                     return
                 if isinstance(step, Create):
                     created.add(step.claim.name)
         finally:
-            self._ended(DisruptionWrites(frozenset(created), result))
+            self.ended(DisruptionWrites(frozenset(created), result))
 
     async def _taken(self, step: Step) -> WriteResult:
         try:
@@ -85,15 +80,15 @@ class DisruptionWriter(QueuedWriter):
                 await self._create(claim)
             case MarkNodeClaim(claim=claim, record=record, notice=notice):
                 await self._annotate(claim, {DISRUPTION: record.text})
-                self._report(normal(claim, DISRUPTING, f"Node {notice}"))
+                self.recorder.report(normal(claim, DISRUPTING, f"Node {notice}"))
             case AbandonDecision(claim=claim, retry_after=until, notice=notice):
                 await self._annotate(claim, {DISRUPTION: None, RETRY_AFTER: until})
-                self._report(warning(claim, GIVEN_UP, f"Node stays after all: {notice}"))
+                self.recorder.report(warning(claim, GIVEN_UP, f"Node stays after all: {notice}"))
             case Remove(claim=claim, reason=reason, notice=notice):
                 await self._delete(claim)
-                self._report(normal(claim, DISRUPTED, f"Node is deleted ({reason}): {notice}"))
+                self.recorder.report(normal(claim, DISRUPTED, f"Node is deleted ({reason}): {notice}"))
             case Stay(claim=claim, notice=notice):
-                self._report(normal(claim, UNCONSOLIDATABLE, f"Node stays: {notice}"))
+                self.recorder.report(normal(claim, UNCONSOLIDATABLE, f"Node stays: {notice}"))
             case Close(node=node, uid=uid):
                 await self._taint(node, uid, is_closed=True)
             case Reopen(node=node, uid=uid):
@@ -102,43 +97,36 @@ class DisruptionWriter(QueuedWriter):
 
     async def _create(self, claim: NodeClaim) -> None:
         try:
-            answer = await self._api.request("POST", NODE_CLAIMS.path, write(claim))
+            answer = await self.api.request("POST", NODE_CLAIMS.path, write(claim))
         except ConflictError:
             # An earlier request whose answer was lost, or another node of that name.
-            answer = await self._api.request("GET", path_of(claim))
+            answer = await self.api.request("GET", path_of(claim))
             found = decoded(NodeClaim, answer, "read a NodeClaim")
             if found.metadata.annotations.get(REPLACES) != claim.metadata.annotations[REPLACES]:
                 raise
-        self._api.learn(answer)
+        self.api.learn(answer)
 
     async def _annotate(self, claim: NodeClaim, annotations: dict[str, str | None]) -> None:
-        current = self._cache.get(NodeClaim, key_of(claim)) or claim
+        current = self.cache.get(NodeClaim, key_of(claim)) or claim
         guard = {"uid": claim.metadata.uid, "resourceVersion": current.metadata.resource_version}
         body: Json = {"metadata": {**guard, "annotations": annotations}}
-        self._api.learn(await self._api.request("PATCH", path_of(claim), body, content_type=MERGE_PATCH))
+        self.api.learn(await self.api.request("PATCH", path_of(claim), body, content_type=MERGE_PATCH))
 
     async def _delete(self, claim: NodeClaim) -> None:
         if claim.status.node_name and not await self._freshness.has_all(PODS, on_node(claim.status.node_name)):
             raise ConflictError("delete nodeclaim", 409, message="pods on its node have not been seen yet")
         # Whatever was written since the decision may speak against it.
-        await delete_if_there(self._api, path_of(claim), as_seen(claim))
+        await delete_if_there(self.api, path_of(claim), as_seen(claim))
 
     async def _taint(self, node: str, uid: str, *, is_closed: bool) -> None:
         path = NODES.object_path(ObjectKey("", node))
-        if (found := await get_or_none(self._api, path)) is None:
+        if (found := await get_or_none(self.api, path)) is None:
             return
-        taints = _taints(found, is_closed=is_closed)
-        if found["metadata"]["uid"] != uid or taints is None:
+        before = (found.get("spec") or {}).get("taints") or []
+        others = [one for one in before if (one["key"], one["effect"]) != (DISRUPTED_TAINT.key, DISRUPTED_TAINT.effect)]
+        taints = [*others, write_value(DISRUPTED_TAINT)] if is_closed else others
+        if found["metadata"]["uid"] != uid or len(taints) == len(before):
             return
         guard = {"uid": uid, "resourceVersion": found["metadata"]["resourceVersion"]}
         body: Json = {"metadata": guard, "spec": {"taints": taints}}
-        self._api.learn(await self._api.request("PATCH", path, body, content_type=MERGE_PATCH))
-
-
-def _taints(node: Json, *, is_closed: bool) -> list[Any] | None:
-    """Return the taints that the node is to have, None if it has them."""
-    before = (node.get("spec") or {}).get("taints") or []
-    wanted = (DISRUPTED_TAINT.key, DISRUPTED_TAINT.effect)
-    others = [one for one in before if (one["key"], one["effect"]) != wanted]
-    after = [*others, write_value(DISRUPTED_TAINT)] if is_closed else others
-    return None if len(after) == len(before) else after
+        self.api.learn(await self.api.request("PATCH", path, body, content_type=MERGE_PATCH))

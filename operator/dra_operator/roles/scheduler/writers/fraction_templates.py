@@ -144,7 +144,9 @@ class FractionTemplateWriter(Writer):
         elif stored is None:
             await self._create(key)
         elif _is_own(stored) and not stored.metadata.is_deleting and await self._is_obsolete(stored):
-            await self._delete(stored)
+            with suppress(MissingError):
+                await self._api.request("DELETE", path_of(stored), {"preconditions": as_seen(stored)})
+                _log.info("deleted ResourceClaimTemplate", template=str(key))
 
     async def _survey(self) -> SharedGpus | str:
         if self._gpus is None or self._is_outdated:
@@ -184,11 +186,6 @@ class FractionTemplateWriter(Writer):
                 self._report_pods(key, f"could not create ResourceClaimTemplate {key}: {error.message or error}")
             raise
         _log.info("created ResourceClaimTemplate", template=str(key))
-
-    async def _delete(self, stored: ResourceClaimTemplate) -> None:
-        with suppress(MissingError):
-            await self._api.request("DELETE", path_of(stored), {"preconditions": as_seen(stored)})
-            _log.info("deleted ResourceClaimTemplate", template=str(key_of(stored)))
 
     def _report_pods(self, key: ObjectKey, message: str) -> None:
         for name in self._waiting.keys_with(key)[:MOST_PODS_REPORTED]:

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import KW_ONLY, dataclass
 from functools import partial
 
 from dra_kube.api import Api, Json
@@ -29,19 +30,20 @@ ASKED_PODS = 3
 _log = log("nodeclaims")
 
 
+@dataclass(eq=False)
 class NodeClaimWriter(QueuedWriter):
     """The writer of planned NodeClaims. Of one NodeClaim there is never more than one order at a time."""
 
     workers = WORKERS
 
-    def __init__(
-        self, api: Api, cache: Cache, reports: Reports[NodeClaimOrder], *, may_write: Callable[[], bool]
-    ) -> None:
+    api: Api
+    cache: Cache
+    reports: Reports[NodeClaimOrder]
+    _: KW_ONLY
+    may_write: Callable[[], bool]
+
+    def __post_init__(self) -> None:
         super().__init__()
-        self._api = api
-        self._cache = cache
-        self._reports = reports
-        self._may_write = may_write
 
     def submit(self, order: NodeClaimOrder) -> None:
         """Write the order down soon."""
@@ -55,27 +57,27 @@ class NodeClaimWriter(QueuedWriter):
         """Write one order down and report how it ended."""
         line = _log.bind(nodeclaim=order.claim.name, pods=len(order.nominated))
         try:
-            result = await self._insist(order, line)
+            result = await retry(partial(self._write_or_find, order, line), WRITES, asyncio.sleep)
         except ApiError as error:
             line.warning("could not write a NodeClaim", error=str(error))
-            self._reports.refused(order, str(error))
-            self._reports.ended(order, result_of(error))
+            self.reports.refused(order, str(error))
+            self.reports.ended(order, result_of(error))
             return
         except BaseException:
-            self._reports.ended(order, WriteResult.LOST)
+            self.reports.ended(order, WriteResult.LOST)
             raise
         if result is WriteResult.DONE:
             NODECLAIMS_WRITTEN.labels("created" if order.is_new else "extended").inc()
             line.info("created a NodeClaim" if order.is_new else "nominated more pods to a NodeClaim")
-        self._reports.ended(order, result)
+        self.reports.ended(order, result)
 
     async def take_back(self, double: NodeClaim) -> None:
         """Delete a NodeClaim as it was seen; best effort, since an empty node goes, too."""
         line = _log.bind(nodeclaim=double.name)
-        if not self._may_write():
+        if not self.may_write():
             return
         try:
-            await self._api.request("DELETE", path_of(double), {"preconditions": as_seen(double)})
+            await self.api.request("DELETE", path_of(double), {"preconditions": as_seen(double)})
         except ApiError as error:
             line.warning("could not delete a duplicate NodeClaim", error=str(error))
         else:
@@ -83,21 +85,16 @@ class NodeClaimWriter(QueuedWriter):
 
     def _is_wanted(self, order: NodeClaimOrder) -> bool:
         """Whether this replica is still the one to write, and one of the pods still there."""
-        return self._may_write() and any(self._is_there(one.pod) for one in order.nominated)
+        return self.may_write() and any(self._is_there(one.pod) for one in order.nominated)
 
     def _is_there(self, pod: Pod) -> bool:
-        current = self._cache.get(Pod, pod.key)
+        current = self.cache.get(Pod, pod.key)
         return current is not None and current.metadata.uid == pod.metadata.uid and not current.metadata.is_deleting
 
-    async def _insist(self, order: NodeClaimOrder, line: Log) -> WriteResult:
-        """Return how it ended: it is done where the server has what the order says."""
-
-        async def attempt() -> WriteResult:
-            return await self._write_or_find(order, line) if self._is_wanted(order) else WriteResult.DROPPED
-
-        return await retry(attempt, WRITES, asyncio.sleep)
-
     async def _write_or_find(self, order: NodeClaimOrder, line: Log) -> WriteResult:
+        """Return how one attempt ended: it is done where the server has what the order says."""
+        if not self._is_wanted(order):
+            return WriteResult.DROPPED
         try:
             is_written = await (self._create(order) if order.is_new else self._extend(order.claim))
         except ConflictError as error:
@@ -108,25 +105,25 @@ class NodeClaimWriter(QueuedWriter):
     async def _create(self, order: NodeClaimOrder) -> bool:
         if not await self._is_waited_for(order):
             return False
-        await self._api.request("POST", NODE_CLAIMS.path, write(order.claim))
+        await self.api.request("POST", NODE_CLAIMS.path, write(order.claim))
         return True
 
     async def _is_waited_for(self, order: NodeClaimOrder) -> bool:
         """Whether the server, too, has one of the first few pods, and without a node."""
         for one in order.nominated[:ASKED_PODS]:
-            found = await get_or_none(self._api, path_of(one.pod))
+            found = await get_or_none(self.api, path_of(one.pod))
             if found is not None and _is_waiting(found, one.pod):
                 return True
         return False
 
     async def _extend(self, claim: NodeClaim) -> bool:
-        current = self._cache.get(NodeClaim, key_of(claim))
+        current = self.cache.get(NodeClaim, key_of(claim))
         if current is None or not _is_as_planned(current, claim):
             return False
         names, planned = (NOMINATED_PODS, NOMINATED_PODS_VERSION, REQUESTED_DRIVERS), claim.metadata.annotations
         annotations = {name: planned[name] for name in names if name in planned}
         try:
-            await patch_as_seen(self._api, current, {"metadata": {"annotations": annotations}})
+            await patch_as_seen(self.api, current, {"metadata": {"annotations": annotations}})
         except MissingError:
             return False
         return True
@@ -136,10 +133,10 @@ class NodeClaimWriter(QueuedWriter):
 
         What was read is taken in, since no watch would show if it were gone again before it has been seen.
         """
-        if (answer := await get_or_none(self._api, path_of(claim))) is None:
+        if (answer := await get_or_none(self.api, path_of(claim))) is None:
             return False
         found = decoded(NodeClaim, answer, f"use nodeclaim {claim.name}")
-        self._api.learn(answer)
+        self.api.learn(answer)
         return not found.metadata.is_deleting and set(nominees_of(claim)) <= set(nominees_of(found))
 
 

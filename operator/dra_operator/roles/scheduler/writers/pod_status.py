@@ -9,7 +9,6 @@ import asyncio
 import heapq
 import math
 from collections.abc import Callable, Container
-from contextlib import suppress
 
 import msgspec
 
@@ -19,6 +18,7 @@ from dra_kube.retry import Backoff
 from dra_operator.api.binder_ports import POD_SCHEDULED
 from dra_operator.api.events import Recorder, normal, warning
 from dra_operator.api.object_requests import path_of
+from dra_operator.concurrency import wait_for_event
 from dra_operator.logs import log
 from dra_operator.metrics import PENDING
 from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
@@ -174,9 +174,7 @@ class PodStatusWriter(Writer):
                 tenant, pause = self._next_tenant()
                 if tenant is not None and self._bucket.take():
                     return tenant
-            with suppress(TimeoutError):
-                async with asyncio.timeout(pause):
-                    await self._wake.wait()
+            await wait_for_event(self._wake, pause)
 
     def _next_tenant(self) -> tuple[_Tenant | None, float | None]:
         """Return the first tenant with a write that is due, else in how many seconds there is one."""
@@ -208,10 +206,9 @@ class PodStatusWriter(Writer):
         changes_hands = {report.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
         report.pod, report.reason, report.message, report.summary = pod, reason, message, summary
         report.has_event_to_come = False
-        if node != report.node:
+        if has_moved := node != report.node:
             report.former_node, report.node = report.node, node
-            self._hurry(report)
-        elif changes_hands:
+        if has_moved or changes_hands:
             self._hurry(report)
         self._enqueue(report)
         return report

@@ -24,43 +24,27 @@ from dra_operator.watch.desired_state import DesiredState
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import EvictionRequest, PodCondition, ReleaseRequest
-from dra_scheduling.cycle.status.group_status import (
-    INCOMPLETE,
-    PASSING_REASONS,
-    SCHEDULED,
-    GroupReport,
-    kubernetes_conditions,
-    pod_group_status,
-)
+from dra_scheduling.cycle.status import group_status
+from dra_scheduling.cycle.status.group_status import PASSING_REASONS, SCHEDULED, GroupReport
 from dra_scheduling.cycle.status.queue_positions import RESERVED, UNRESERVED
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import NOT_CREATED
 from dra_scheduling.jobs.members.reached_minimums import REACHED
+from dra_scheduling.model import eviction_events, kubernetes_groups
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.device_faults import DEVICE_FAULT
-from dra_scheduling.model.eviction_events import (
-    FAULTY_EVICTED,
-    PREEMPTED,
-    STALE_EVICTED,
-    UNREADY_EVICTED,
-    EvictionCause,
-)
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
-from dra_scheduling.model.kubernetes_groups import (
-    SCHEDULED_CONDITIONS,
-    CompositePodGroup,
-    KubernetesGroup,
-    KubernetesPodGroup,
-)
+from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesGroup, KubernetesPodGroup
 from dra_scheduling.model.metadata.claim_releases import RELEASE_REQUESTED, releases_text
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import key_of, write, write_value
 
 KIND = KIND_OF[KubernetesPodGroup]
-CONDITION = SCHEDULED_CONDITIONS[KIND.versions[0]]
+CONDITION = kubernetes_groups.SCHEDULED_CONDITIONS[KIND.versions[0]]
 """A release that reads the version overwrites this condition."""
 MESSAGE = f"dra-scheduler reads PodGroups in {', '.join(KIND.versions)}; enable one of these, or upgrade it"
 PASSING_SECONDS = 5.0
@@ -70,11 +54,11 @@ REWRITE_SECONDS = 10.0
 WRITERS = 4
 """Several, because the API server takes seconds over one group with thousands of subgroups."""
 EVICTORS = 4
-UNANNOUNCED = frozenset({REACHED, UNRESERVED, *PASSING_REASONS}) - {INCOMPLETE}
+UNANNOUNCED = frozenset({REACHED, UNRESERVED, *PASSING_REASONS}) - {group_status.INCOMPLETE}
 EVENT_REASONS = {
-    EvictionCause.STALE: STALE_EVICTED,
-    EvictionCause.NEVER_READY: UNREADY_EVICTED,
-    EvictionCause.DEVICE_FAULT: FAULTY_EVICTED,
+    EvictionCause.STALE: eviction_events.STALE_EVICTED,
+    EvictionCause.NEVER_READY: eviction_events.UNREADY_EVICTED,
+    EvictionCause.DEVICE_FAULT: eviction_events.FAULTY_EVICTED,
 }
 """By the cause of an eviction, the reason of its Events."""
 Group = PodGroup | KubernetesGroup
@@ -166,14 +150,14 @@ class GroupWriter(Writer):
         resource = self._served[type(group)]
         path = resource.object_path(key_of(group), "status")
         if isinstance(group, PodGroup):
-            status = pod_group_status(report, group.status, now)
+            status = group_status.pod_group_status(report, group.status, now)
             # Older CRDs drop `line`, and the condition InLine says the same.
             if group.status in (status, replace(status, line=None)):
                 return
             conditions = status.conditions
             await self._api.request("PUT", path, write(replace(group, status=status)))
         else:
-            conditions = kubernetes_conditions(report, group.status, resource.version, now)
+            conditions = group_status.kubernetes_conditions(report, group.status, resource.version, now)
             if conditions == group.status.conditions:
                 return
             version = {"resourceVersion": group.metadata.resource_version}
@@ -202,7 +186,7 @@ class GroupWriter(Writer):
         except ApiError as error:
             reason, message = "EvictionFailed", f"{gang.message}; {error}"
         else:
-            reason = PREEMPTED if gang.preemptor else EVENT_REASONS.get(gang.cause, str(gang.cause))
+            reason = eviction_events.PREEMPTED if gang.preemptor else EVENT_REASONS.get(gang.cause, str(gang.cause))
             message = gang.message
             record_eviction(pod, gang.cause, message, gang.preemptor)
         self._report_event(evicted(pod, EventType.WARNING, reason, message))

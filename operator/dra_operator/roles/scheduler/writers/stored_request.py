@@ -36,8 +36,6 @@ _log = log("bindrequests")
 class InstalledCrd:
     """What the answers of the API server have shown of the BindRequest CRD."""
 
-    __slots__ = ("may_prune",)
-
     def __init__(self) -> None:
         self.may_prune = True
         """False while it is known to be ours. Until then, an annotation repeats what KAI's would prune."""
@@ -129,9 +127,8 @@ class StoredRequest:
         return decoded(BindRequest, answer, f"use bindrequest {self._key}")
 
     async def _delete(self, found: BindRequest, **preconditions: str) -> None:
-        await delete_if_there(
-            self._api, BIND_REQUESTS.object_path(self._key), {"uid": found.metadata.uid, **preconditions}
-        )
+        path = BIND_REQUESTS.object_path(self._key)
+        await delete_if_there(self._api, path, {"uid": found.metadata.uid, **preconditions})
 
 
 def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:

@@ -6,11 +6,12 @@ from msgspec.structs import replace
 
 from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
+from dra_kube.errors import ThrottledError, error_of
 from dra_operating.loop import settle
 from dra_operating.objects import raw
 from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import PODS
-from dra_operator.roles.scheduler.leadership.takeover import Takeover
+from dra_operator.roles.scheduler.leadership.takeover import REVOCATIONS, Takeover
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import PAGE
@@ -79,3 +80,9 @@ async def test_among_many_pods_a_short_watch_stands_in_for_the_rest_of_the_list(
     await takeover
 
     assert sum(path.startswith(PODS.path) for _, path, _ in api.calls) == pages
+
+
+def test_a_revocation_is_repeated_soon_but_no_sooner_than_a_busy_server_asks() -> None:
+    assert [REVOCATIONS.pause(ThrottledError("patch", 429), failures) for failures in (1, 2)] == [0.5, 1.0]
+    busy = error_of("patch", 429, {}, {"Retry-After": "8"})
+    assert REVOCATIONS.pause(busy, 1) == 8.0
