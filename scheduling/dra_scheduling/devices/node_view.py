@@ -4,7 +4,7 @@ from bisect import bisect_right
 from collections.abc import Container, Iterator, Mapping, Sequence
 from functools import lru_cache, reduce
 from operator import attrgetter, or_
-from typing import Protocol, TypeVar
+from typing import ClassVar, Protocol, TypeVar
 
 import msgspec
 
@@ -115,6 +115,7 @@ class PoolOnNode(OldNodePool):
         "tainted",
         "width",
     )
+    old_arguments: ClassVar = {"sights": "slice_views"}
 
     def __init__(
         self,
@@ -125,7 +126,7 @@ class PoolOnNode(OldNodePool):
         *,
         sights: tuple[SliceOnNode, ...] | None = None,
     ) -> None:
-        # Not `old_arguments`, which would cost a call for every view.
+        # Not by the decorator, which would cost a call for every view.
         if sights is not None:
             warn("PoolOnNode", "sights", "slice_views")
             slice_views = sights
