@@ -21,7 +21,6 @@ from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
 from dra_scheduling.devices.bits import packed, unpacked
 from dra_scheduling.devices.ledger import Ledger
-from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID
 
 Given = TypeVar("Given", Answer, Impossible | Exhausted)
@@ -85,7 +84,7 @@ def _survey(
             kept = _kept_on(board, reached, node_devices)
             found = msgspec.structs.replace(found, picks=tuple(packed(mask, kept) for mask in found.picks))
         if not isinstance(found, Exhausted) or (budget >= DEFAULT_BUDGET and not found.is_late):
-            query.keep(node_devices, _without_steps(found))
+            query.keep(node_devices, msgspec.structs.replace(found, steps=0))
     return found, node_devices
 
 
@@ -150,36 +149,15 @@ def _kept_on(board: SearchSpace, pools: tuple[PoolOnNode, ...], node_devices: No
     return mask
 
 
-def _without_steps(answer: Answer) -> Answer:
-    match answer:
-        case Chosen():
-            return msgspec.structs.replace(answer, steps=0)
-        case Impossible():
-            return Impossible(refusal=answer.refusal, steps=0)
-        case Exhausted():
-            return Exhausted(refusal=answer.refusal, steps=0)
-
-
 def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: SearchSpace, node: str) -> Allocated:
     """Return what is to be written down where these devices of the search space were picked."""
-    return Allocated(
-        allocations=_allocations(query, found.choice, picks, board, node),
-        steps=found.steps,
-        free_left=found.free_left,
-        score=found.score,
-    )
-
-
-def _allocations(
-    query: ClaimQuery, choice: tuple[int, ...], picks: tuple[int, ...], board: SearchSpace, node: str
-) -> tuple[AllocationResult, ...]:
-    chosen = query.alternatives(choice)
-    written, start = [], 0
+    chosen = query.alternatives(found.choice)
+    allocations, start = [], 0
     for claim in query.claims:
         end = start + len(claim.requests)
-        written.append(allocation(claim, chosen[start:end], picks[start:end], board, node))
+        allocations.append(allocation(claim, chosen[start:end], picks[start:end], board, node))
         start = end
-    return tuple(written)
+    return Allocated(allocations=tuple(allocations), steps=found.steps, free_left=found.free_left, score=found.score)
 
 
 keep_old_names(__name__)

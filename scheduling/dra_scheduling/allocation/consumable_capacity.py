@@ -16,14 +16,11 @@ class RemainingCapacity:
     def __init__(self, board: SearchSpace, wishes: Iterable[DeviceCriteria]) -> None:
         self.shareable = board.shareable
         self._left = {number: dict(left) for number, left in board.rooms().items()}
-        self._portions: dict[DeviceCriteria, dict[int, Amounts]] = {
-            criteria: board.portions(criteria) for criteria in wishes
+        self._portions = {criteria: board.portions(criteria) for criteria in wishes}
+        self.fitting = {
+            criteria: sum(1 << number for number, amounts in portions.items() if self._fits(number, amounts))
+            for criteria, portions in self._portions.items()
         }
-        self.fitting: dict[DeviceCriteria, int] = {}
-        for criteria, portions in self._portions.items():
-            self.fitting[criteria] = sum(
-                1 << number for number, amounts in portions.items() if self._fits(number, amounts)
-            )
         self._uses: dict[int, int] = {}
         self._history: list[tuple[DeviceCriteria, int]] = []
         self.touched = 0

@@ -4,14 +4,13 @@ The API calls a device free as soon as no claim names it. On the node its last u
 deletion, or while a driver has not unprepared it (dra-driver-nvidia-gpu issue 1162).
 """
 
-from functools import reduce
-from itertools import chain
-from operator import or_
+from collections.abc import Iterator
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.solver.constraints import equivalent
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices import PoolOnNode
-from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.bits import members, union
 from dra_scheduling.devices.ledger import Cooldown
 
 
@@ -23,7 +22,7 @@ def avoid_cooldown(
     Equivalent are devices that the same requests may have and that agree in every attribute a constraint compares.
     Those that are shared, draw from counters, or come with admin access stay: another one would draw something else.
     """
-    taken, found = reduce(or_, picks, 0), list(picks)
+    taken, found = union(picks), list(picks)
     mine = [place for place, number in enumerate(choice) if not query.asks[place][number].alternative.is_admin]
     for offset, pool, _ in board.pools:
         plain = pool.everything & ~(pool.shareable | pool.profile.consumers | pool.profile.sharers)
@@ -31,8 +30,7 @@ def avoid_cooldown(
             for picked in members(found[place] >> offset & plain):
                 if _id(pool, picked) not in cooldown:
                     continue
-                equivalent = _equivalent(query, board, offset + picked) & ~taken
-                others = members(equivalent >> offset & plain)
+                others = members(equivalent(1 << offset + picked, _sides(query, board), ~taken) >> offset & plain)
                 spare = next((one for one in others if _can_replace(pool, one, picked, cooldown)), None)
                 if spare is not None:
                     change = (1 << picked | 1 << spare) << offset
@@ -41,13 +39,11 @@ def avoid_cooldown(
     return tuple(found)
 
 
-def _equivalent(query: ClaimQuery, board: SearchSpace, number: int) -> int:
-    bit, equivalent = 1 << number, -1
-    all_criteria = (board.available(criteria) for criteria in query.all_criteria)
-    groups = (mask for source in query.attributes for mask in board.groups(source).values())
-    for side in chain(all_criteria, groups):
-        equivalent &= side if side & bit else ~side
-    return equivalent
+def _sides(query: ClaimQuery, board: SearchSpace) -> Iterator[int]:
+    """Yield the sets of devices that requests and constraints tell apart."""
+    yield from map(board.available, query.all_criteria)
+    for source in query.attributes:
+        yield from board.groups(source).values()
 
 
 def _can_replace(pool: PoolOnNode, other: int, picked: int, cooldown: Cooldown) -> bool:

@@ -2,20 +2,12 @@
 
 from collections import Counter
 from collections.abc import Callable, Sequence
-from functools import reduce
-from operator import or_
 
 import msgspec
 
+from dra_scheduling.allocation import refusals
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestKey
 from dra_scheduling.allocation.claims.requests import ConstraintKind, ConstraintRule
-from dra_scheduling.allocation.refusals import (
-    attribute_missing,
-    bundles_missing,
-    constraint_not_met,
-    too_few_values,
-    with_unread_lists,
-)
 from dra_scheduling.allocation.solver.backtracking import NORMAL, Demand
 from dra_scheduling.allocation.solver.constraints import (
     Agreement,
@@ -29,7 +21,7 @@ from dra_scheduling.allocation.solver.search_space import Group, SearchSpace
 from dra_scheduling.allocation.solver.shortage_proofs import shortage
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices.attributes import AttributeSource, values_of
-from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.bits import members, union
 
 BundleKey = tuple[str, frozenset[tuple[RequestKey, int]]]
 
@@ -95,34 +87,30 @@ def constraint_of(bound: AttributeBound, board: SearchSpace) -> Compared | Attri
     if isinstance(found, Compared):
         return found
     unread = 0
-    for source in bound.sources:
-        mine = (
-            demand
-            for demand, column in zip(bound.demands, bound.columns, strict=True)
-            if bound.sources[column] == source
-        )
-        unread += _unread_lists(reduce(or_, (demand.candidates for demand in mine)), source, board)
-    return msgspec.structs.replace(found, refusal=with_unread_lists(found.refusal, unread))
+    for column, source in enumerate(bound.sources):
+        mine = (demand.candidates for demand, used in zip(bound.demands, bound.columns, strict=True) if used == column)
+        unread += _unread_lists(union(mine), source, board)
+    return msgspec.structs.replace(found, refusal=refusals.with_unread_lists(found.refusal, unread))
 
 
 def _unread_lists(candidates: int, source: AttributeSource, board: SearchSpace) -> int:
     """Return how many of the devices have values in a list, and are in no group all the same: the feature is off."""
-    known = reduce(or_, (group for (group,) in board.grouped((source,))), 0)
+    known = union(group for (group,) in board.grouped((source,)))
     lists = (
         values_of(pool.device(number), pool.key.driver, source)
         for pool, part in board.parts(candidates & ~known)
         for number in members(part)
     )
-    return sum(values.is_list and any(True for _ in values) for values in lists)
+    return sum(values.is_list and bool(values) for values in lists)
 
 
 def _compare(bound: AttributeBound, board: SearchSpace) -> Compared | AttributeConflict:
     is_distinct = bound.rule.kind is ConstraintKind.DISTINCT
     groups = board.grouped(bound.sources) if is_distinct else board.agreeing(bound.sources)
-    known = [reduce(or_, (group[column] for group in groups), 0) for column in range(len(bound.sources))]
+    known = [union(group[column] for group in groups) for column in range(len(bound.sources))]
     for index, ask, demand, column in zip(bound.members, bound.asks, bound.demands, bound.columns, strict=True):
         if not demand.candidates & known[column]:
-            refusal = attribute_missing(ask, bound.rule.attribute, demand.candidates, board)
+            refusal = refusals.attribute_missing(ask, bound.rule.attribute, demand.candidates, board)
             return AttributeConflict((index,), refusal)
     return _distinct(bound, groups) if is_distinct else _match(bound, groups, board.shareable)
 
@@ -149,7 +137,7 @@ def bundle_shortage(
         if found < len(numbers):
             concerned = tuple(index for index, ask in enumerate(asks) if ask.rules and ask.rules[0] in numbers)
             competing = [asks[index] for index in concerned]
-            refusal = bundles_missing(competing, rules[numbers[0]].attribute, len(numbers), found)
+            refusal = refusals.bundles_missing(competing, rules[numbers[0]].attribute, len(numbers), found)
             return AttributeConflict(concerned, refusal)
     return None
 
@@ -160,7 +148,7 @@ def _match(bound: AttributeBound, groups: Sequence[Group], shareable: int) -> Co
     sizes = [_reach(group, bound, shareable) for group in groups]
     large_enough = tuple(group for group, size in zip(groups, sizes, strict=True) if size == wanted)
     if not large_enough:
-        refusal = constraint_not_met(bound.asks, bound.rule.attribute, wanted, max(sizes))
+        refusal = refusals.constraint_not_met(bound.asks, bound.rule.attribute, wanted, max(sizes))
         return AttributeConflict(bound.members, refusal)
     return _compared(bound, large_enough, MatchAttribute, Agreement)
 
@@ -175,7 +163,7 @@ def _distinct(bound: AttributeBound, groups: Sequence[Group]) -> Compared | Attr
     if short is None:
         return _compared(bound, tuple(groups), DistinctAttribute, Distinction)
     asks = [bound.asks[index] for index in short.demands]
-    refusal = too_few_values(asks, bound.rule.attribute, short.wanted, short.found)
+    refusal = refusals.too_few_values(asks, bound.rule.attribute, short.wanted, short.found)
     return AttributeConflict(tuple(bound.members[index] for index in short.demands), refusal)
 
 

@@ -157,11 +157,11 @@ def overdraft(demands: Sequence[Demand], sheet: CounterSheet, shareable: int) ->
     from different sets of the same kind. Last how many devices of one kind the sets have room for.
     """
     for name, indexes in _ledgers(sheet):
-        found = _sum_proof(demands, sheet, indexes, shareable)
-        if found is not None:
-            members, wanted = found
-            left = sum(max(sheet.left[index], 0) for index in indexes)
-            return Overdraft(demands=members, counter=name, wanted=wanted, left=left, counters=indexes)
+        least = least_draw(sheet, indexes, shareable)
+        drawn = {number: amount for number, demand in enumerate(demands) if (amount := least(demand))}
+        wanted, left = sum(drawn.values()), sum(max(sheet.left[index], 0) for index in indexes)
+        if wanted > left:
+            return Overdraft(demands=tuple(drawn), counter=name, wanted=wanted, left=left, counters=indexes)
     return _room_proof(demands, sheet, shareable)
 
 
@@ -175,39 +175,22 @@ def _ledgers(sheet: CounterSheet) -> Iterator[tuple[str, tuple[int, ...]]]:
             yield name, tuple(indexes)
 
 
-def _sum_proof(
-    demands: Sequence[Demand], sheet: CounterSheet, indexes: Iterable[int], shareable: int
-) -> tuple[tuple[int, ...], int] | None:
-    least = least_draw(sheet, indexes, shareable)
-    left = sum(max(sheet.left[index], 0) for index in indexes)
-    drawn = {number: amount for number, demand in enumerate(demands) if (amount := least(demand))}
-    total = sum(drawn.values())
-    return (tuple(drawn), total) if total > left else None
-
-
 def least_draw(sheet: CounterSheet, indexes: Iterable[int], shareable: int) -> Callable[[Demand], int]:
     """Return what a demand draws at least from these counters together, as a function of the demand."""
-    weights = _weights(sheet, indexes, shareable)
-    users = 0
-    for _, devices in weights:
-        users |= devices
-    return lambda demand: 0 if demand.is_admin else _least(demand, weights, users)
-
-
-def _weights(sheet: CounterSheet, indexes: Iterable[int], shareable: int) -> list[tuple[int, int]]:
-    """Return pairs of an amount, over all these counters, and the devices that draw it, the smallest first."""
-    wanted = set(indexes)
-    found: dict[int, int] = {}
+    wanted, users = set(indexes), 0
+    by_amount: dict[int, int] = {}
     for drawer in sheet.drawers:
         amount = sum(amount for index, amount in drawer.amounts if index in wanted)
         devices = drawer.devices & ~shareable
         if amount and devices:
-            found[amount] = found.get(amount, 0) | devices
-    return sorted(found.items())
+            by_amount[amount] = by_amount.get(amount, 0) | devices
+            users |= devices
+    weights = sorted(by_amount.items())
+    return lambda demand: 0 if demand.is_admin else _least(demand, weights, users)
 
 
 def _least(demand: Demand, weights: Sequence[tuple[int, int]], users: int) -> int:
-    """Return the least that the demand draws, whatever devices it gets."""
+    """Return the least that the demand draws. `weights` are amounts with their devices, the smallest first."""
     missing = demand.wanted - (demand.candidates & ~users).bit_count()
     total = 0
     for amount, devices in weights:

@@ -29,6 +29,7 @@ Of twelve combinations three were searched; the fourth is the first that is left
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 
 import msgspec
 
@@ -43,7 +44,7 @@ from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.allocation.solver.attempt import AttemptState, BudgetSpent, FailedAttempt, attempt
 from dra_scheduling.allocation.solver.backtracking import Found
 from dra_scheduling.allocation.solver.device_masks import candidates_of, wanted_of
-from dra_scheduling.allocation.solver.relaxation import Relaxation
+from dra_scheduling.allocation.solver.relaxation import Candidates, Relaxation
 from dra_scheduling.allocation.solver.reporter import NamedSteps, Reporter
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
@@ -69,23 +70,16 @@ SHOWN = 8
 """As many as a request may have alternatives."""
 
 
+@dataclass(slots=True, eq=False)
 class AlternativesTried:
     """The refusals of combinations, and the alternatives that each of them has ruled out."""
 
-    __slots__ = ("_asks", "_board", "_candidates", "_named", "_refusals", "_ruled_out")
-
-    def __init__(
-        self,
-        asks: Sequence[Sequence[FlatRequest]],
-        candidates: Callable[[int, int], int | Refusal],
-        board: SearchSpace,
-    ) -> None:
-        self._asks = asks
-        self._candidates = candidates
-        self._board = board
-        self._refusals: list[Refusal] = []
-        self._named: set[tuple[int, str]] = set()
-        self._ruled_out: set[tuple[int, int]] = set()
+    asks: Sequence[Sequence[FlatRequest]]
+    candidates: Candidates
+    board: SearchSpace
+    _refusals: list[Refusal] = field(default_factory=list)
+    _named: set[tuple[int, str]] = field(default_factory=set)
+    _ruled_out: set[tuple[int, int]] = field(default_factory=set)
 
     def note(self, asks: Sequence[FlatRequest], refusal: Refusal) -> None:
         """Take in a refusal of these requests, which are called by their alternatives or by their own names."""
@@ -113,20 +107,20 @@ class AlternativesTried:
     def _unnamed(self) -> Iterator[str]:
         """Yield what stood against alternatives that no refusal names, request after request."""
         for place in sorted({place for place, _ in self._ruled_out}):
-            for position, ask in enumerate(self._asks[place]):
+            for position, ask in enumerate(self.asks[place]):
                 names = {(place, ask.alternative.name), (place, ask.request.name)}
                 if (place, position) in self._ruled_out and not names & self._named:
                     alone = self._alone(place, position)
                     yield f"{subject_of([ask])}: fails for the same reason" if alone is None else alone.message
-            yield from (refusal.message for refusal in self._asks[place][0].request.left_out)
+            yield from (refusal.message for refusal in self.asks[place][0].request.left_out)
 
     def _alone(self, place: int, position: int) -> Refusal | None:
         """Return what keeps the node from serving the alternative even if nothing else was asked for."""
-        ask, mask = self._asks[place][position], self._candidates(place, position)
+        ask, mask = self.asks[place][position], self.candidates(place, position)
         if isinstance(mask, Refusal):
             return mask
         wanted = wanted_of(ask, mask)
-        return too_few([ask], wanted, mask.bit_count(), self._board) if mask.bit_count() < wanted else None
+        return too_few([ask], wanted, mask.bit_count(), self.board) if mask.bit_count() < wanted else None
 
 
 def choose(
@@ -320,7 +314,9 @@ class _Choice:
         trial = self._trial(frame, tuple(candidates))
         watcher = None if self._reporter is None else NamedSteps(frame.asks, self._board, self._reporter)
         left = self._budget - self._steps
-        limit = min(left, self._limit())
+        limit = min(left, self._given)
+        if any(len(alternatives) > 1 for alternatives in self._query.asks):
+            limit = min(left, STEPS_PER_RIDDLE if self._has_passed_over else self._given // SHARE_OF_FIRST_RIDDLE)
         result = attempt(trial, limit, watcher)
         self._steps += result.steps
         if isinstance(result, BudgetSpent):
@@ -329,12 +325,6 @@ class _Choice:
             places = tuple(frame.asks[index].place for index in result.conflict.members)
             return msgspec.structs.replace(result.conflict, members=places)
         return self._chosen(choice, trial, result)
-
-    def _limit(self) -> int:
-        """Return what the search for one combination may take."""
-        if all(len(alternatives) == 1 for alternatives in self._query.asks):
-            return self._given
-        return STEPS_PER_RIDDLE if self._has_passed_over else self._given // SHARE_OF_FIRST_RIDDLE
 
     def _trial(self, frame: RequestFrame, candidates: tuple[int, ...]) -> AttemptState:
         return AttemptState(
@@ -383,13 +373,8 @@ class _Choice:
             if not ask.alternative.is_admin:
                 left |= mask
                 taken |= picked
-        return Chosen(
-            choice=choice,
-            picks=tuple(picks),
-            steps=self._steps,
-            free_left=(left & ~taken).bit_count(),
-            score=score,
-        )
+        free_left = (left & ~taken).bit_count()
+        return Chosen(choice=choice, picks=tuple(picks), steps=self._steps, free_left=free_left, score=score)
 
     def _candidates_of(self, place: int, position: int) -> int | Refusal:
         found = self._candidates.get((place, position))

@@ -56,13 +56,9 @@ def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchS
     if full:
         lacking.append(f"{devices(full, 'matching')} without room for another share")
     text = f"{verb} {devices(wanted, 'matching', 'free')}{tail}"
-    return _refusal(
-        asks,
-        COUNTERS if exhausted and found + exhausted >= wanted else NOT_ENOUGH,
-        text,
-        found=(found, "at most {found} free"),
-        details=(*lacking, *details_of(criteria, board)),
-    )
+    reason = COUNTERS if exhausted and found + exhausted >= wanted else NOT_ENOUGH
+    details = (*lacking, *details_of(criteria, board))
+    return _refusal(asks, reason, text, found=(found, "at most {found} free"), details=details)
 
 
 def not_all_free(ask: FlatRequest, matching: int, free: int) -> Refusal:
@@ -74,9 +70,8 @@ def not_all_free(ask: FlatRequest, matching: int, free: int) -> Refusal:
 def not_all_supported(ask: FlatRequest, board: SearchSpace) -> Refusal:
     """A request for all devices meets devices that are never handed out."""
     text = "wants all matching devices, and some of them cannot be handed out"
-    return _refusal(
-        [ask], NOT_SUPPORTED, text, wake=SLICES_OR_CLASSES, details=details_of(ask.alternative.criteria, board)
-    )
+    details = details_of(ask.alternative.criteria, board)
+    return _refusal([ask], NOT_SUPPORTED, text, wake=SLICES_OR_CLASSES, details=details)
 
 
 def pool_not_usable(ask: FlatRequest, pools: Sequence[PoolOnNode]) -> Refusal:
@@ -127,14 +122,8 @@ def attribute_missing(ask: FlatRequest, attribute: str, candidates: int, board: 
     source = ask.alternative.source_of(attribute)
     errors = Counter(text for pool, part in board.parts(candidates) for text in pool.derivation_errors(source, part))
     text = f"no matching free device has attribute {attribute}, which a constraint compares"
-    return _refusal(
-        [ask],
-        CONSTRAINT,
-        text,
-        details=tuple(
-            f"its expression failed on {devices(count)}: {text}" for text, count in errors.most_common(SHOWN)
-        ),
-    )
+    details = tuple(f"its expression failed on {devices(count)}: {error}" for error, count in errors.most_common(SHOWN))
+    return _refusal([ask], CONSTRAINT, text, details=details)
 
 
 def with_unread_lists(refusal: Refusal, count: int) -> Refusal:
@@ -147,20 +136,14 @@ def with_unread_lists(refusal: Refusal, count: int) -> Refusal:
 
 def no_choice(asks: Sequence[FlatRequest]) -> Refusal:
     """Everything was tried."""
-    return Refusal(
-        reason=NO_CHOICE,
-        message=f"{claims_of(asks)}: no choice of free devices meets all requests and constraints at once",
-        wake=ANY_DEVICE_CHANGE,
-    )
+    message = f"{claims_of(asks)}: no choice of free devices meets all requests and constraints at once"
+    return Refusal(reason=NO_CHOICE, message=message, wake=ANY_DEVICE_CHANGE)
 
 
 def gave_up(asks: Sequence[FlatRequest], budget: int) -> Refusal:
     """The budget ended."""
-    return Refusal(
-        reason=OUT_OF_BUDGET,
-        message=f"{claims_of(asks)}: no answer after {budget} search steps",
-        wake=ANY_DEVICE_CHANGE,
-    )
+    message = f"{claims_of(asks)}: no answer after {budget} search steps"
+    return Refusal(reason=OUT_OF_BUDGET, message=message, wake=ANY_DEVICE_CHANGE)
 
 
 def out_of_time(asks: Sequence[FlatRequest]) -> Refusal:
@@ -292,10 +275,9 @@ def _left_out(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
 
 def _failures(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     counts: dict[tuple[str, str], int] = {}
-    selection = criteria.selection
     for pool, part in board.parts(board.verdict(criteria).failed):
-        for index, error in pool.failures(selection, part):
-            key = (selection.origins[index], error)
+        for index, error in pool.failures(criteria.selection, part):
+            key = (criteria.selection.origins[index], error)
             counts[key] = counts.get(key, 0) + 1
     shown = list(counts.items())[:SHOWN]
     return [f"{origin} failed on {devices(count)}: {error}" for (origin, error), count in shown]
@@ -303,9 +285,7 @@ def _failures(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
 
 def _incompatible(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
     """Return how many devices do not go with what is in use of their counter set."""
-    count = sum(
-        (pool.verdict(criteria).usable & free_devices.apart).bit_count() for _, pool, free_devices in board.pools
-    )
+    count = sum((pool.verdict(criteria).usable & free.apart).bit_count() for _, pool, free in board.pools)
     return [f"{devices(count, 'matching')} left out for compatibility groups of devices in use"] if count else []
 
 

@@ -41,6 +41,13 @@ def move_member(groups: dict[Key, set[Member]], member: Member, before: Key | No
         groups.setdefault(now, set()).add(member)
 
 
+def remove_member(groups: dict[Key, dict[Member, Item]], key: Key, member: Member) -> None:
+    """Remove a member from its group, and the group with the last one."""
+    groups[key].pop(member, None)
+    if not groups[key]:
+        del groups[key]
+
+
 def plus(left: Mapping[Key, int], right: "SupportsItems[Key, int]", times: int = 1) -> dict[Key, int]:
     """Return `left + times * right`; a sum of zero is not stored."""
     total = dict(left)

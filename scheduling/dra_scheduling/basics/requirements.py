@@ -251,12 +251,8 @@ def terms_text(terms: Iterable[NodeSelectorTerm]) -> str:
 
 
 def _term_text(term: NodeSelectorTerm) -> str:
-    requirements = (*term.match_expressions, *term.match_fields)
-    return " and ".join(_requirement_text(requirement) for requirement in requirements) or "empty term"
-
-
-def _requirement_text(requirement: NodeSelectorRequirement) -> str:
-    return " ".join(filter(None, (requirement.key, requirement.operator, ",".join(requirement.values))))
+    parts = ((one.key, one.operator, ",".join(one.values)) for one in (*term.match_expressions, *term.match_fields))
+    return " and ".join(" ".join(filter(None, words)) for words in parts) or "empty term"
 
 
 def _bounded(written: NodeSelectorRequirement | LabelRequirement) -> Requirement:

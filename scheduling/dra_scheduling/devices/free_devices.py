@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 import msgspec
 
+from dra_scheduling.devices.bits import union
 from dra_scheduling.devices.compatibility_groups import CounterSetMembers
 from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.devices.ledger import Charge, CounterKey
@@ -29,12 +30,8 @@ class AvailabilitySignature:
         self.spendings = spendings
         self.companies = companies
         self.keys = tuple(sorted({key for spending in spendings for key, _ in spending.charge}))
-        self.consumers = 0
-        for spending in spendings:
-            self.consumers |= spending.devices
-        self.sharers = 0
-        for company in companies:
-            self.sharers |= company.devices
+        self.consumers = union(spending.devices for spending in spendings)
+        self.sharers = union(company.devices for company in companies)
 
     def left(self, totals: Mapping[CounterKey, int], state: CounterState) -> tuple[int, ...]:
         """Return what is left of each counter, in the order of `keys`; it may be negative."""

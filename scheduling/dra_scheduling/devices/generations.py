@@ -1,14 +1,15 @@
 """The slices of one pool, by generation: whether they are all there and fit together, and what a node sees of them."""
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
-from typing import TypeVar
+from collections.abc import Iterator, Mapping, Sequence
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import (
     COMPATIBILITY_GROUPS,
     OPTIONAL_NODE_OPERATIONS,
     PARTITIONABLE_DEVICES,
     Features,
 )
+from dra_scheduling.basics.mappings import add_count, remove_member
 from dra_scheduling.devices.compatibility_groups import has_groups
 from dra_scheduling.devices.indexed_slice import (
     EVERY_NODE,
@@ -28,7 +29,6 @@ from dra_scheduling.model.slices import Device
 INCOMPLETE = "PoolIncomplete"
 INVALID = "PoolInvalid"
 SUPERSEDED = "PoolSuperseded"
-K = TypeVar("K", bound=Hashable)
 
 
 class Generation:
@@ -74,8 +74,7 @@ class Generation:
         self.slices[indexed_slice.name] = indexed_slice
         if self._has_counters:
             self.counters.add(indexed_slice.content.spec.shared_counters, indexed_slice.devices)
-        declared = indexed_slice.content.spec.pool.resource_slice_count
-        self.counts[declared] = self.counts.get(declared, 0) + 1
+        add_count(self.counts, indexed_slice.content.spec.pool.resource_slice_count, 1)
         if not self._has_groups and any(map(has_groups, indexed_slice.devices)):
             self.misread.add(indexed_slice.name)
         alone = (indexed_slice,)
@@ -95,17 +94,14 @@ class Generation:
         del self.slices[indexed_slice.name]
         if self._has_counters:
             self.counters.remove(indexed_slice.content.spec.shared_counters, indexed_slice.devices)
-        declared = indexed_slice.content.spec.pool.resource_slice_count
-        self.counts[declared] -= 1
-        if not self.counts[declared]:
-            del self.counts[declared]
+        add_count(self.counts, indexed_slice.content.spec.pool.resource_slice_count, -1)
         self.misread.discard(indexed_slice.name)
         for name in {device.name for device in indexed_slice.devices}:
             self._leave_home(name, indexed_slice)
         if indexed_slice.reach.is_everywhere:
-            _take_out(self.wide, indexed_slice.placements, indexed_slice)
+            remove_member(self.wide, indexed_slice.placements, indexed_slice.name)
         for node in indexed_slice.reach.nodes:
-            _take_out(self.anchored, node, indexed_slice)
+            remove_member(self.anchored, node, indexed_slice.name)
 
     def forget_views(self) -> None:
         """Drop what nodes see: the slices, or the taints on their devices, changed."""
@@ -162,10 +158,7 @@ class Generation:
 
     def view(self, pool: "Pool", place: NodePlace) -> PoolOnNode:
         """Return the pool as the node sees it; nodes that reach the same devices get the same object."""
-        seen = [
-            (indexed_slice, indexed_slice.visible_on(place))
-            for indexed_slice in self.anchored.get(place.name, {}).values()
-        ]
+        seen = [(one, one.visible_on(place)) for one in self.anchored.get(place.name, {}).values()]
         for placements, slices in self.wide.items():
             reached = reached_from(placements, place)
             if reached:
@@ -175,7 +168,7 @@ class Generation:
         content = (can_skip, tuple((indexed_slice.name, mask) for indexed_slice, mask in seen))
         found = self.views.get(content)
         if found is None:
-            found = self.views[content] = PoolOnNode(pool.key, pool, _line_up(seen, place), pool.features)
+            found = self.views[content] = PoolOnNode(pool.key, pool, line_up(seen, can_skip=can_skip), pool.features)
         return found
 
     def _leave_home(self, name: str, indexed_slice: IndexedSlice) -> None:
@@ -277,7 +270,7 @@ class Pool:
         self.wide += indexed_slice.reach.is_everywhere
         for node in indexed_slice.reach.nodes:
             self.nodes[node] = self.nodes.get(node, 0) + 1
-        self._look_again()
+        self._update_current()
 
     def remove(self, indexed_slice: IndexedSlice) -> None:
         """Let a slice go that is there."""
@@ -287,12 +280,10 @@ class Pool:
             del self._generations[number]
         self.wide -= indexed_slice.reach.is_everywhere
         for node in indexed_slice.reach.nodes:
-            self.nodes[node] -= 1
-            if not self.nodes[node]:
-                del self.nodes[node]
-        self._look_again()
+            add_count(self.nodes, node, -1)
+        self._update_current()
 
-    def _look_again(self) -> None:
+    def _update_current(self) -> None:
         if self._generations:
             self.current = self._generations[max(self._generations)]
             self.problem = self.current.problem()
@@ -322,21 +313,12 @@ class SupersededPool:
         return self._pool.counter_state(taken)
 
 
-def _take_out(groups: dict[K, dict[str, IndexedSlice]], key: K, indexed_slice: IndexedSlice) -> None:
-    """Remove a slice from its group, and the group with the last one."""
-    del groups[key][indexed_slice.name]
-    if not groups[key]:
-        del groups[key]
-
-
-def _line_up(seen: list[tuple[IndexedSlice, int]], place: NodePlace) -> tuple[SliceOnNode, ...]:
-    can_skip = OPTIONAL_NODE_OPERATIONS in place.declared_features
+def line_up(seen: list[tuple[IndexedSlice, int]], *, can_skip: bool) -> tuple[SliceOnNode, ...]:
+    """Return the slices side by side, each with its visible devices."""
     slice_views, offset = [], 0
-    for indexed_slice, mask in seen:
-        slice_views.append(
-            SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset, can_skip_operations=can_skip)
-        )
-        offset += len(indexed_slice.devices)
+    for one, mask in seen:
+        slice_views.append(SliceOnNode(indexed_slice=one, visible=mask, offset=offset, can_skip_operations=can_skip))
+        offset += len(one.devices)
     return tuple(slice_views)
 
 
@@ -346,3 +328,6 @@ def number_of(home: IndexedSlice, name: str) -> int:
         return home.names.index(name)
     except ValueError:
         raise KeyError(name) from None
+
+
+keep_old_names(__name__)

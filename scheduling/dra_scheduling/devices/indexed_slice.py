@@ -1,7 +1,8 @@
 """A ResourceSlice with what is computed once about its devices: which nodes reach them, and what selectors select."""
 
 from collections.abc import Iterable
-from functools import lru_cache
+from functools import lru_cache, reduce
+from operator import or_
 
 import msgspec
 
@@ -299,10 +300,7 @@ def _placements(content: ResourceSlice, features: Features) -> Placements:
 def _reach(placements: Placements) -> Reach:
     if isinstance(placements, DevicePlacement):
         return placements.reach
-    union = NO_NODE
-    for placement in set(placements):
-        union |= placement.reach
-    return union
+    return reduce(or_, (placement.reach for placement in set(placements)), NO_NODE)
 
 
 def _pinned(devices: tuple[Device, ...], placements: Placements) -> int:

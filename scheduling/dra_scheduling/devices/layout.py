@@ -88,13 +88,8 @@ def layout_of(pools: Iterable[PoolOnNode], attributes: CloseAttributes) -> Devic
         for view in pool.slice_views:
             published = [device.attributes for device in view.indexed_slice.devices] if attributes else []
             names = set[str]().union(*published)
-            columns = tuple(
-                [
-                    (level, tuple([one.get(key) for one in published]))
-                    for level, key in _keys(attributes, driver)
-                    if key in names
-                ]
-            )
+            keys = [(level, key) for level, key in _keys(attributes, driver) if key in names]
+            columns = tuple([(level, tuple([one.get(key) for one in published])) for level, key in keys])
             if columns or view.indexed_slice.shareable:
                 facts.append(_SliceFacts(driver, offset + view.offset, view.visible, columns, _kinds(pool, view)))
         offset += pool.width

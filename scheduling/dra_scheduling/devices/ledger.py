@@ -12,6 +12,7 @@ from typing import NamedTuple, Protocol
 import msgspec
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.old_methods import OldLedger
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult, ResourceClaim
@@ -278,9 +279,9 @@ class Ledger(OldLedger):
         if before.shares:
             shared = {one.device for one in before.shares} - {one.device for one in (said.shares if said else ())}
         for device in devices:
-            _let_go(self._pools[device.pool_key].dedicated, device.device, source)
+            remove_member(self._pools[device.pool_key].dedicated, device.device, source)
         for device in shared:
-            _let_go(self._pools[device.pool_key].shared, device.device, source)
+            remove_member(self._pools[device.pool_key].shared, device.device, source)
         for device in devices | shared:
             self._clear(device)
 
@@ -299,16 +300,6 @@ class Ledger(OldLedger):
                 self.cooldown.start(device)
         if not taken.charges and not taken.uncharged:
             del self._pools[key]
-
-
-def _let_go(
-    records: dict[str, dict[Source, Holder]] | dict[str, dict[Source, tuple[Holder, tuple[Share, ...]]]],
-    name: str,
-    source: Source,
-) -> None:
-    records[name].pop(source, None)
-    if not records[name]:
-        del records[name]
 
 
 def _charge(taken: TakenDevices, name: str, charge: Charge) -> None:

@@ -9,7 +9,6 @@ from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import (
-    Container,
     NodeAllocatableMappedResources,
     NodeAllocatableOverheadResources,
     NodeAllocatableResourceClaimStatus,
@@ -40,11 +39,9 @@ def taken_of_node(pod: Pod, uses: Iterable[ClaimUse], device_of: DeviceLookup) -
     for _, mine in sorted(by_claim.items()):
         devices = [(result, device_of(result.device_id)) for result in mine[0].results if not result.admin_access]
         if any(device is not None and device.node_allocatable_resources for _, device in devices):
-            unclear = next(_unclear(devices), "")
-            if unclear:
-                return Refusal(
-                    reason="NodeResourcesUnclear", message=unclear, wake=ClusterEvent.SLICES | ClusterEvent.CLAIMS
-                )
+            if unclear := next(_unclear(devices), ""):
+                wake = ClusterEvent.SLICES | ClusterEvent.CLAIMS
+                return Refusal(reason="NodeResourcesUnclear", message=unclear, wake=wake)
             taken.append(_of_claim(pod, mine, devices))
     return _uncovered(pod, taken) or tuple(taken)
 
@@ -87,21 +84,18 @@ def _of_claim(pod: Pod, uses: Sequence[ClaimUse], devices: Devices) -> NodeAlloc
                 _add(per_pod, name, resource.overhead.per_pod)
                 _add(per_container, name, resource.overhead.per_container)
     entries = {use.entry for use in uses}
+    containers = (*pod.spec.init_containers, *pod.spec.containers)
     return NodeAllocatableResourceClaimStatus(
         resource_claim_name=uses[0].claim,
-        containers=tuple(container.name for container in _users(pod, entries)),
+        containers=tuple(
+            one.name for one in containers if any(claim.name in entries for claim in one.resources.claims)
+        ),
         mapping=tuple(NodeAllocatableMappedResources(name, mapped[name]) for name in sorted(mapped)),
         overhead=tuple(
             NodeAllocatableOverheadResources(name, per_pod.get(name), per_container.get(name))
             for name in sorted(per_pod.keys() | per_container.keys())
         ),
     )
-
-
-def _users(pod: Pod, entries: set[str]) -> Iterator[Container]:
-    for container in (*pod.spec.init_containers, *pod.spec.containers):
-        if any(claim.name in entries for claim in container.resources.claims):
-            yield container
 
 
 def _mapped(mapping: NodeAllocatableMapping, result: DeviceRequestAllocationResult) -> Quantity | None:
@@ -122,7 +116,8 @@ def _add(total: dict[str, Quantity], name: str, amount: Quantity | None) -> None
 def _uncovered(pod: Pod, taken: Sequence[NodeAllocatableResourceClaimStatus]) -> Refusal | None:
     """Return the first resource for which the pod as a whole asks for less than its containers and devices take."""
     asked = pod.spec.resources
-    requests, limits = taken_by_containers(pod, container_requests), taken_by_containers(pod, _limits)
+    requests = taken_by_containers(pod, container_requests)
+    limits = taken_by_containers(pod, lambda container: container.resources.limits)
     devices = taken_by_claims(taken)
     for name in sorted(devices):
         least = requests.get(name, 0) + devices[name]
@@ -132,10 +127,6 @@ def _uncovered(pod: Pod, taken: Sequence[NodeAllocatableResourceClaimStatus]) ->
         if name in asked.limits and most > asked.limits[name].nano:
             return _too_small("limit", name)
     return None
-
-
-def _limits(container: Container) -> dict[str, Quantity]:
-    return container.resources.limits
 
 
 def _largest(pod: Pod, taken: Sequence[NodeAllocatableResourceClaimStatus], name: str) -> int:

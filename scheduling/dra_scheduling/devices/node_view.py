@@ -12,7 +12,7 @@ from dra_deprecated.old_members import warn
 from dra_scheduling.basics.features import DEFAULT_FEATURES, LIST_ATTRIBUTES, Features
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
 from dra_scheduling.devices.bits import mask_among, members
-from dra_scheduling.devices.compatibility_groups import CounterSetMembers, Memberships, apart, companies_of
+from dra_scheduling.devices.compatibility_groups import Memberships, apart, companies_of
 from dra_scheduling.devices.consumable_capacity import (
     Amounts,
     Sizes,
@@ -75,9 +75,7 @@ class PoolState(Protocol):
         """Return what has been drawn from the counters."""
 
 
-@lru_cache(maxsize=4096)
-def _profile(spendings: tuple[Spending, ...], companies: tuple[CounterSetMembers, ...]) -> AvailabilitySignature:
-    return AvailabilitySignature(spendings, companies)
+_profile = lru_cache(maxsize=4096)(AvailabilitySignature)
 
 
 @lru_cache(maxsize=4096)
@@ -303,8 +301,7 @@ class PoolOnNode(OldNodePool):
         counts: dict[str, int] = {}
         for slice_view in self.slice_views:
             for name, devices in slice_view.needs.items():
-                count = (mask & (devices << slice_view.offset)).bit_count()
-                if count:
+                if count := (mask & (devices << slice_view.offset)).bit_count():
                     counts[name] = counts.get(name, 0) + count
         return counts
 
@@ -313,16 +310,14 @@ class PoolOnNode(OldNodePool):
         for number in members(mask & self._select(selection)[1]):
             slice_view, inner = self._place(number)
             for index, program in enumerate(selection.programs):
-                text = slice_view.indexed_slice.error_text(program, inner)
-                if text:
+                if text := slice_view.indexed_slice.error_text(program, inner):
                     yield index, text
                     break
 
     def derivation_errors(self, source: AttributeSource, mask: int) -> Iterator[str]:
         """Yield why an attribute cannot be derived, for each device of the mask where that is so."""
         for number in members(mask):
-            text = derivation_error(self.device(number), self.key.driver, source)
-            if text:
+            if text := derivation_error(self.device(number), self.key.driver, source):
                 yield text
 
     def device(self, number: int) -> Device:
@@ -373,7 +368,8 @@ class PoolOnNode(OldNodePool):
             if slice_view.indexed_slice.taints:
                 for taint, devices in slice_view.indexed_slice.closed_to(criteria.tolerations).items():
                     taints[taint] = taints.get(taint, 0) | devices << slice_view.offset
-        lacking = self._lacking(criteria, selected)
+        sized = selected if criteria.capacity else selected & self.shareable
+        lacking = sized and sized & too_small(self.sizes, criteria.capacity)
         matching = selected & ~lacking
         tainted = reduce(or_, taints.values(), 0)
         return SelectorMasks(
@@ -384,11 +380,6 @@ class PoolOnNode(OldNodePool):
             tainted=matching & tainted & ~closed,
             taints=tuple(sorted({str(taint) for taint, devices in taints.items() if devices & matching & ~closed})),
         )
-
-    def _lacking(self, criteria: DeviceCriteria, selected: int) -> int:
-        """Return the selected devices that can never give the capacity that is asked for."""
-        asked = selected if criteria.capacity else selected & self.shareable
-        return asked and asked & too_small(self.sizes, criteria.capacity)
 
     def _named(self, names: Container[str]) -> int:
         """Return the devices that have one of these names."""

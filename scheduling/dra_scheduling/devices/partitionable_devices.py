@@ -3,17 +3,19 @@
 Amounts are whole nano units. A counter may be overdrawn, by claims of other schedulers or after a driver shrank it.
 """
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from functools import lru_cache
 from types import MappingProxyType
-from typing import TypeVar
 
+import msgspec
+
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.devices.compatibility_groups import common_groups, memberships_of
 from dra_scheduling.devices.ledger import Charge, CounterKey, TakenDevices
 from dra_scheduling.model.slices import CounterSet, Device
 
-K = TypeVar("K", bound=Hashable)
 NO_COMMON_GROUPS: Mapping[str, frozenset[str]] = MappingProxyType({})
 
 
@@ -73,13 +75,13 @@ class CounterBook:
         """Let what a slice brought go."""
         for device in devices:
             for key, amount in _named(device):
-                _count_down(self._named, key)
+                add_count(self._named, key, -1)
                 if key not in self._named:
                     self._undefined.discard(key)
                 if amount < 0:
-                    _count_down(self._negative, device.name)
+                    add_count(self._negative, device.name, -1)
             for name in _grouped(device):
-                _count_down(self._grouped, name)
+                add_count(self._grouped, name, -1)
         for defined in sets:
             homes = self._sets[defined.name]
             self._withdraw(homes[0])
@@ -122,23 +124,15 @@ class CounterBook:
                 self._undefined.add(key)
 
 
-class CounterState:
+class CounterState(msgspec.Struct, eq=False):
     """What taken devices have drawn from the counters of a pool, or (`closed`) why nobody can know.
 
     `common` are the compatibility groups that all of them have, by counter set.
     """
 
-    __slots__ = ("closed", "common", "drawn")
-
-    def __init__(
-        self,
-        drawn: Mapping[CounterKey, int],
-        closed: str = "",
-        common: Mapping[str, frozenset[str]] = NO_COMMON_GROUPS,
-    ) -> None:
-        self.drawn = drawn
-        self.closed = closed
-        self.common = common
+    drawn: Mapping[CounterKey, int]
+    closed: str = ""
+    common: Mapping[str, frozenset[str]] = NO_COMMON_GROUPS
 
     @classmethod
     def of(cls, taken: TakenDevices, book: CounterBook, published: Callable[[str], Device | None]) -> "CounterState":
@@ -197,7 +191,4 @@ def _named(device: Device) -> Iterator[tuple[CounterKey, int]]:
             yield (consumption.counter_set, name), counter.value.nano
 
 
-def _count_down(counts: dict[K, int], key: K) -> None:
-    counts[key] -= 1
-    if not counts[key]:
-        del counts[key]
+keep_old_names(__name__)

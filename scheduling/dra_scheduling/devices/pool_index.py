@@ -7,10 +7,11 @@ all there is judged for the whole cluster too, before anything is filtered by no
 from collections.abc import Mapping
 
 from dra_deprecated.old_members import old_arguments
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.close_attributes import CloseAttributes
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
 from dra_scheduling.basics.requirements import matches
-from dra_scheduling.devices.generations import INCOMPLETE, INVALID, Pool, number_of
+from dra_scheduling.devices.generations import Pool, number_of
 from dra_scheduling.devices.indexed_slice import (
     EVERY_NODE,
     NO_NODE,
@@ -27,18 +28,6 @@ from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector, Taint
 from dra_scheduling.model.slices import Device, ResourceSlice
-
-__all__ = [
-    "EVERY_NODE",
-    "INCOMPLETE",
-    "INVALID",
-    "NO_NODE",
-    "NodePlace",
-    "PoolIndex",
-    "PoolOnNode",
-    "PoolProblem",
-    "Reach",
-]
 
 
 class PoolIndex:
@@ -327,3 +316,6 @@ def _view_of(pool: Pool, node: NodePlace) -> PoolOnNode | None:
     if pool.problem is None:
         return pool.superseded_on(node)
     return view if pool.is_seen_from(node) else None
+
+
+keep_old_names(__name__)

@@ -7,7 +7,7 @@ from typing import Protocol
 
 import msgspec
 
-from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource
 from dra_scheduling.devices.bits import packed
 from dra_scheduling.devices.consumable_capacity import Amounts
@@ -21,6 +21,8 @@ LARGEST_TO_PACK = 64
 
 class InterestedClaims(Protocol):
     """What a search reads of a pool: the device criteria of a pod's claims, and the attributes of their constraints."""
+
+    wishes = OldAttribute("all_criteria")
 
     @property
     def all_criteria(self) -> Sequence[DeviceCriteria]:
@@ -61,24 +63,15 @@ class SeenPool(Protocol):
         """Return the devices by their values of an attribute."""
 
 
-class ClaimInterest:
+class ClaimInterest(msgspec.Struct, metaclass=OldKeywords, eq=False):
     """Device criteria and attributes. One object stands for one content, whichever claims they come from."""
 
-    __slots__ = ("all_criteria", "attributes", "is_lone", "wants_taken")
-    wishes = OldAttribute("all_criteria")
+    all_criteria: tuple[DeviceCriteria, ...]
+    attributes: tuple[AttributeSource, ...]
+    wants_taken: bool
+    is_lone: bool = False
 
-    def __init__(
-        self,
-        wishes: tuple[DeviceCriteria, ...],
-        attributes: tuple[AttributeSource, ...],
-        *,
-        wants_taken: bool,
-        is_lone: bool = False,
-    ) -> None:
-        self.is_lone = is_lone
-        self.all_criteria = wishes
-        self.attributes = attributes
-        self.wants_taken = wants_taken
+    wishes = OldAttribute("all_criteria")
 
 
 class PoolContent:
@@ -106,7 +99,7 @@ def claim_interest(
     wants_taken: bool,
     is_lone: bool = False,
 ) -> ClaimInterest:
-    """Return the outlook of this content."""
+    """Return the one object for this content."""
     return ClaimInterest(wishes, attributes, wants_taken=wants_taken, is_lone=is_lone)
 
 
@@ -183,12 +176,5 @@ def _extras(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices)
             tuple((number, tuple(left.items())) for number, left in free_devices.rooms.items()),
             tuple(tuple(pool.portions(criteria).items()) for criteria in asking.all_criteria),
         )
-    return (
-        sharing,
-        pool.profile,
-        free_devices.left,
-        free_devices.closed,
-        free_devices.allies,
-        free_devices.apart,
-        free_devices.exhausted,
-    )
+    counters = (free_devices.left, free_devices.closed, free_devices.exhausted)
+    return sharing, pool.profile, *counters, free_devices.allies, free_devices.apart

@@ -10,6 +10,7 @@ from dra_scheduling.basics.features import (
     PARTITIONABLE_DEVICES,
     Features,
 )
+from dra_scheduling.devices.bits import mask_of
 from dra_scheduling.model.slices import Device
 
 
@@ -36,14 +37,5 @@ NEEDS = (
 
 def unmet_needs(devices: tuple[Device, ...], features: Features) -> dict[str, int]:
     """Return, for every gate that is off, the devices (as bits) that need it; gates nobody needs are left out."""
-    found: dict[str, int] = {}
-    for need in NEEDS:
-        if features.has(need.gate):
-            continue
-        mask = 0
-        for number, device in enumerate(devices):
-            if need.is_needed_by(device):
-                mask |= 1 << number
-        if mask:
-            found[need.gate] = mask
-    return found
+    masks = {need.gate: mask_of(map(need.is_needed_by, devices)) for need in NEEDS if not features.has(need.gate)}
+    return {gate: mask for gate, mask in masks.items() if mask}

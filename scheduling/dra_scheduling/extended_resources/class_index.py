@@ -34,7 +34,8 @@ class ClassIndex:
         self._classes[name] = item
         if before is not None:
             self._withdraw(before)
-        self._enter(item)
+        if is_explicit_name(resource_name := item.spec.extended_resource_name):
+            self._candidates[resource_name] = _ranked((*self._candidates.get(resource_name, ()), item))
         if before is None or _content(before) != _content(item):
             self.revision += 1
 
@@ -56,11 +57,6 @@ class ClassIndex:
             own = self._classes.get(resource_name[len(IMPLICIT_PREFIX) :])
             return () if own is None else (own,)
         return self._candidates.get(resource_name, ())
-
-    def _enter(self, item: DeviceClass) -> None:
-        resource_name = item.spec.extended_resource_name
-        if is_explicit_name(resource_name):
-            self._candidates[resource_name] = _ranked((*self._candidates.get(resource_name, ()), item))
 
     def _withdraw(self, item: DeviceClass) -> None:
         resource_name = item.spec.extended_resource_name

@@ -6,7 +6,6 @@ need of theirs that is left (KEP-5004; the DynamicResources plugin of 1.36).
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple
 
 import msgspec
 
@@ -38,13 +37,6 @@ class _Need(msgspec.Struct, frozen=True):
     count: int
 
 
-class _Shares(NamedTuple):
-    """For one resource: how many devices each request asks for, and (container, request) for whoever is served."""
-
-    counts: dict[str, int]
-    served: list[tuple[str, str]]
-
-
 def special_claim(pod: Pod, dra: Mapping[str, str]) -> SpecialClaim:
     """Return what the pod's special claim asks for where DRA serves these resources (class name by resource name).
 
@@ -55,16 +47,16 @@ def special_claim(pod: Pod, dra: Mapping[str, str]) -> SpecialClaim:
     words: list[tuple[str, tuple[str, str]]] = []
     for resource, class_name in sorted(dra.items()):
         lasting, passing = _needs(pod, resource)
-        shares = _share_out(lasting, passing)
+        counts, served = _share_out(lasting, passing)
         words += (
             (need.request, (f"extended resource {resource}", f'container "{need.container}"'))
             for need in (*lasting, *passing)
-            if need.request in shares.counts
+            if need.request in counts
         )
-        requests += (_request(name, class_name, count) for name, count in shares.counts.items())
+        requests += (_request(name, class_name, count) for name, count in counts.items())
         mappings += (
             ContainerExtendedResourceRequest(container_name=container, resource_name=resource, request_name=request)
-            for container, request in shares.served
+            for container, request in served
         )
     ordered = sorted(requests, key=lambda request: request.name)
     return SpecialClaim(requests=tuple(ordered), mappings=tuple(mappings), words=tuple(words))
@@ -125,7 +117,8 @@ def _needs(pod: Pod, resource: str) -> tuple[list[_Need], list[_Need]]:
     return lasting, passing
 
 
-def _share_out(lasting: Sequence[_Need], passing: Sequence[_Need]) -> _Shares:
+def _share_out(lasting: Sequence[_Need], passing: Sequence[_Need]) -> tuple[dict[str, int], list[tuple[str, str]]]:
+    """Return how many devices each request for a resource asks for, and (container, request) for all that it serves."""
     counts = {need.request: need.count for need in lasting}
     served = [(need.container, need.request) for need in lasting]
     extras: dict[str, int] = {}
@@ -143,7 +136,7 @@ def _share_out(lasting: Sequence[_Need], passing: Sequence[_Need]) -> _Shares:
         kept = max(extras, key=extras.__getitem__)
         counts[kept] = extras[kept]
         served = [(container, kept if request in extras else request) for container, request in served]
-    return _Shares(counts, served)
+    return counts, served
 
 
 def _request(name: str, class_name: str, count: int) -> DeviceRequest:

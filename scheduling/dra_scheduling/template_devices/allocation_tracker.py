@@ -1,6 +1,6 @@
 """The devices that are taken during a plan: those in the ledger, and those promised since."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 
 from msgspec.structs import replace
 
@@ -96,7 +96,10 @@ class AllocationTracker:
         """Return what is taken of a published pool for a type that holds `own` of it; None where nothing is."""
         view = (pool.key, candidate, own)
         if view not in self._seen:
-            self._seen[view] = self._see(pool, candidate, own)
+            seed, holders = self.seed(pool), self._published.get(pool.key, {})
+            others = [tuple(holders[name].values()) for name in sorted(holders) if name != candidate]
+            is_any_taken = others or own or seed.taken.dedicated or seed.taken.shared
+            self._seen[view] = SeenDevices(seed, others, own) if is_any_taken else None
         return self._seen[view]
 
     def seed(self, pool: Pool) -> Seed:
@@ -105,14 +108,6 @@ class AllocationTracker:
         if found is None:
             found = self._seeds[pool.key] = seed_of(pool, self._ledger.taken(pool.key), self._freed)
         return found
-
-    def _see(self, pool: Pool, candidate: str, own: Uses) -> SeenDevices | None:
-        seed = self.seed(pool)
-        holders = self._published.get(pool.key, {})
-        others = [tuple(holders[name].values()) for name in sorted(holders) if name != candidate]
-        if not (others or own or seed.taken.dedicated or seed.taken.shared):
-            return None
-        return SeenDevices(seed, others, own)
 
     def _set_templates(self, candidate: str, instance_type: str, key: PoolKey, uses: Uses | None) -> None:
         """Let this be what a type holds of its template pool; None where it holds nothing at all."""
@@ -173,32 +168,20 @@ def template_seeds(
     }
     free = dict(templates)
     records: dict[PoolKey, TakenDevices] = {}
-    for pool, device in _held(node, devices.drivers, published, tracker):
+    for pool, indexed_slice in published.own_of(node, devices.drivers):
         taken = tracker.seed(pool).taken
-        twin = _twin(free, pool.key.driver, device)
-        unclear = [id_ for id_ in free if id_.driver == pool.key.driver]
-        for id_ in unclear if twin is None else (twin,):
-            _copy(taken, device.name, records.setdefault(id_.pool_key, TakenDevices()), id_.device)
-            del free[id_]
+        for device in (one for one in indexed_slice.devices if taken.has(one.name)):
+            of_driver = {id_: template for id_, template in free.items() if id_.driver == pool.key.driver}
+            twin = _twin(of_driver, device)
+            for id_ in of_driver if twin is None else (twin,):
+                _copy(taken, device.name, records.setdefault(id_.pool_key, TakenDevices()), id_.device)
+                del free[id_]
     return {key: _seed(key, record, templates) for key, record in records.items()}
 
 
-def _held(
-    node: NodePlace, promised: frozenset[str], published: Published, tracker: AllocationTracker
-) -> Iterator[tuple[Pool, Device]]:
-    for pool, resource_slice in published.own_of(node, promised):
-        taken = tracker.seed(pool).taken
-        for device in resource_slice.devices:
-            if taken.has(device.name):
-                yield pool, device
-
-
-def _twin(free: Templates, driver: str, device: Device) -> DeviceID | None:
-    mine = [id_ for id_ in free if id_.driver == driver]
-    namesake = next((id_ for id_ in mine if id_.device == device.name), None)
-    if namesake is not None:
-        return namesake
-    return next((id_ for id_ in mine if _looks(free[id_]) == _looks(device)), None)
+def _twin(free: Templates, device: Device) -> DeviceID | None:
+    namesake = next((id_ for id_ in free if id_.device == device.name), None)
+    return namesake or next((id_ for id_ in free if _looks(free[id_]) == _looks(device)), None)
 
 
 def _looks(device: Device) -> Device:

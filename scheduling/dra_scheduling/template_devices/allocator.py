@@ -32,31 +32,17 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.template_devices import outcomes, reach_domains
 from dra_scheduling.template_devices.allocated_claims import NOTHING_GOES, GivenDevices, Replanning, Settled, settle
 from dra_scheduling.template_devices.allocation_tracker import AllocationTracker, template_seeds
 from dra_scheduling.template_devices.attribute_bindings import AttributeBindings
-from dra_scheduling.template_devices.device_host import DeviceHost, DeviceHostType
+from dra_scheduling.template_devices.device_host import DeviceHost
 from dra_scheduling.template_devices.device_uses import ClaimRecord, Records
-from dra_scheduling.template_devices.outcomes import (
-    Allotment,
-    CandidateAnswer,
-    Denied,
-    Pruned,
-    UnfinishedSearch,
-    denied,
-    gave_up,
-    nothing_left,
-)
+from dra_scheduling.template_devices.outcomes import Allotment, CandidateAnswer, Denied, Pruned, UnfinishedSearch
 from dra_scheduling.template_devices.placement_trials import DeviceViews, PlacementTrial, SearchContext, best_of, rounds
 from dra_scheduling.template_devices.planned_claims import PodClaims, Question
 from dra_scheduling.template_devices.published_devices import Published
-from dra_scheduling.template_devices.reach_domains import (
-    ReachDomains,
-    Reached,
-    TooManyReachBoxesError,
-    domains_of,
-    domains_of_node,
-)
+from dra_scheduling.template_devices.reach_domains import Reached, TooManyReachBoxesError
 
 DEFAULT_POD_BUDGET = SearchBudget()
 
@@ -102,11 +88,17 @@ class TemplateAllocator:
         settled = settle(pod.claims, candidate, GivenDevices(records=self._records, replanning=self._replanning))
         if isinstance(settled, Refusal):
             return Denied(refusal=settled)
-        types = tuple(one for one in candidate.types if one.name in settled.types)
+        types = tuple(one.name for one in candidate.types if one.name in settled.types)
         if not types:
-            return Denied(refusal=nothing_left())
+            return Denied(refusal=outcomes.nothing_left())
         if not settled.searched:
-            return self._without_search(candidate, settled, types)
+            return Allotment(
+                candidate=candidate.name,
+                types=types,
+                requirements=settled.added,
+                pruned=_lost(candidate, settled),
+                revision=self._tracker.revision,
+            )
         content = pod.content(settled.searched)
         question = self._questions.get(content)
         if question is None:
@@ -189,24 +181,18 @@ class TemplateAllocator:
         records = (self._records[key] for key in self._recorded.get(candidate, ()))
         return self._tracker.types_of(candidate).union(*(record.by_type for record in records))
 
-    def _without_search(self, candidate: DeviceHost, settled: Settled, types: tuple[DeviceHostType, ...]) -> Allotment:
-        return Allotment(
-            candidate=candidate.name,
-            types=tuple(one.name for one in types),
-            requirements=settled.added,
-            pruned=_lost(candidate, settled),
-            revision=self._tracker.revision,
-        )
-
     def _search(
         self, candidate: DeviceHost, settled: Settled, question: Question, budget: SearchBudget
     ) -> CandidateAnswer:
         reached = None if candidate.node is not None else self._reach(candidate, settled)
         try:
-            domains = self._domains(candidate, reached, question)
+            if reached is None:
+                domains = reach_domains.domains_of_node(candidate, self._published)
+            else:
+                domains = reach_domains.domains_of(reached, question.query, self._published)
         except TooManyReachBoxesError:
             names = tuple(sorted(settled.types))
-            return UnfinishedSearch(refusal=gave_up(question, 0, names), types=names, steps=0)
+            return UnfinishedSearch(refusal=outcomes.gave_up(question, 0, names), types=names, steps=0)
         context = self._context(candidate, settled, question)
         found = list(rounds(context, domains, budget))
         best = best_of(found)
@@ -215,9 +201,11 @@ class TemplateAllocator:
             return self._allotment(candidate, settled, best, reached, steps)
         unfinished = tuple(sorted({name for one in found for name in one.unfinished}))
         if unfinished:
-            return UnfinishedSearch(refusal=gave_up(question, steps, unfinished), types=unfinished, steps=steps)
+            return UnfinishedSearch(
+                refusal=outcomes.gave_up(question, steps, unfinished), types=unfinished, steps=steps
+            )
         pruned = (*best.pruned, *_lost(candidate, settled))
-        return Denied(refusal=denied(pruned, question, best.domain.pools), pruned=pruned, steps=steps)
+        return Denied(refusal=outcomes.denied(pruned, question, best.domain.pools), pruned=pruned, steps=steps)
 
     def _reach(self, candidate: DeviceHost, settled: Settled) -> Reached:
         known = self._reached.get(candidate.name)
@@ -225,11 +213,6 @@ class TemplateAllocator:
             return known.within(settled.requirements)
         device_groups = self._published.device_groups(settled.requirements)
         return Reached(requirements=settled.requirements, device_groups=device_groups)
-
-    def _domains(self, candidate: DeviceHost, reached: Reached | None, question: Question) -> ReachDomains:
-        if reached is None:
-            return domains_of_node(candidate, self._published)
-        return domains_of(reached, question.query, self._published)
 
     def _context(self, candidate: DeviceHost, settled: Settled, question: Question) -> SearchContext:
         seeds = {}
@@ -265,4 +248,4 @@ class TemplateAllocator:
 
 
 def _lost(candidate: DeviceHost, settled: Settled) -> tuple[Pruned, ...]:
-    return tuple(Pruned(one.name, nothing_left()) for one in candidate.types if one.name not in settled.types)
+    return tuple(Pruned(one.name, outcomes.nothing_left()) for one in candidate.types if one.name not in settled.types)

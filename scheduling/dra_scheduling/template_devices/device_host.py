@@ -107,17 +107,10 @@ def _pool(
     whole = ResourcePool(name=key.pool, resource_slice_count=len(slices))
     for number, template in enumerate(sorted(slices, key=_order)):
         spec = replace(
-            template.spec,
-            pool=whole,
-            node_name="",
-            node_selector=None,
-            all_nodes=True,
-            per_device_node_selection=False,
+            template.spec, pool=whole, node_name="", node_selector=None, all_nodes=True, per_device_node_selection=False
         )
-        indexed_slice = IndexedSlice(
-            ResourceSlice(metadata=ObjectMeta(name=f"{number:06}"), spec=spec), features, rules
-        )
-        pool.add(indexed_slice)
+        content = ResourceSlice(metadata=ObjectMeta(name=f"{number:06}"), spec=spec)
+        pool.add(IndexedSlice(content, features, rules))
     view = pool.current.view(pool, ANYWHERE)
     return PoolOnNode(key, SeenTemplatePool(pool), view.slice_views, features)
 

@@ -7,7 +7,7 @@ import msgspec
 from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.outcomes import Impossible
 from dra_scheduling.allocation.prioritized_list import choose
-from dra_scheduling.allocation.refusals import OUT_OF_BUDGET, claims_of
+from dra_scheduling.allocation.refusals import ANY_DEVICE_CHANGE, OUT_OF_BUDGET, claims_of
 from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.devices import PoolOnNode
@@ -97,7 +97,7 @@ def gave_up(question: Question, steps: int, types: Sequence[str]) -> Refusal:
     return Refusal(
         reason=OUT_OF_BUDGET,
         message=f"{claims}: no answer for instance types {', '.join(types[:SHOWN_REASONS])}",
-        wake=ClusterEvent.DEVICES | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.NODE,
+        wake=ANY_DEVICE_CHANGE,
         found=steps,
         found_text="{found} search steps",
     )
@@ -105,11 +105,8 @@ def gave_up(question: Question, steps: int, types: Sequence[str]) -> Refusal:
 
 def nothing_left() -> Refusal:
     """No type, or not this one, gives the devices that a claim of the pod was promised."""
-    return Refusal(
-        reason=TYPE_LOST,
-        message="the instance type does not have what a claim of the pod was promised before",
-        wake=ClusterEvent.NODE | ClusterEvent.CLAIMS,
-    )
+    message = "the instance type does not have what a claim of the pod was promised before"
+    return Refusal(reason=TYPE_LOST, message=message, wake=ClusterEvent.NODE | ClusterEvent.CLAIMS)
 
 
 def _is_published_too_much(question: Question, published: Sequence[PoolOnNode]) -> bool:

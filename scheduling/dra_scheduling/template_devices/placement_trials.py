@@ -1,6 +1,7 @@
 """All instance types of a candidate, asked at one place after the other."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 
 import msgspec
 
@@ -26,27 +27,21 @@ from dra_scheduling.template_devices.search_space import TemplateSearchSpace
 from dra_scheduling.template_devices.seen_devices import NOTHING_TAKEN, Seed, SeenDevices, Uses
 
 NO_OFFERING = "NoOffering"
+NOT_OFFERED = Refusal(
+    reason=NO_OFFERING, message="the instance type is not offered where the devices are reached", wake=ClusterEvent.NODE
+)
 
 
+@dataclass(slots=True, eq=False)
 class DeviceViews:
     """The search spaces of one candidate's types. Types that hold the same of a pool share its free devices."""
 
-    __slots__ = ("_bindings", "_candidate", "_free_devices", "_published", "_seeds", "_tracker")
-
-    def __init__(
-        self,
-        candidate: DeviceHost,
-        published: Published,
-        tracker: AllocationTracker,
-        bindings: AttributeBindings,
-        seeds: Mapping[PoolKey, Seed],
-    ) -> None:
-        self._candidate = candidate
-        self._published = published
-        self._tracker = tracker
-        self._bindings = bindings
-        self._seeds = seeds
-        self._free_devices: dict[tuple[PoolOnNode, Uses], FreeDevices] = {}
+    candidate: DeviceHost
+    published: Published
+    tracker: AllocationTracker
+    bindings: AttributeBindings
+    seeds: Mapping[PoolKey, Seed]
+    _free_devices: dict[tuple[PoolOnNode, Uses], FreeDevices] = field(default_factory=dict)
 
     def board(
         self, one: DeviceHostType, reached: Sequence[PoolOnNode], attributes: Sequence[AttributeSource]
@@ -54,26 +49,26 @@ class DeviceViews:
         """Return the devices for one type where these published pools are reached."""
         published = [(pool, self._available_published(one, pool)) for pool in reached]
         templates = [(pool, self._available_templates(one, pool)) for pool in one.devices.pools]
-        node_pool = self._candidate.node_pool
+        node_pool = self.candidate.node_pool
         bound = {
-            name: self._bindings.components(Scope(name, node_pool, one.name))
+            name: self.bindings.components(Scope(name, node_pool, one.name))
             for name in attributes
             if isinstance(name, str)
         }
         return TemplateSearchSpace(published, templates, {name: found for name, found in bound.items() if found})
 
     def _available_published(self, one: DeviceHostType, pool: PoolOnNode) -> FreeDevices:
-        own = self._tracker.own_published(self._candidate, one.name, pool.key)
+        own = self.tracker.own_published(self.candidate, one.name, pool.key)
         found = self._free_devices.get((pool, own))
         if found is None:
-            home = self._published.find(pool.key)
-            seen = None if home is None else self._tracker.seen(home, self._candidate.name, own)
+            home = self.published.find(pool.key)
+            seen = None if home is None else self.tracker.seen(home, self.candidate.name, own)
             found = self._free_devices[pool, own] = pool.free_devices_with(seen)
         return found
 
     def _available_templates(self, one: DeviceHostType, pool: PoolOnNode) -> FreeDevices:
-        own = self._tracker.own_templates(self._candidate, one.name, pool.key)
-        seed = self._seeds.get(pool.key, NOTHING_TAKEN)
+        own = self.tracker.own_templates(self.candidate, one.name, pool.key)
+        seed = self.seeds.get(pool.key, NOTHING_TAKEN)
         if not own and seed is NOTHING_TAKEN:
             return one.devices.fresh[pool]
         return pool.free_devices_with(SeenDevices(seed, (), own))
@@ -167,7 +162,8 @@ def _round(
                 unfinished.append(one.name)
             case _:
                 pruned.append(Pruned(one.name, _explained(answer.refusal, board, question)))
-    pruned += _without_offering(context.types, offered)
+    names = {one.name for one in offered}
+    pruned += [Pruned(one.name, NOT_OFFERED) for one in context.types if one.name not in names]
     return PlacementTrial(
         domain=domain, served=tuple(served), pruned=tuple(pruned), unfinished=tuple(unfinished), steps=steps
     )
@@ -193,15 +189,3 @@ def _offered(context: SearchContext, box: Requirements) -> tuple[DeviceHostType,
         if is_had:
             kept.append(one)
     return tuple(kept)
-
-
-def _without_offering(types: Iterable[DeviceHostType], offered: Iterable[DeviceHostType]) -> Iterator[Pruned]:
-    had = {one.name for one in offered}
-    for one in types:
-        if one.name not in had:
-            yield Pruned(one.name, NOT_OFFERED)
-
-
-NOT_OFFERED = Refusal(
-    reason=NO_OFFERING, message="the instance type is not offered where the devices are reached", wake=ClusterEvent.NODE
-)

@@ -6,16 +6,10 @@ from types import MappingProxyType
 import msgspec
 from msgspec.structs import replace
 
+from dra_scheduling.allocation.claims import validation
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
-from dra_scheduling.allocation.claims.validation import (
-    CLASS_MISSING,
-    INVALID_CLASS,
-    TOO_MANY_DEVICES,
-    UNSUPPORTED,
-    Called,
-    NotCompiled,
-)
+from dra_scheduling.allocation.claims.validation import Called, NotCompiled
 from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.basics.features import DEFAULT_FEATURES, PRIORITIZED_LIST, Features
 from dra_scheduling.basics.reasons import Refusal
@@ -34,7 +28,7 @@ NOT_COMPILED = "failed to compile"
 CONSTRAINT_TYPE = "unsupported constraint type"
 TOO_MANY = "exceeding maximum"
 ALL_PRUNED = "all instance types pruned"
-ALWAYS = {CLASS_MISSING: NOT_FOUND, TOO_MANY_DEVICES: TOO_MANY}
+ALWAYS = {validation.CLASS_MISSING: NOT_FOUND, validation.TOO_MANY_DEVICES: TOO_MANY}
 OF_POOLS = {INVALID: "invalid", INCOMPLETE: "incomplete"}
 
 
@@ -128,21 +122,16 @@ def pool_problem_text(pools: Iterable[PoolOnNode]) -> str:
 def _phrase(refusal: Refusal, spec: ResourceClaimSpec, classes: Mapping[str, DeviceClass], features: Features) -> str:
     if refusal.reason in ALWAYS:
         return ALWAYS[refusal.reason]
-    if refusal.reason == UNSUPPORTED:
+    if refusal.reason == validation.UNSUPPORTED:
         has_lists = any(request.first_available for request in spec.devices.requests)
         return ONLY_EXACTLY if has_lists and not features.has(PRIORITIZED_LIST) else ""
-    if refusal.reason == INVALID_CLASS:
-        return _of_selectors(_class_selectors(spec, classes))
+    if refusal.reason == validation.INVALID_CLASS:
+        used = (classes[asked.device_class_name] for asked in _asked(spec) if asked.device_class_name in classes)
+        return _of_selectors(selector for one in used for selector in one.spec.selectors)
     if isinstance(refusal, NotCompiled):
         return _of_selectors(selector for asked in _asked(spec) for selector in asked.selectors)
-    return CONSTRAINT_TYPE if _has_unknown_constraint(spec) else ""
-
-
-def _has_unknown_constraint(spec: ResourceClaimSpec) -> bool:
-    return any(
-        (constraint.match_attribute is None) == (constraint.distinct_attribute is None)
-        for constraint in spec.devices.constraints
-    )
+    is_unknown = ((one.match_attribute is None) == (one.distinct_attribute is None) for one in spec.devices.constraints)
+    return CONSTRAINT_TYPE if any(is_unknown) else ""
 
 
 def _asked(spec: ResourceClaimSpec) -> Iterator[ExactDeviceRequest | DeviceSubRequest]:
@@ -150,13 +139,6 @@ def _asked(spec: ResourceClaimSpec) -> Iterator[ExactDeviceRequest | DeviceSubRe
         if request.exactly is not None:
             yield request.exactly
         yield from request.first_available
-
-
-def _class_selectors(spec: ResourceClaimSpec, classes: Mapping[str, DeviceClass]) -> Iterator[DeviceSelector]:
-    for asked in _asked(spec):
-        found = classes.get(asked.device_class_name)
-        if found is not None:
-            yield from found.spec.selectors
 
 
 def _of_selectors(selectors: Iterable[DeviceSelector]) -> str:

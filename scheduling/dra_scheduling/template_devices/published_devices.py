@@ -8,8 +8,8 @@ from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.requirements import Requirement, Requirements, on_new_nodes
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
-from dra_scheduling.devices.generations import Pool
-from dra_scheduling.devices.indexed_slice import DevicePlacement, IndexedSlice, SliceOnNode
+from dra_scheduling.devices.generations import Pool, line_up
+from dra_scheduling.devices.indexed_slice import DevicePlacement, IndexedSlice
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.template_devices.seen_devices import SeenTemplatePool
 
@@ -97,7 +97,7 @@ class Published(OldPublished):
         return term is not None and requirements.conflict(term) is None
 
     def pools_with(self, device_groups: Iterable[ReachableDevices]) -> tuple[PoolOnNode, ...]:
-        """Return the pools with the devices of these spots and no others, by driver and pool name."""
+        """Return the pools with the devices of these groups and no others, by driver and pool name."""
         by_pool: dict[PoolKey, tuple[Pool, dict[str, tuple[IndexedSlice, int]]]] = {}
         for device_group in device_groups:
             _, slices = by_pool.setdefault(device_group.pool.key, (device_group.pool, {}))
@@ -113,15 +113,8 @@ class Published(OldPublished):
         content = (pool.key, can_skip, tuple((indexed_slice.name, mask) for indexed_slice, mask in visible))
         found = self._pools.get(content)
         if found is None:
-            slice_views, offset = [], 0
-            for indexed_slice, mask in visible:
-                slice_views.append(
-                    SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset, can_skip_operations=can_skip)
-                )
-                offset += len(indexed_slice.devices)
-            found = self._pools[content] = PoolOnNode(
-                pool.key, SeenTemplatePool(pool), tuple(slice_views), pool.features
-            )
+            slice_views = line_up(visible, can_skip=can_skip)
+            found = self._pools[content] = PoolOnNode(pool.key, SeenTemplatePool(pool), slice_views, pool.features)
         return found
 
     def _counts_beside(self, indexed_slice: IndexedSlice, stand_in: str) -> bool:
@@ -156,7 +149,7 @@ class Published(OldPublished):
 
 
 def narrowed(device_groups: Iterable[ReachableDevices], requirements: Requirements) -> tuple[ReachableDevices, ...]:
-    """Return the spots that nodes with these requirements could reach."""
+    """Return the groups of devices that nodes with these requirements could reach."""
     verdicts: dict[Term, bool] = {}
     kept = []
     for device_group in device_groups:

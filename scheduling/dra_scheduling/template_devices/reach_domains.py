@@ -7,7 +7,7 @@ import msgspec
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import PoolOnNode
-from dra_scheduling.devices.bits import mask_of, members
+from dra_scheduling.devices.bits import mask_of, members, union
 from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.template_devices.device_host import DeviceHost
 from dra_scheduling.template_devices.device_uses import Place, required_by
@@ -101,15 +101,11 @@ def _visible(device_groups: Iterable[ReachableDevices], topology: ReachBox) -> I
             yield device_group
 
 
-def _terms(pools: Sequence[PoolOnNode], all_criteria: Iterable[DeviceCriteria]) -> list[Term]:
+def _terms(pools: Sequence[PoolOnNode], all_criteria: Sequence[DeviceCriteria]) -> list[Term]:
     """Return the different terms of all devices that any of the criteria select."""
     found: dict[Term, None] = {}
-    wanted = tuple(all_criteria)
     for pool in pools:
-        mask = 0
-        for criteria in wanted:
-            mask |= pool.verdict(criteria).matching
-        for number in members(mask):
+        for number in members(union([pool.verdict(criteria).matching for criteria in all_criteria])):
             if term := tuple(required_by(pool, 1 << number)):
                 found[term] = None
     return list(found)
@@ -145,7 +141,7 @@ def topologies(base: Requirements, terms: Sequence[Term], decided: Iterable[Requ
     for box in boxes:
         found.setdefault(mask_of(map(box.is_within, terms)), []).append(box)
     every = [ReachBox(box=box, holding=holding) for holding, equivalent in found.items() for box in equivalent]
-    return tuple(sorted(every, key=lambda one: (-one.holding.bit_count(), _order(one.box))))
+    return tuple(sorted(every, key=lambda one: (-one.holding.bit_count(), [*map(_text_of, _content(one.box))])))
 
 
 def _split(boxes: list[Requirements], wanted: Requirement, otherwise: Requirement | None) -> list[Requirements]:
@@ -163,10 +159,6 @@ def _split(boxes: list[Requirements], wanted: Requirement, otherwise: Requiremen
 
 def _content(box: Requirements) -> tuple[Requirement, ...]:
     return tuple(box.by_key[key] for key in sorted(box.by_key))
-
-
-def _order(box: Requirements) -> tuple[tuple[str, ...], ...]:
-    return tuple(_text_of(wanted) for wanted in _content(box))
 
 
 def _text_of(wanted: Requirement) -> tuple[str, ...]:

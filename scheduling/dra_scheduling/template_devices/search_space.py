@@ -5,7 +5,7 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dra_scheduling.allocation.solver.search_space import Group, SearchSpace
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeSource
-from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.bits import members, union
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.ids import DeviceID
@@ -38,9 +38,7 @@ class TemplateSearchSpace(SearchSpace):
         """
         groups = super().agreeing(sources)
         for column, source in enumerate(sources):
-            known = 0
-            for group in groups:
-                known |= group[column]
+            known = union([group[column] for group in groups])
             for mask in self._bound.get(source, ()) if isinstance(source, str) else ():
                 if mask & ~known:
                     groups.append(tuple(mask & ~known if place == column else 0 for place in range(len(sources))))

@@ -11,7 +11,7 @@ from typing import TypeVar
 import msgspec
 
 from dra_scheduling.devices.compatibility_groups import common_groups
-from dra_scheduling.devices.consumable_capacity import Amounts, full_name
+from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.generations import Pool
 from dra_scheduling.devices.ledger import CounterKey, Holder, Source, TakenDevices
 from dra_scheduling.devices.node_view import PoolProblem
@@ -117,12 +117,10 @@ def seed_of(pool: Pool, taken: TakenDevices | None, freed: frozenset[Holder]) ->
 def _without(taken: TakenDevices, freed: frozenset[Holder]) -> TakenDevices:
     kept = TakenDevices()
     for name, holders in taken.dedicated.items():
-        staying = {source: holder for source, holder in holders.items() if holder not in freed}
-        if staying:
+        if staying := {source: holder for source, holder in holders.items() if holder not in freed}:
             kept.dedicated[name] = staying
     for name, sharers in taken.shared.items():
-        using = {source: said for source, said in sharers.items() if said[0] not in freed}
-        if using:
+        if using := {source: said for source, said in sharers.items() if said[0] not in freed}:
             kept.shared[name] = using
     kept.charges = {name: charge for name, charge in taken.charges.items() if kept.has(name)}
     kept.uncharged = {name for name in taken.uncharged if kept.has(name)}
@@ -136,14 +134,11 @@ def _amounts_of(uses: Uses) -> Table:
     table: Table = {}
     for use in uses:
         if use.consumed is not None:
-            _add(table.setdefault(use.device.device, {}), use.consumed, use.device.driver)
+            gone = table.setdefault(use.device.device, {})
+            for name, amount in use.consumed:
+                key = full_name(name, use.device.driver)
+                gone[key] = gone.get(key, 0) + amount
     return table
-
-
-def _add(gone: dict[str, int], amounts: Amounts, driver: str) -> None:
-    for name, amount in amounts:
-        key = full_name(name, driver)
-        gone[key] = gone.get(key, 0) + amount
 
 
 def _charges_of(uses: Uses) -> dict[CounterKey, int]:

@@ -4,7 +4,6 @@ import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from difflib import get_close_matches
-from functools import partial
 from types import UnionType
 from typing import Any, NamedTuple, TypeGuard, Union, get_args, get_origin
 
@@ -35,24 +34,13 @@ def with_keys(path: str, raw: object, first_problem: ProblemPath) -> str:
         mapping = _at(raw, steps)
         if not isinstance(mapping, Mapping) or not mapping:
             break
-        key = _guilty(mapping, partial(_is_wrong, path, raw, steps, first_problem))
-        found = f"{before}[{json.dumps(key, ensure_ascii=False)}]{after}"
+        entries = list(mapping.items())
+        # By halves, down to the first entry that is wrong.
+        while middle := len(entries) // 2:
+            is_wrong = first_problem(_with(raw, steps, dict(entries[:middle]))) == path
+            entries = entries[:middle] if is_wrong else entries[middle:]
+        found = f"{before}[{json.dumps(entries[0][0], ensure_ascii=False)}]{after}"
     return found
-
-
-def _guilty(mapping: Mapping[object, object], is_wrong: Callable[[Mapping[object, object]], bool]) -> object:
-    """Return the key of the first entry that is wrong, by halves."""
-    entries = list(mapping.items())
-    while len(entries) > 1:
-        middle = len(entries) // 2
-        entries = entries[:middle] if is_wrong(dict(entries[:middle])) else entries[middle:]
-    return entries[0][0]
-
-
-def _is_wrong(
-    path: str, raw: object, steps: list[object], first_problem: ProblemPath, part: Mapping[object, object]
-) -> bool:
-    return first_problem(_with(raw, steps, part)) == path
 
 
 def _steps(path: str) -> list[object]:
@@ -123,8 +111,7 @@ def missing_field(name: str) -> str:
 
 def _in_words(problem: str) -> str:
     """Return the problem in our words; what a type of the model has refused is in them already."""
-    missing = _MISSING_FIELD.fullmatch(problem)
-    if missing is not None:
+    if (missing := _MISSING_FIELD.fullmatch(problem)) is not None:
         return missing_field(missing["name"])
     if (form := _OTHER_FORM.fullmatch(problem)) is not None:
         return f"expected a string that matches {form['pattern']}"

@@ -88,8 +88,7 @@ def read(raw: object) -> KubernetesObject:
     if known is None:
         served = VERSIONS.get((api_version.rpartition("/")[0], kind))
         if served is None:
-            msg = f"{api_version} {kind}"
-            raise UnknownKindError(msg)
+            raise UnknownKindError(f"{api_version} {kind}")
         raise InvalidObjectError(_subject(raw), "$.apiVersion", f"{api_version} is not supported, expected {served}")
     return read_as(known, raw)
 
@@ -155,7 +154,7 @@ def write(value: KubernetesObject) -> dict[str, object]:
 
 def write_value(value: Value) -> dict[str, object]:
     """Return any value as plain mappings; fields at their defaults are left out."""
-    plain: dict[str, object] = msgspec.to_builtins(value, enc_hook=_encode)
+    plain: dict[str, object] = msgspec.to_builtins(value, enc_hook=str)
     return plain
 
 
@@ -215,12 +214,7 @@ def _decode(kind: type, raw: object) -> object:
         return Quantity.of(raw)
     if kind is object:
         return raw
-    msg = f"expected a quantity such as 2, 500m or 16Gi, got {raw!r}"
-    raise ValueError(msg)
-
-
-def _encode(value: object) -> object:
-    return str(value)
+    raise ValueError(f"expected a quantity such as 2, 500m or 16Gi, got {raw!r}")
 
 
 def _without_nulls(raw: object) -> object:

@@ -43,12 +43,9 @@ class FlatRequest(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def key(self) -> RequestKey:
         """What makes two asks the same but for their rules."""
-        return self.alternative.criteria, self.alternative.wanted, self.space, self.sources, self._exclusion
-
-    @property
-    def _exclusion(self) -> int:
-        """The claim, where its requests for admin access keep devices from its normal ones, else the same for all."""
-        return self.claim_index if self.claim.has_admin_access else NORMAL
+        # Requests for admin access keep devices from the normal requests of their own claim only.
+        exclusion = self.claim_index if self.claim.has_admin_access else NORMAL
+        return self.alternative.criteria, self.alternative.wanted, self.space, self.sources, exclusion
 
 
 class RequestFrame(msgspec.Struct, frozen=True, kw_only=True):

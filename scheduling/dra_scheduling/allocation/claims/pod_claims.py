@@ -98,11 +98,8 @@ def admin_refusal(claims: ResolvedClaims, namespace: Namespace | None) -> Refusa
     for item in claims.claims:
         for request in item.claim.spec.devices.requests if item.allocation is None else ():
             if request.exactly is not None and request.exactly.admin_access:
-                label = f"{ADMIN_ACCESS_LABEL}: true"
-                message = (
-                    f"ResourceClaim {item.claim.key} request {request.name}: adminAccess needs the label "
-                    f"{label} on the namespace"
-                )
+                problem = f"adminAccess needs the label {ADMIN_ACCESS_LABEL}: true on the namespace"
+                message = f"ResourceClaim {item.claim.key} request {request.name}: {problem}"
                 return Refusal(reason="AdminAccessNotAllowed", message=message, wake=ClusterEvent.CLAIMS)
     return None
 
@@ -136,10 +133,9 @@ def _claim_behind(
         claim = claim_of(key)
         if claim is None:
             return _waiting("ClaimMissing", f"ResourceClaim {key} does not exist")
-        if entry.resource_claim_name or _is_controlled_by(claim, user):
+        if entry.resource_claim_name or ((owner := claim.metadata.controller) is not None and owner.uid == user):
             return claim
         message = f"ResourceClaim {key} was not made for this pod, though its status names it for {entry.name}"
-        owner = claim.metadata.controller
         if owner is not None and owner.kind == "PodGroup":
             message = f"{message}: it belongs to PodGroup {owner.name}, which does not share it with this pod"
         return _waiting("ClaimOfAnotherPod", message)
@@ -157,19 +153,11 @@ def _unusable(user: str, claim: ResourceClaim, coming: Collection[str]) -> Refus
         return _waiting("ClaimBeingDeleted", f"ResourceClaim {claim.key} is being deleted")
     if len(claim.status.reserved_for) + len(coming) < MAX_CONSUMERS_PER_CLAIM:
         return None
-    consumers = {consumer.uid for consumer in claim.status.reserved_for}
-    consumers.update(coming)
+    consumers = {consumer.uid for consumer in claim.status.reserved_for}.union(coming)
     if user not in consumers and len(consumers) >= MAX_CONSUMERS_PER_CLAIM:
-        message = (
-            f"too many consumers: ResourceClaim {claim.key} has {len(consumers)}, {MAX_CONSUMERS_PER_CLAIM} at most"
-        )
-        return _waiting("ClaimConsumersFull", message)
+        counts = f"has {len(consumers)}, {MAX_CONSUMERS_PER_CLAIM} at most"
+        return _waiting("ClaimConsumersFull", f"too many consumers: ResourceClaim {claim.key} {counts}")
     return None
-
-
-def _is_controlled_by(claim: ResourceClaim, uid: str) -> bool:
-    owner = claim.metadata.controller
-    return owner is not None and owner.uid == uid
 
 
 def _waiting(reason: str, message: str) -> Refusal:

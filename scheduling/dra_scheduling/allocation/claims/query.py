@@ -6,7 +6,7 @@ from operator import attrgetter, getitem
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestFrame, asks_of, frame_of
+from dra_scheduling.allocation.claims.flat_requests import RequestFrame, asks_of, frame_of
 from dra_scheduling.allocation.claims.requests import Alternative, ParsedClaim
 from dra_scheduling.allocation.node_answers import NodeAnswers
 from dra_scheduling.allocation.outcomes import Answer
@@ -93,9 +93,7 @@ class ClaimQuery:
         if found is None:
             if len(self._frames) >= MAX_KEPT_FRAMES:
                 self._frames.clear()
-            chosen: list[FlatRequest] = [
-                alternatives[number] for alternatives, number in zip(self.asks, choice, strict=True)
-            ]
+            chosen = [alternatives[number] for alternatives, number in zip(self.asks, choice, strict=True)]
             found = self._frames[choice] = frame_of(chosen, self.rules)
         return found
 
@@ -143,7 +141,7 @@ class ClaimQuery:
         return NodeDevices((*contents, equalities), tuple([signature.kept for signature in signatures]))
 
     def known(self, node_devices: NodeDevices) -> Answer | None:
-        """Return what a node gave that looks the same, its devices numbered as the sight says."""
+        """Return what a node gave that looks the same, its devices numbered by their places among the kept ones."""
         return self._answers.get(node_devices.content)
 
     def keep(self, node_devices: NodeDevices, answer: Answer) -> None:

@@ -7,14 +7,8 @@ from operator import attrgetter
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute, OldKeywords, without_old_keywords
-from dra_scheduling.allocation.claims.validation import (
-    Asked,
-    Called,
-    Title,
-    alternative_refusal,
-    first_refusal,
-    selector_texts,
-)
+from dra_scheduling.allocation.claims import validation
+from dra_scheduling.allocation.claims.validation import Asked, Called, Title
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices.attributes import AttributeSource
@@ -181,14 +175,13 @@ def parse_claim(
 
     `name` is what messages call the claim. Selectors of a class come before those of the request.
     """
-    refusal = first_refusal(name, spec, classes, features)
+    refusal = validation.first_refusal(name, spec, classes, features)
     if refusal is not None:
         return refusal
     asked = spec.devices
     requests = tuple(_request(name, request, classes, features) for request in asked.requests)
-    title = name if isinstance(name, Title) else Title(name)
     return ParsedClaim(
-        title=title,
+        title=name if isinstance(name, Title) else Title(name),
         requests=requests,
         rules=tuple(_rules(asked, requests)),
         config=asked.config,
@@ -205,7 +198,7 @@ def _request(
     alternatives, left_out = [], []
     for rank, asked in enumerate(request.first_available):
         full_name = f"{request.name}/{asked.name}"
-        refusal = alternative_refusal(claim, full_name, asked, classes, features)
+        refusal = validation.alternative_refusal(claim, full_name, asked, classes, features)
         if refusal is None:
             alternatives.append(msgspec.structs.replace(_alternative(full_name, asked, classes), rank=rank))
         else:
@@ -220,7 +213,7 @@ def _alternative(name: str, asked: Asked, classes: Mapping[str, DeviceClass]) ->
     return _new_alternative(
         name=name,
         class_name=asked.device_class_name,
-        criteria=device_criteria(selection(selector_texts(asked, device_class)), asked.tolerations, amounts),
+        criteria=device_criteria(selection(validation.selector_texts(asked, device_class)), asked.tolerations, amounts),
         wanted=asked.wanted if asked.mode == EXACT_COUNT else 0,
         selectors=tuple(item.cel.expression for item in asked.selectors if item.cel is not None),
         is_admin=isinstance(asked, ExactDeviceRequest) and asked.admin_access,

@@ -1,6 +1,6 @@
 """Why a ResourceClaim cannot be searched for on any node: invalid, missing or broken classes, features not offered."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from functools import reduce
 from itertools import chain, islice
 from operator import or_
@@ -174,15 +174,9 @@ def _of_request(name: Called, request: DeviceRequest, given: GivenClaims) -> Ite
         yield from _malformed(name, full_name, alternative, given)
         hopeless += islice(_hopeless(name, full_name, alternative, given), 1)
     if hopeless and len(hopeless) == len(request.first_available):
-        yield _all_hopeless(hopeless)
-
-
-def _all_hopeless(refusals: Sequence[Refusal]) -> Refusal:
-    """Return what stands against the preferred alternative, and in brackets what stands against the others."""
-    first, *others = refusals
-    details = tuple(other.message for other in others)
-    wake = reduce(or_, (refusal.wake for refusal in refusals))
-    return msgspec.structs.replace(first, details=details, wake=wake)
+        # The refusal of the preferred alternative, with those of the others in brackets.
+        wake = reduce(or_, (refusal.wake for refusal in hopeless))
+        yield msgspec.structs.replace(hopeless[0], details=tuple(other.message for other in hopeless[1:]), wake=wake)
 
 
 def _malformed(claim: Called, name: str, asked: Asked, given: GivenClaims) -> Iterator[Refusal]:
@@ -257,13 +251,11 @@ def _not_compiled(error: CompileError) -> str:
 def _of_constraint(
     name: Called, constraint: DeviceConstraint, names: list[str], features: Features
 ) -> Iterator[Refusal]:
-    attributes = (constraint.match_attribute, constraint.distinct_attribute)
-    if sum(attribute is not None for attribute in attributes) != 1:
-        yield _invalid(
-            subject(name), "a constraint is of an unknown kind, expected matchAttribute or distinctAttribute"
-        )
+    where = subject(name)
+    if (constraint.match_attribute is None) == (constraint.distinct_attribute is None):
+        yield _invalid(where, "a constraint is of an unknown kind, expected matchAttribute or distinctAttribute")
     elif constraint.distinct_attribute is not None and not features.has(CONSUMABLE_CAPACITY):
-        yield _off(subject(name), "distinctAttribute", CONSUMABLE_CAPACITY)
+        yield _off(where, "distinctAttribute", CONSUMABLE_CAPACITY)
     yield from _of_names(name, "constraint", constraint.requests, names)
 
 
@@ -277,9 +269,8 @@ def _invalid(where: str, problem: str) -> Refusal:
 
 
 def _off(where: str, what: str, gate: str) -> Refusal:
-    return Refusal(
-        reason=UNSUPPORTED, message=f"{where}: {what} needs feature {gate}, which is off", wake=ClusterEvent.CLAIMS
-    )
+    message = f"{where}: {what} needs feature {gate}, which is off"
+    return Refusal(reason=UNSUPPORTED, message=message, wake=ClusterEvent.CLAIMS)
 
 
 def _texts(selectors: tuple[DeviceSelector, ...], owner: str) -> list[SelectorText]:

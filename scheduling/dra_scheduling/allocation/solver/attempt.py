@@ -1,21 +1,16 @@
 """Tries one alternative for every request on one node; returns the devices, or the conflicting requests."""
 
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from itertools import chain
 
 import msgspec
 
+from dra_scheduling.allocation import match_attribute
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest, RequestFrame
 from dra_scheduling.allocation.claims.requests import ConstraintRule
 from dra_scheduling.allocation.consumable_capacity import capacity_shortage, share_rules
-from dra_scheduling.allocation.match_attribute import (
-    AttributeConflict,
-    Compared,
-    Need,
-    bound_by,
-    bundle_shortage,
-    constraint_of,
-)
+from dra_scheduling.allocation.match_attribute import AttributeConflict, Compared, Need
 from dra_scheduling.allocation.partitionable_devices import CounterRule, CounterSheet, Overdraft, least_draw, overdraft
 from dra_scheduling.allocation.refusals import capacity_short, counters_short, no_choice, too_few
 from dra_scheduling.allocation.search_budget import IsLate, never
@@ -33,7 +28,7 @@ from dra_scheduling.allocation.solver.device_masks import too_configured, too_la
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.allocation.solver.shortage_proofs import Shortage, are_apart, shortage
 from dra_scheduling.devices.attributes import AttributeSource
-from dra_scheduling.devices.bits import smallest
+from dra_scheduling.devices.bits import smallest, union
 
 
 class AttemptState(msgspec.Struct, frozen=True, kw_only=True):
@@ -73,7 +68,10 @@ def attempt(
     conflict = too_large(asks, wanted) or too_configured(asks)
     if conflict is not None:
         return FailedAttempt(conflict)
-    demands = _demands(trial, wanted)
+    demands = [
+        Demand(candidates=mask, wanted=count, rules=ask.rules, twin=twin, space=ask.space)
+        for ask, mask, count, twin in zip(asks, trial.candidates, wanted, trial.frame.twins, strict=True)
+    ]
     short = shortage(demands, board.shareable)
     if short is not None:
         return FailedAttempt(_lacking(trial, short))
@@ -86,9 +84,7 @@ def attempt(
 
 def _lacking(trial: AttemptState, short: Shortage) -> AttributeConflict:
     asks = [trial.frame.asks[index] for index in short.demands]
-    space, devices = asks[0].space, 0
-    for index in short.demands:
-        devices |= trial.candidates[index]
+    space, devices = asks[0].space, union([trial.candidates[index] for index in short.demands])
     if len(asks) > 1 and space == NORMAL:
         devices &= ~trial.board.shareable
 
@@ -97,14 +93,6 @@ def _lacking(trial: AttemptState, short: Shortage) -> AttributeConflict:
 
     refusal = too_few(asks, short.wanted, short.found, trial.board)
     return AttributeConflict(short.demands, refusal, need, devices.bit_count())
-
-
-def _demands(trial: AttemptState, wanted: Sequence[int]) -> list[Demand]:
-    frame = trial.frame
-    return [
-        Demand(candidates=mask, wanted=count, rules=ask.rules, twin=twin, space=ask.space)
-        for ask, mask, count, twin in zip(frame.asks, trial.candidates, wanted, frame.twins, strict=True)
-    ]
 
 
 Rules = list[Compared | None]
@@ -117,11 +105,13 @@ def _attribute_rules(trial: AttemptState, demands: Sequence[Demand]) -> Rules | 
         if not members:
             rules.append(None)
             continue
-        found = constraint_of(bound_by(rule, number, members, frame.asks, demands), trial.board)
+        found = match_attribute.constraint_of(
+            match_attribute.bound_by(rule, number, members, frame.asks, demands), trial.board
+        )
         if isinstance(found, AttributeConflict):
             return found
         rules.append(found)
-    return bundle_shortage(frame.asks, demands, trial.rules, rules, trial.board.shareable) or rules
+    return match_attribute.bundle_shortage(frame.asks, demands, trial.rules, rules, trial.board.shareable) or rules
 
 
 def _sums(trial: AttemptState, demands: Sequence[Demand]) -> AttributeConflict | None:
@@ -157,14 +147,13 @@ def _choose(
     """Return the devices of each demand, found part by part: parts do not get into each other's way."""
     picks, steps = [0] * len(demands), 0
     for part in _parts(trial, demands):
-        found = _search_part(trial, [demands[index] for index in part], part, rules, (budget - steps, watcher))
+        found = _search_part(trial, [demands[index] for index in part], part, rules, budget - steps, watcher)
         steps += found.steps
         if isinstance(found, NotFound):
             if found.is_exhausted:
                 return BudgetSpent(tuple(part), steps)
-            return FailedAttempt(
-                AttributeConflict(tuple(part), no_choice([trial.frame.asks[index] for index in part])), steps
-            )
+            refusal = no_choice([trial.frame.asks[index] for index in part])
+            return FailedAttempt(AttributeConflict(tuple(part), refusal), steps)
         for index, picked in zip(part, found.picks, strict=True):
             picks[index] = picked
     return Found(tuple(picks), steps)
@@ -175,11 +164,10 @@ def _search_part(
     demands: Sequence[Demand],
     part: Sequence[int],
     rules: Rules,
-    limits: tuple[int, SearchObserver | None],
+    budget: int,
+    watcher: SearchObserver | None,
 ) -> Found | NotFound:
     """Search one part; where demands do not get into each other's way, that needs no search."""
-    budget, watcher = limits
-    board = trial.board
     constraints, bound = _bind(trial, demands, part, rules)
     if watcher is None and not constraints and are_apart(demand.candidates for demand in demands):
         picks = tuple(smallest(demand.candidates, demand.wanted) for demand in demands)
@@ -189,8 +177,8 @@ def _search_part(
         msgspec.structs.replace(demand, rules=tuple(numbers), twin=place.get(demand.twin, NO_TWIN))
         for demand, numbers in zip(demands, bound, strict=True)
     ]
-    told = None if watcher is None else _Renumbered(part, watcher)
-    return search(renumbered, constraints, budget, told, board.shareable, trial.is_late)
+    observer = None if watcher is None else _Renumbered(part, watcher)
+    return search(renumbered, constraints, budget, observer, trial.board.shareable, trial.is_late)
 
 
 def _bind(
@@ -304,19 +292,15 @@ def _counters(sheet: CounterSheet, demand: Demand) -> set[tuple[str, int]]:
     return ties
 
 
+@dataclass(slots=True)
 class _Renumbered:
-    """Reports the steps of a part under the numbers of the whole."""
+    """An observer that reports the steps of a part under the numbers of the whole."""
 
-    __slots__ = ("_part", "_watcher")
-
-    def __init__(self, part: Sequence[int], watcher: SearchObserver) -> None:
-        self._part = part
-        self._watcher = watcher
+    part: Sequence[int]
+    watcher: SearchObserver
 
     def took(self, demand: int, device: int) -> None:
-        """Pass on that a device was taken."""
-        self._watcher.took(self._part[demand], device)
+        self.watcher.took(self.part[demand], device)
 
     def gave_back(self, demand: int, device: int) -> None:
-        """Pass on that it led nowhere."""
-        self._watcher.gave_back(self._part[demand], device)
+        self.watcher.gave_back(self.part[demand], device)

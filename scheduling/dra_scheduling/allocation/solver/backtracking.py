@@ -126,22 +126,6 @@ def search(
     return _WatchedSearch(demands, constraints, shareable, watcher).run(budget, is_late)
 
 
-class _Patience:
-    """How long a search goes on. It is to be asked again at the step `until`."""
-
-    __slots__ = ("_budget", "_is_late", "until")
-
-    def __init__(self, budget: int, is_late: IsLate) -> None:
-        self._budget = budget
-        self._is_late = is_late
-        self.until = min(budget, STEPS_PER_READING)
-
-    def is_over(self, steps: int) -> bool:
-        """Whether the budget is spent after so many steps, or it is late."""
-        self.until = min(self._budget, steps + STEPS_PER_READING)
-        return steps >= self._budget or self._is_late()
-
-
 class _Search:
     __slots__ = (
         "_can_touch",
@@ -181,7 +165,6 @@ class _Search:
 
     def run(self, budget: int, is_late: IsLate) -> Found | NotFound:
         steps, trail = 0, list[_Choice]()
-        patience = _Patience(budget, is_late)
         index, wanted, choices = -1, 0, 0
         entry: Hashable = None
         is_new = True
@@ -197,7 +180,7 @@ class _Search:
                 entry = self._state(index, wanted, choices) if steps > STEPS_BEFORE_MEMORY else None
             is_dead = is_new and entry is not None and entry in self._failed
             if not is_dead and choices.bit_count() >= wanted and self._can_complete(index):
-                if steps >= patience.until and patience.is_over(steps):
+                if steps >= budget or (not steps % STEPS_PER_READING and steps and is_late()):
                     return NotFound(steps, is_exhausted=True)
                 steps += 1
                 device = choices & -choices

@@ -92,27 +92,19 @@ class DistinctAttribute:
         self.allowed = self._history.pop()
 
 
-class CompatibilityConstraint:
+class CompatibilityConstraint(MatchAttribute):
     """The constraint that devices of one counter set are in one compatibility group. It allows all others.
 
     A device that is in use already was counted when the groups were made: a further share of it changes nothing.
     """
 
-    __slots__ = ("_groups", "_history", "_others", "allowed", "distinctions")
-
-    touched = 0
+    __slots__ = ("_others",)
 
     def __init__(self, groups: Iterable[int], in_use: int) -> None:
-        self._groups = tuple(groups)
-        self._others = ~union(self._groups) | in_use
-        self.distinctions = (*self._groups, in_use)
+        super().__init__(groups)
+        self._others = ~self.allowed | in_use
+        self.distinctions += (in_use,)
         self.allowed = -1
-        self._history: list[tuple[int, tuple[int, ...]]] = []
-
-    @property
-    def state(self) -> Hashable:
-        """The groups that remain."""
-        return self._groups
 
     def take(self, device: int) -> None:
         """Take an allowed device: if it draws from the set, only its groups remain."""
@@ -120,10 +112,6 @@ class CompatibilityConstraint:
         if not device & self._others:
             self._groups = tuple([group for group in self._groups if group & device])
             self.allowed = union(self._groups) | self._others
-
-    def rewind(self) -> None:
-        """Undo the last `take`."""
-        self.allowed, self._groups = self._history.pop()
 
 
 class AdminOrNormal:

@@ -27,14 +27,13 @@ def too_large(asks: Sequence[FlatRequest], wanted: Sequence[int]) -> AttributeCo
     for index, ask in enumerate(asks):
         by_claim.setdefault(ask.claim_index, []).append(index)
     for members in by_claim.values():
-        if sum(wanted[index] for index in members) > MAX_DEVICES_PER_CLAIM:
+        if (claimed := sum(wanted[index] for index in members)) > MAX_DEVICES_PER_CLAIM:
             total, enough = 0, []
             for index in sorted(members, key=lambda index: (-wanted[index], index)):
                 enough.append(index)
                 total += wanted[index]
                 if total > MAX_DEVICES_PER_CLAIM:
                     break
-            claimed = sum(wanted[index] for index in members)
             refusal = too_many_devices(asks[members[0]].claim.title, claimed)
             return AttributeConflict(tuple(enough), refusal, wanted_of, MAX_DEVICES_PER_CLAIM)
     return None

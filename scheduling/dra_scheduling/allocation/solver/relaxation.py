@@ -5,6 +5,7 @@ even that fails, no later choice helps. A binary search finds the fewest first c
 """
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 
 import msgspec
 
@@ -31,23 +32,15 @@ class Doomed(msgspec.Struct, frozen=True):
     refusal: Refusal
 
 
+@dataclass(slots=True, eq=False)
 class Relaxation:
     """The requests of all claims, of which the first few have chosen and the others may have what any choice gives."""
 
-    __slots__ = ("_asks", "_board", "_candidates", "_open", "_rules")
-
-    def __init__(
-        self,
-        asks: Sequence[Sequence[FlatRequest]],
-        rules: Sequence[ConstraintRule],
-        candidates: Candidates,
-        board: SearchSpace,
-    ) -> None:
-        self._asks = asks
-        self._rules = rules
-        self._candidates = candidates
-        self._board = board
-        self._open: list[Wanted | None] | None = None
+    asks: Sequence[Sequence[FlatRequest]]
+    rules: Sequence[ConstraintRule]
+    candidates: Candidates
+    board: SearchSpace
+    _open: list[Wanted | None] | None = None
 
     def doomed(self, choice: Sequence[int], length: int) -> Doomed | None:
         """Return the proof that fewer than the first choices, of that number, fail already; None if that is not known.
@@ -67,7 +60,8 @@ class Relaxation:
         return found
 
     def _conflict(self, choice: Sequence[int], length: int) -> Doomed | None:
-        wanted = [*self._chosen(choice, length), *self._not_chosen()[length:]]
+        wanted = [self._wanted(self.asks[place][choice[place]], (choice[place],)) for place in range(length)]
+        wanted += self._not_chosen()[length:]
         mixed = [one for one in wanted if one is not None]
         if len(mixed) < len(wanted):
             return None
@@ -80,40 +74,34 @@ class Relaxation:
         return Doomed(blamed, tuple(asks[place] for place in conflict.members), conflict.refusal)
 
     def _shortage(self, asks: Sequence[FlatRequest], demands: Sequence[Demand]) -> AttributeConflict | None:
-        short = shortage(demands, self._board.shareable)
+        short = shortage(demands, self.board.shareable)
         if short is None:
             return None
         named = [asks[place] for place in short.demands]
-        return AttributeConflict(short.demands, too_few(named, short.wanted, short.found, self._board))
+        return AttributeConflict(short.demands, too_few(named, short.wanted, short.found, self.board))
 
     def _rule_broken(self, asks: Sequence[FlatRequest], demands: Sequence[Demand]) -> AttributeConflict | None:
-        for number, rule in enumerate(self._rules):
+        for number, rule in enumerate(self.rules):
             members = tuple(place for place, ask in enumerate(asks) if number in ask.rules)
             if len(members) > 1:
-                found = constraint_of(bound_by(rule, number, members, asks, demands), self._board)
+                found = constraint_of(bound_by(rule, number, members, asks, demands), self.board)
                 if isinstance(found, AttributeConflict) and len(found.members) > 1:
                     return found
         return None
 
-    def _chosen(self, choice: Sequence[int], length: int) -> list[Wanted | None]:
-        return [self._wanted(self._asks[place][choice[place]], (choice[place],)) for place in range(length)]
-
     def _not_chosen(self) -> list[Wanted | None]:
         if self._open is None:
-            self._open = [
-                self._wanted(_as_request(alternatives, self._board), range(len(alternatives)))
-                for alternatives in self._asks
-            ]
+            self._open = [self._wanted(_as_request(every, self.board), range(len(every))) for every in self.asks]
         return self._open
 
     def _wanted(self, ask: FlatRequest, positions: Sequence[int]) -> Wanted | None:
         """Return what is met wherever one of these alternatives is, None where none of them can be had."""
         union, wanted = 0, []
         for position in positions:
-            mask = self._candidates(ask.place, position)
+            mask = self.candidates(ask.place, position)
             if not isinstance(mask, Refusal):
                 union |= mask
-                wanted.append(wanted_of(self._asks[ask.place][position], mask))
+                wanted.append(wanted_of(self.asks[ask.place][position], mask))
         return (ask, Demand(candidates=union, wanted=min(wanted), space=ask.space)) if wanted else None
 
 

@@ -1,6 +1,7 @@
 """Reports the steps of a search with the API's names of requests and devices."""
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Protocol
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
@@ -22,25 +23,23 @@ class Reporter(Protocol):
         """These requests, each by claim and name or alternative, cannot be served together; the refusal proves it."""
 
 
+@dataclass(slots=True)
 class NamedSteps:
     """Translates the numbers of one search for a reporter."""
 
-    __slots__ = ("_asks", "_board", "_reporter")
-
-    def __init__(self, asks: Sequence[FlatRequest], board: SearchSpace, reporter: Reporter) -> None:
-        self._asks = asks
-        self._board = board
-        self._reporter = reporter
+    asks: Sequence[FlatRequest]
+    board: SearchSpace
+    reporter: Reporter
 
     def took(self, demand: int, device: int) -> None:
         """Report a device that was taken."""
-        self._reporter.took(*self._names(demand, device))
+        self.reporter.took(*self._names(demand, device))
 
     def gave_back(self, demand: int, device: int) -> None:
         """Report a device that was given back."""
-        self._reporter.gave_back(*self._names(demand, device))
+        self.reporter.gave_back(*self._names(demand, device))
 
     def _names(self, demand: int, device: int) -> tuple[str, str, DeviceID]:
-        ask = self._asks[demand]
-        pool, bit = next(self._board.parts(device))
+        ask = self.asks[demand]
+        pool, bit = next(self.board.parts(device))
         return ask.claim.name, ask.alternative.name, DeviceID(*pool.key, pool.device(bit.bit_length() - 1).name)

@@ -61,12 +61,7 @@ class SearchSpace:
                 tainted |= part.tainted << offset
                 taints |= dict.fromkeys(part.taints)
             found = self._verdicts[wish] = SelectorMasks(
-                matching=matching,
-                usable=usable,
-                failed=failed,
-                lacking=lacking,
-                tainted=tainted,
-                taints=tuple(taints),
+                matching=matching, usable=usable, failed=failed, lacking=lacking, tainted=tainted, taints=tuple(taints)
             )
         return found
 

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 import msgspec
 
 from dra_scheduling.allocation.solver.backtracking import NORMAL, Demand
-from dra_scheduling.devices.bits import smallest
+from dra_scheduling.devices.bits import smallest, union
 
 
 class Shortage(msgspec.Struct, frozen=True, kw_only=True):
@@ -75,9 +75,7 @@ class _Matching:
     def __init__(self, demands: Sequence[Demand]) -> None:
         self._demands = demands
         self._held = [0] * len(demands)
-        self._free = 0
-        for demand in demands:
-            self._free |= demand.candidates
+        self._free = union([demand.candidates for demand in demands])
 
     def shortage(self) -> Shortage | None:
         for index, demand in enumerate(self._demands):
@@ -86,9 +84,10 @@ class _Matching:
             self._free ^= quick
         for index, demand in enumerate(self._demands):
             while self._held[index].bit_count() < demand.wanted:
-                stuck = self._enlarge(index)
-                if stuck:
-                    return self._proof(stuck)
+                if stuck := self._enlarge(index):
+                    wanted = sum(self._demands[one].wanted for one in stuck)
+                    found = union(self._demands[one].candidates for one in stuck).bit_count()
+                    return Shortage(demands=tuple(sorted(stuck)), wanted=wanted, found=found)
         return None
 
     def _enlarge(self, needy: int) -> list[int]:
@@ -115,10 +114,3 @@ class _Matching:
             self._held[last] ^= passed
             self._held[taker] |= passed
             last = taker
-
-    def _proof(self, stuck: list[int]) -> Shortage:
-        union = 0
-        for index in stuck:
-            union |= self._demands[index].candidates
-        wanted = sum(self._demands[index].wanted for index in stuck)
-        return Shortage(demands=tuple(sorted(stuck)), wanted=wanted, found=union.bit_count())
