@@ -2,7 +2,7 @@
 
 # ruff: noqa: ANN401  `self` is the class that inherits these methods, and imports this module
 from collections.abc import Callable
-from typing import Any
+from typing import Any, ClassVar
 
 from dra_deprecated.old_members import OldAttribute, old_arguments, warn
 
@@ -30,6 +30,9 @@ class OldNodePool:
     def available(self: Any, wish: Any, free_devices: Any) -> Any:
         """Return `available_for`."""
         return self.available_for(wish, free_devices)
+
+    old_arguments: ClassVar = {"sights": "slice_views"}
+    """The old keyword that the constructor takes, declared as the decorator of this name would declare it."""
 
 
 class OldLedger:

@@ -22,7 +22,9 @@ LARGEST_TO_PACK = 64
 class InterestedClaims(Protocol):
     """What a search reads of a pool: the device criteria of a pod's claims, and the attributes of their constraints."""
 
-    wishes = OldAttribute("all_criteria")
+    @property
+    def wishes(self) -> Sequence[DeviceCriteria]:
+        """The old name of `all_criteria`."""
 
     @property
     def all_criteria(self) -> Sequence[DeviceCriteria]:
