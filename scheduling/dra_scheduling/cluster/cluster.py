@@ -148,7 +148,7 @@ class Cluster:
         self._served = ServedNodes(self.inventory, self.classes, self.pools)
         self.charges = ClusterCharges(
             ChargeSources(
-                scheduler_names,
+                self.scheduler_names,
                 self.nodes,
                 self.pools,
                 self.classes,
@@ -205,10 +205,10 @@ class Cluster:
             ResourceClaim: _set_by(self._set_claim),
             BindRequest: _Handlers(self.placements.apply_bind_request, self.placements.remove_bind_request),
             Node: _Handlers(lambda node: self._apply_node(self._served.seen(node)), self._remove_node),
-            Namespace: _Handlers(self._apply_namespace, self._remove_namespace),
-            ResourceSlice: _Handlers(self._apply_slice, self._remove_slice),
-            DeviceTaintRule: _Handlers(self._apply_rule, self._remove_rule),
-            DeviceClass: _Handlers(self._apply_class, self._remove_class),
+            Namespace: _set_by(self._set_namespace),
+            ResourceSlice: _set_by(self._set_slice),
+            DeviceTaintRule: _set_by(self._set_rule),
+            DeviceClass: _set_by(self._set_class),
             PodDisruptionBudget: _set_by(self._set_budget),
             EvictionRecord: _set_by(self._set_eviction_record),
             Queue | QueueUsage: _Handlers(
@@ -239,8 +239,7 @@ class Cluster:
     def nodes_made_for(self, pod: Pod) -> Iterator[tuple[NodeClaim, NodeState]]:
         """Yield the NodeClaims that name the pod and have become nodes, with these."""
         for claim in self.inventory.nominated_to(pod):
-            state = self.node_of(claim)
-            if state is not None:
+            if (state := self.node_of(claim)) is not None:
                 yield claim, state
 
     def assume(self, assignment: Assignment) -> None:
@@ -343,17 +342,16 @@ class Cluster:
             self.waste.forget_node(key.name)
             self.pools.forget_node(key.name)
             self.changes.changed(key.name)
-            change = self.volumes.set_node(key.name, None)
-            return change | self.topology.observe_node(key.name, None)
+            return self.volumes.set_node(key.name, None) | self.topology.observe_node(key.name, None)
         return ClusterEvent.NOTHING
 
     def _set_nodeclaim(self, key: ObjectKey, claim: NodeClaim | None) -> ClusterEvent:
         known = claim or self.inventory.claims.get(key.name)
         change = self.inventory.remove(NodeClaim, key) if claim is None else self.inventory.apply(claim)
         state = None if known is None else self.node_of(known)
-        return change if state is None else change | self._look_again(Reach(frozenset((state.node.name,))))
+        return change if state is None else change | self._update_served(Reach(frozenset((state.node.name,))))
 
-    def _look_again(self, reach: Reach) -> ClusterEvent:
+    def _update_served(self, reach: Reach) -> ClusterEvent:
         """Take over which of these nodes count as initialized although Karpenter does not say so."""
         change = ClusterEvent.NOTHING
         for node in self._served.within(reach):
@@ -367,16 +365,11 @@ class Cluster:
         move_member(self._by_machine, name, *machines)
         move_member(self._by_owner, name, *owners)
 
-    def _apply_namespace(self, namespace: Namespace) -> ClusterEvent:
-        before = self.namespaces.get(namespace.metadata.name)
-        self.namespaces[namespace.metadata.name] = namespace
+    def _set_namespace(self, key: ObjectKey, value: Namespace | None) -> ClusterEvent:
+        before = exchange(self.namespaces, key.name, value)
         had = before is not None and before.allows_admin_access
-        change = self.topology.observe_namespace(namespace.metadata.name, namespace.metadata.labels)
-        return change if had == namespace.allows_admin_access else change | ClusterEvent.CLAIMS
-
-    def _remove_namespace(self, key: ObjectKey) -> ClusterEvent:
-        self.namespaces.pop(key.name, None)
-        return self.topology.observe_namespace(key.name, {})
+        change = self.topology.observe_namespace(key.name, {} if value is None else value.metadata.labels)
+        return change if value is None or had == value.allows_admin_access else change | ClusterEvent.CLAIMS
 
     def _set_selecting(self, kind: type[Any], key: ObjectKey, value: SelectingObject | None) -> ClusterEvent:
         if isinstance(value, ReplicaSet | StatefulSet):
@@ -410,63 +403,45 @@ class Cluster:
         self.faults.pod_changed(pod.key, pod)
         return change
 
+    def _remove_pod(self, key: ObjectKey) -> ClusterEvent:
+        self.faults.pod_changed(key, None)
+        self.jobs.remove_pod(key)
+        return self.placements.remove_pod(key) | self.inventory.remove_pod(key)
+
     def _set_claim(self, key: ObjectKey, claim: ResourceClaim | None) -> ClusterEvent:
         before = self.claims.get(key)
         change = self.claims.remove(key) if claim is None else self.claims.apply(claim)
         self.faults.claim_changed(before, claim)
         return change
 
-    def _apply_slice(self, value: ResourceSlice) -> ClusterEvent:
-        before = self.pools.pool_of_slice(value.metadata.name)
-        reach = self.pools.apply(value)
-        self.faults.slice_changed(value.metadata.name, before, value)
-        self.pools.teach(PoolKey(value.spec.driver, value.spec.pool.name), self.ledger)
+    def _set_slice(self, key: ObjectKey, value: ResourceSlice | None) -> ClusterEvent:
+        before = self.pools.pool_of_slice(key.name)
+        reach = self.pools.remove(key.name) if value is None else self.pools.apply(value)
+        self.faults.slice_changed(key.name, before, value)
+        if value is not None:
+            self.pools.teach(PoolKey(value.spec.driver, value.spec.pool.name), self.ledger)
         return self._reach_changed(reach)
 
-    def _apply_rule(self, value: DeviceTaintRule) -> ClusterEvent:
-        self.faults.rule_changed(value.metadata.name, value)
-        return self._reach_changed(self.pools.apply_rule(value)) | self._templates_tainted()
+    def _set_rule(self, key: ObjectKey, value: DeviceTaintRule | None) -> ClusterEvent:
+        self.faults.rule_changed(key.name, value)
+        reach = self.pools.remove_rule(key.name) if value is None else self.pools.apply_rule(value)
+        return self._reach_changed(reach) | self.inventory.taint(self.pools.rules_for_any_pool)
 
-    def _apply_class(self, value: DeviceClass) -> ClusterEvent:
+    def _set_class(self, key: ObjectKey, value: DeviceClass | None) -> ClusterEvent:
         revision = self.classes.revision
-        self.classes.apply(value)
-        return self._classes_changed(revision)
-
-    def _remove_pod(self, key: ObjectKey) -> ClusterEvent:
-        self.faults.pod_changed(key, None)
-        self.jobs.remove_pod(key)
-        return self.placements.remove_pod(key) | self.inventory.remove_pod(key)
-
-    def _remove_slice(self, key: ObjectKey) -> ClusterEvent:
-        before, reach = self.pools.pool_of_slice(key.name), self.pools.remove(key.name)
-        self.faults.slice_changed(key.name, before, None)
-        return self._reach_changed(reach)
-
-    def _remove_rule(self, key: ObjectKey) -> ClusterEvent:
-        self.faults.rule_changed(key.name, None)
-        return self._reach_changed(self.pools.remove_rule(key.name)) | self._templates_tainted()
-
-    def _templates_tainted(self) -> ClusterEvent:
-        return self.inventory.taint(self.pools.rules_for_any_pool)
-
-    def _remove_class(self, key: ObjectKey) -> ClusterEvent:
-        revision = self.classes.revision
-        self.classes.remove(key.name)
-        return self._classes_changed(revision)
+        if value is None:
+            self.classes.remove(key.name)
+        else:
+            self.classes.apply(value)
+        is_same = revision == self.classes.revision
+        return ClusterEvent.NOTHING if is_same else ClusterEvent.CLASSES | self._update_served(EVERY_NODE)
 
     def _reach_changed(self, reach: Reach) -> ClusterEvent:
         self.changes.reach_changed(reach)
         self.charges.touch_nodes(reach)
         self.gpu_sharing.forget()
-        return (
-            ClusterEvent.SLICES | self._look_again(reach)
-            if reach.is_everywhere or reach.nodes
-            else ClusterEvent.NOTHING
-        )
-
-    def _classes_changed(self, before: int) -> ClusterEvent:
-        is_same = before == self.classes.revision
-        return ClusterEvent.NOTHING if is_same else ClusterEvent.CLASSES | self._look_again(EVERY_NODE)
+        reaches_any = reach.is_everywhere or reach.nodes
+        return ClusterEvent.SLICES | self._update_served(reach) if reaches_any else ClusterEvent.NOTHING
 
 
 def _set_by(setter: Callable[[ObjectKey, Any], ClusterEvent]) -> _Handlers:

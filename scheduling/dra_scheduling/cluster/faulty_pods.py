@@ -87,10 +87,8 @@ class FaultyPods:
             if key in self.pods:
                 self._set(key, "", (), set())
             return
-        is_unhealthy = bool(pod.status.container_statuses or pod.status.init_container_statuses) and any(
-            unhealthy_resources(pod)
-        )
-        if is_unhealthy or self._rules or self._slices or key in self.pods:
+        has_statuses = pod.status.container_statuses or pod.status.init_container_statuses
+        if (has_statuses and any(unhealthy_resources(pod))) or self._rules or self._slices or key in self.pods:
             claims = self._claims_of(pod)
             faults = dict.fromkeys((*self._taint_faults(claims.values()), *_health_faults(pod, claims)))
             # Also the claims that are still to come: they say which device is unhealthy.
@@ -103,7 +101,7 @@ class FaultyPods:
             pods = {key for one in (before, claim) if one for key in self._users.get(holder_of(one), ())}
             if claim is not None and any(self.taints(one.device_id) for one in _results(claim)):
                 pods.update(self._consumers(claim))
-            self._look_at(pods)
+            self._reread(pods)
 
     def slice_changed(self, name: str, before: PoolKey | None, value: ResourceSlice | None) -> None:
         """Follow a slice, which was in the pool `before`. Even one without taints may end a generation with some."""
@@ -131,7 +129,7 @@ class FaultyPods:
                 self._retaint(selector)
 
     def _retaint(self, selector: DeviceTaintSelector) -> None:
-        """Look at the pods that have one of these devices."""
+        """Read the pods again that have one of these devices."""
         self.revision += 1
         ledger = self._ledger
         if selector.driver is None or selector.pool is None:
@@ -140,7 +138,7 @@ class FaultyPods:
             pool = PoolKey(selector.driver, selector.pool)
             devices = filter(selector.selects, (DeviceID(*pool, name) for name in ledger.taken_in(pool)))
             holders = {holder for one in devices for holder in ledger.holders(one) | ledger.sharers(one)}
-        self._look_at({key for holder in holders for key in (*self._users.get(holder, ()), *self._pods_of(holder))})
+        self._reread({key for holder in holders for key in (*self._users.get(holder, ()), *self._pods_of(holder))})
 
     def _pods_of(self, holder: Holder) -> Iterable[ObjectKey]:
         if pod := self._placements.pod_with(holder.removeprefix(special_holder(""))):
@@ -162,7 +160,7 @@ class FaultyPods:
             nodes = {node for one in _results(claim) for node in self._pools.reach_of_device(one.device_id).nodes}
             yield from (pod.key for node in nodes for pod in self._placements.pods_on(node))
 
-    def _look_at(self, keys: Iterable[ObjectKey]) -> None:
+    def _reread(self, keys: Iterable[ObjectKey]) -> None:
         for key in sorted(keys):
             self.pod_changed(key, self._placements.pods.get(key))
 

@@ -127,10 +127,8 @@ class SharedGpus(NamedTuple):
             return f"no device can be shared: no shareable device of DeviceClass {self.class_name} has " + (
                 f"{share.mebibytes}Mi of memory" if share.mebibytes else "a capacity above 0"
             )
-        spec = ResourceClaimSpec(DeviceClaim((self._request(share, ways),)))
-        return ResourceClaimTemplate(
-            ObjectMeta(name=key.name, namespace=key.namespace), ResourceClaimTemplateSpec(spec=spec)
-        )
+        spec = ResourceClaimTemplateSpec(spec=ResourceClaimSpec(DeviceClaim((self._request(share, ways),))))
+        return ResourceClaimTemplate(ObjectMeta(name=key.name, namespace=key.namespace), spec)
 
     def _request(self, share: GpuShare, ways: list[tuple[_GpuSize, dict[str, Quantity]]]) -> DeviceRequest:
         if share.fraction is None and all(len(amounts) == 1 and amounts == ways[0][1] for _, amounts in ways):
@@ -175,9 +173,9 @@ def _sizes_in(device_class: DeviceClass, devices: Iterable[tuple[str, Device]]) 
     last, size = None, None
     for driver, device in devices:
         # Most devices are like the one before, and comparing is much cheaper than evaluating.
-        look = driver, device.capacity, device.attributes if read is None else marks(driver, read)(device)
-        if look != last:
-            last, size = look, None
+        signature = driver, device.capacity, device.attributes if read is None else marks(driver, read)(device)
+        if signature != last:
+            last, size = signature, None
             with suppress(EvaluationError):
                 view = device_view(driver, device)
                 size = _size_of(driver, device) if all(program.evaluate(view) for program in programs) else None
@@ -259,15 +257,12 @@ class GpuSharing:
 
     def template(self, key: ObjectKey) -> ResourceClaimTemplate | str:
         """Return the template of a fraction that the operator would make, or why it could not."""
-        gpus = self._shared()
-        return gpus if isinstance(gpus, str) else gpus.template(key)
-
-    def _shared(self) -> SharedGpus | str:
         types = tuple(self._instance_types.values())
         inputs = self._classes.revision, types
         if self._known is None or self._known[0] != inputs:
             self._known = inputs, SharedGpus.of(self._classes.classes.values(), self._pools.slices(), types, self._gpu)
-        return self._known[1]
+        gpus = self._known[1]
+        return gpus if isinstance(gpus, str) else gpus.template(key)
 
 
 def fraction_template_keys(pod: Pod) -> list[ObjectKey]:

@@ -84,8 +84,7 @@ def charge_for(cluster: Cluster, pod: Pod) -> HoldCharge:
     entry = None if book is None else book.pods.get(pod.key)
     amounts: StoredAmounts = {}
     if book is not None and entry is not None:
-        own = (
-            book.claims[key].own for key in entry.claims if key in book.claims and sum(book.users[key].values()) == 1
-        )
+        known = (key for key in entry.claims if key in book.claims)
+        own = (book.claims[key].own for key in known if sum(book.users[key].values()) == 1)
         amounts = dict(sum_of(one.demand.expected for one in (entry.own, *own)))
     return HoldCharge(queue=job.queue, amounts=amounts, priority=job.priority, preemptibility=job.preemptibility)

@@ -8,7 +8,7 @@ import msgspec
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
-from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
+from dra_scheduling.fit.node_host import NodeHost
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.node_ranking import Fit
 from dra_scheduling.fit.rules import first_refusal, resource_refusals
@@ -30,7 +30,7 @@ class NodeScores(msgspec.Struct, frozen=True):
 def plugin_refusals(cluster: Cluster, pod_class: PodClass, node: str) -> dict[str, list[Refusal]]:
     """Return all refusals of one node by kube-scheduler's name of the plugin; nothing if the node is feasible."""
     state = cluster.nodes[node]
-    host = NodeHost(pod_class, _devices(cluster), WHOLE_BUDGET).visit(state)
+    host = NodeHost(pod_class, cluster.node_signatures.devices, WHOLE_BUDGET).visit(state)
     filters = ((check.rule, check.refusal(state)) for check in pod_class.checks)
     found: dict[str, list[Refusal]] = {}
     for rule, refusal in (*filters, *resource_refusals(pod_class.resource_checks, host)):
@@ -41,7 +41,7 @@ def plugin_refusals(cluster: Cluster, pod_class: PodClass, node: str) -> dict[st
 
 def node_scores(cluster: Cluster, pod_class: PodClass) -> dict[str, NodeScores]:
     """Return the scores of all feasible nodes by the cluster's profile, the best node first."""
-    evaluate = Evaluator(pod_class, cluster.nodes, _devices(cluster)).evaluate
+    evaluate = Evaluator(pod_class, cluster.nodes, cluster.node_signatures.devices).evaluate
     passing = (node for node in sorted(cluster.nodes) if first_refusal(pod_class.checks, cluster.nodes[node]) is None)
     raw = {node: verdict.score for node in passing if isinstance(verdict := evaluate(node), Fit)}
     profile = pod_class.profile
@@ -75,7 +75,3 @@ def _weighted(profile: Weights, raw: Mapping[str, Score], scores: Mapping[str, D
         total = sum(by_plugin[term.plugin] * term.weight for term in profile.terms) + sum(points[node])
         found[node] = NodeScores(by_plugin | {name: values[node] for name, values in of_domains.items()}, total)
     return dict(sorted(found.items(), key=lambda item: -(item[1].total or 0)))
-
-
-def _devices(cluster: Cluster) -> ClaimDevices:
-    return ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)

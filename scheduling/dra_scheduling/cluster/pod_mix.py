@@ -157,9 +157,8 @@ def _counts(asked: Alternative) -> bool:
 
 
 def _selected(asker: _Asker) -> Iterator[tuple[Expressions, tuple[Alternative, int]]]:
-    return (
-        (tuple([program.source for program in one[0].criteria.selection.programs]), one) for one in asker.alternatives
-    )
+    for one in asker.alternatives:
+        yield tuple([program.source for program in one[0].criteria.selection.programs]), one
 
 
 def _sought(

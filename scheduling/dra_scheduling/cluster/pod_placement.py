@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection, Sequence
 from functools import partial
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.results import with_share_ids
@@ -23,13 +24,7 @@ from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation, GroupClaims, ResourceClaimAllocation
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import (
-    Assignment,
-    Outcome,
-    OutOfBudget,
-    Unschedulable,
-    Waiting,
-)
+from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.volumes.matching import find_bindings
 from dra_scheduling.volumes.pod_volumes import with_claim_names
 
@@ -68,20 +63,11 @@ def decide_pod(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHint
     resolved = usable_claims(cluster, pod)
     if not isinstance(resolved, ResolvedClaims):
         return waiting(pod, resolved), 0
+    # A pod with claims is also helped by one that another pod gets allocated, or that is made anew.
+    more = ClusterEvent.CLAIMS if resolved.claims else ClusterEvent.NOTHING
     pod_class = class_of(cluster, pod, resolved)
     if not isinstance(pod_class, PodClass):
-        return _refused(pod, pod_class, _wake_of_claims(resolved)), 0
-    return _place(cluster, pod, resolved, pod_class, budget, hints)
-
-
-def _place(
-    cluster: Cluster,
-    pod: Pod,
-    resolved: ResolvedClaims,
-    pod_class: PodClass,
-    budget: SearchBudget,
-    hints: NodeHints,
-) -> tuple[Outcome, int]:
+        return _refused(pod, pod_class, more), 0
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
     own = ((hints.only,) if hints.only else hints.nominated) or nodes_meant_for(cluster, pod)
     has_hints = own or hints.failed or hints.within is not None
@@ -89,12 +75,11 @@ def _place(
     best, steps = best_node(index, pod_class, budget, choose, is_mixed=cluster.pod_classes.is_mixed(len(cluster.nodes)))
     if not isinstance(best, str):
         if best.is_unknown:
-            return _undecided(pod, best, _wake_of_claims(resolved), steps, is_late=budget.is_late()), steps
-        return _nowhere(cluster, pod, pod_class, best, _wake_of_claims(resolved)), steps
+            return _undecided(pod, best, more, steps, is_late=budget.is_late()), steps
+        return _nowhere(cluster, pod, pod_class, best, more), steps
     placement = find_placement(pod_class, cluster.nodes[best], index.devices)
     if not isinstance(placement, NodePlacement):
-        msg = f"node {best} was found to fit {pod.key} and then refused it"
-        raise TypeError(msg)
+        raise TypeError(f"node {best} was found to fit {pod.key} and then refused it")
     return assignment_of(cluster, pod, best, resolved, placement), steps
 
 
@@ -121,17 +106,13 @@ def assignment_of(
     if job is None or not job.claims:
         return assignment
     names = tuple(key.name for key in cluster.jobs.kubernetes.claims_of(pod))
-    return msgspec.structs.replace(
-        assignment, group_claims=GroupClaims(job.key.name, job.uid, names) if names else None
-    )
+    return replace(assignment, group_claims=GroupClaims(job.key.name, job.uid, names) if names else None)
 
 
 def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:
     found = placement.allocated.allocations if placement.allocated is not None else ()
     extended = _extended(pod, placement, found)
-    if not resolved.claims:
-        return Assignment(pod=pod, node=node, claims=(), claim_keys=(), extended=extended)
-    claims, keys = _claim_allocations(resolved, found)
+    claims, keys = _claim_allocations(resolved, found) if resolved.claims else ((), ())
     return Assignment(pod=pod, node=node, claims=claims, claim_keys=keys, extended=extended)
 
 
@@ -147,9 +128,8 @@ def _with_node_resources(cluster: Cluster, assignment: Assignment) -> Assignment
         uses.append(ClaimUse("", "", assignment.extended.allocation.devices.results))
     of_node = taken_of_node(assignment.pod, uses, cluster.pools.device)
     if isinstance(of_node, Refusal):
-        msg = f"node {assignment.node} was found to fit {assignment.pod.key}, and then: {of_node.message}"
-        raise TypeError(msg)
-    return msgspec.structs.replace(assignment, of_node=of_node)
+        raise TypeError(f"node {assignment.node} was found to fit {assignment.pod.key}, and then: {of_node.message}")
+    return replace(assignment, of_node=of_node)
 
 
 def _with_volumes(cluster: Cluster, assignment: Assignment) -> Assignment:
@@ -159,9 +139,8 @@ def _with_volumes(cluster: Cluster, assignment: Assignment) -> Assignment:
         return assignment
     bindings = find_bindings(cluster.volumes, pod, node, cluster.nodes[node].node.metadata.labels)
     if isinstance(bindings, Refusal):
-        msg = f"node {node} was found to fit {pod.key}, and then: {bindings.message}"
-        raise TypeError(msg)
-    return msgspec.structs.replace(assignment, volumes=bindings)
+        raise TypeError(f"node {node} was found to fit {pod.key}, and then: {bindings.message}")
+    return replace(assignment, volumes=bindings)
 
 
 def _claim_allocations(
@@ -195,11 +174,6 @@ def _extended(
     )
 
 
-def _wake_of_claims(resolved: ResolvedClaims) -> ClusterEvent:
-    """Return what else could help a pod with claims: one that another pod gets allocated, or that is made anew."""
-    return ClusterEvent.CLAIMS if resolved.claims else ClusterEvent.NOTHING
-
-
 def _undecided(pod: Pod, summary: Summary, more: ClusterEvent, steps: int, *, is_late: bool) -> OutOfBudget:
     # No number that depends on the machine: the pod's condition would be written anew after every attempt.
     ended = "the search ran out of time" if is_late else f"the search ended after {steps} steps"
@@ -208,17 +182,14 @@ def _undecided(pod: Pod, summary: Summary, more: ClusterEvent, steps: int, *, is
 
 
 def _nowhere(cluster: Cluster, pod: Pod, pod_class: PodClass, summary: Summary, more: ClusterEvent) -> Outcome:
-    wake = summary.wake | more
     # If even the largest special claim is within the limit, there is no need to go through the nodes.
     if pod_class.extended and isinstance(pod_class.needs.on(frozenset(), cluster.classes), Refusal):
         offers = {state.offered for state in cluster.nodes.values()} | cluster.inventory.offers
-        refusal = over_limit_everywhere(pod, offers, cluster.classes)
-        if refusal is not None:
+        if (refusal := over_limit_everywhere(pod, offers, cluster.classes)) is not None:
             return _refused(pod, refusal, more)
     reasons = with_claim_names(cluster.volumes, pod, summary.folded)
-    return Unschedulable(
-        pod=pod, message=one_line(reasons, summary.nodes), reasons=reasons, wake=wake | ClusterEvent.POD
-    )
+    wake = summary.wake | more | ClusterEvent.POD
+    return Unschedulable(pod=pod, message=one_line(reasons, summary.nodes), reasons=reasons, wake=wake)
 
 
 def _refused(pod: Pod, refusal: Refusal, more: ClusterEvent) -> Unschedulable:
@@ -233,4 +204,4 @@ def waiting(pod: Pod, refusal: Refusal) -> Waiting:
 
 
 def _whole_pod(refusal: Refusal) -> tuple[FoldedReason, ...]:
-    return tuple(msgspec.structs.replace(item, nodes=0) for item in fold([refusal]))
+    return tuple(replace(item, nodes=0) for item in fold([refusal]))

@@ -10,7 +10,6 @@ It stands beside the cluster and not in `state/`, because NodeClaims are part of
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from enum import Enum, auto
 from functools import partial
-from types import TracebackType
 from typing import NamedTuple, Self, TypeVar
 
 import msgspec
@@ -138,9 +137,7 @@ class Statement:
         self._start = self.checkpoint()
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_: object) -> None:
         self._end()
 
     @property
@@ -160,7 +157,8 @@ class Statement:
             self._put_pod(replace(known, metadata=deleting), self._placements.plan_of(uid))
             return
         claims = self._claims_of(known)
-        self._take_out_pod(known)
+        self._journal.note(partial(self._placements.put, known, self._placements.plan_of(uid)))
+        self._placements.remove_pod(known.key)
         for claim in claims:
             if claim.key not in self._originals:
                 self._note(self._originals, claim.key, claim)
@@ -187,7 +185,7 @@ class Statement:
         for pvc in filter(None, (volumes.claims.get(entry.key) for entry in volume_claims(pod))):
             if (metadata := owned_by_successor(pvc.metadata, pod)) is not None:
                 self._journal.note(partial(volumes.set_object, PersistentVolumeClaim, pvc.key, pvc))
-                volumes.set_object(PersistentVolumeClaim, pvc.key, msgspec.structs.replace(pvc, metadata=metadata))
+                volumes.set_object(PersistentVolumeClaim, pvc.key, replace(pvc, metadata=metadata))
         self._put_pod(successor, None)
         return successor
 
@@ -361,11 +359,6 @@ class Statement:
         else:
             self._journal.note(lambda: self._placements.put(known, former))
         self._placements.put(pod, plan)
-
-    def _take_out_pod(self, pod: Pod) -> None:
-        plan = self._placements.plan_of(pod.metadata.uid)
-        self._journal.note(lambda: self._placements.put(pod, plan))
-        self._placements.remove_pod(pod.key)
 
     def _claims_of(self, pod: Pod) -> tuple[ResourceClaim, ...]:
         """Return the claims of which the pod is a consumer, or was about to become one."""

@@ -3,7 +3,7 @@
 from msgspec import field
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
 from dra_scheduling.model.ids import DeviceID, ObjectKey, shared_key
 from dra_scheduling.model.node_selectors import NodeSelector, Toleration
 from dra_scheduling.model.slices import DeviceSelector, OpaqueDeviceConfiguration
@@ -74,8 +74,7 @@ class DeviceRequest(Value, frozen=True):
 
     def __post_init__(self) -> None:
         if (self.exactly is not None) == bool(self.first_available):
-            msg = "expected exactly one of exactly, firstAvailable (resource.k8s.io/v1)"
-            raise ValueError(msg)
+            raise ValueError("expected exactly one of exactly, firstAvailable (resource.k8s.io/v1)")
 
 
 class DeviceConstraint(Value, frozen=True):
@@ -235,10 +234,9 @@ class ResourceClaimTemplateSpec(Value, frozen=True):
     spec: ResourceClaimSpec = ResourceClaimSpec()
 
 
-class ResourceClaimTemplate(Value, frozen=True):
+class ResourceClaimTemplate(NamespacedObject, frozen=True):
     """A template from which the claim controller makes one claim a pod."""
 
-    metadata: ObjectMeta
     spec: ResourceClaimTemplateSpec = ResourceClaimTemplateSpec()
 
 

@@ -1,6 +1,6 @@
 """DeviceTaintRules (resource.k8s.io/v1): taints that an administrator puts on devices without touching their slices."""
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import Taint
 
@@ -28,8 +28,7 @@ class DeviceTaintRuleSpec(Value, frozen=True):
     device_selector: DeviceTaintSelector | None = None
 
 
-class DeviceTaintRule(Value, frozen=True):
+class DeviceTaintRule(ClusterScopedObject, frozen=True):
     """One rule; it taints devices in the scheduler's view only."""
 
-    metadata: ObjectMeta
     spec: DeviceTaintRuleSpec

@@ -3,7 +3,7 @@
 import re
 from enum import StrEnum
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import NamespacedObject, Value
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.device_faults import DEVICE_FAULT
@@ -43,10 +43,9 @@ class InvolvedObject(Value, frozen=True):
     uid: str = ""
 
 
-class EvictionEvent(Value, frozen=True):
+class EvictionEvent(NamespacedObject, frozen=True):
     """An Event. That of an eviction has the `victim_annotations`."""
 
-    metadata: ObjectMeta
     involved_object: InvolvedObject = InvolvedObject()
     reason: str = ""
     message: str = ""

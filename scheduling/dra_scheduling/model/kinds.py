@@ -6,6 +6,7 @@ reads objects, be it from a file, a watch or a live cluster, goes by this.
 
 from collections.abc import Iterable, Mapping
 
+from dra_scheduling.model import storage, workloads
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -26,24 +27,6 @@ from dra_scheduling.model.persistent_volumes import PersistentVolume, Persistent
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
-from dra_scheduling.model.storage import (
-    CSIDriver,
-    CSINode,
-    CSIStorageCapacity,
-    StorageClass,
-    StorageObject,
-    VolumeAttachment,
-)
-from dra_scheduling.model.workloads import (
-    BatchJob,
-    CronJob,
-    Deployment,
-    ReplicaSet,
-    ReplicationController,
-    SelectingObject,
-    Service,
-    StatefulSet,
-)
 
 KubernetesObject = (
     Node
@@ -54,8 +37,8 @@ KubernetesObject = (
     | ResourceSlice
     | DeviceClass
     | DeviceTaintRule
-    | StorageObject
-    | SelectingObject
+    | storage.StorageObject
+    | workloads.SelectingObject
     | JobObject
     | Queue
     | QueueUsage
@@ -75,7 +58,7 @@ SCHEDULER, BINDER, NODECLAIMS, KWOK, PODGROUPS = "scheduler", "binder", "nodecla
 CLUSTER_API = "cluster-api"
 """The roles of the operator."""
 _API_NAMES: Mapping[type, str] = {
-    BatchJob: "Job",
+    workloads.BatchJob: "Job",
     KubernetesPodGroup: "PodGroup",
     KubernetesWorkload: "Workload",
     EvictionEvent: "Event",
@@ -114,9 +97,9 @@ class ApiKind(Value, frozen=True, kw_only=True):
 
 
 def _kind(
-    model: type[KubernetesObject], api_versions: str, plural: str, roles: Iterable[str], said: str = ""
+    model: type[KubernetesObject], api_versions: str, plural: str, roles: Iterable[str], traits: str = ""
 ) -> ApiKind:
-    """Return an entry; `api_versions` are as in `group/v1,v1beta1`, `said` names what is true of the kind."""
+    """Return an entry; `api_versions` are as in `group/v1,v1beta1`, `traits` names what is true of the kind."""
     group, _, versions = api_versions.rpartition("/")
     return ApiKind(
         model=model,
@@ -124,8 +107,8 @@ def _kind(
         versions=tuple(versions.split(",")),
         plural=plural,
         roles=frozenset(roles),
-        is_namespaced="namespaced" in said,
-        is_optional="optional" in said,
+        is_namespaced="namespaced" in traits,
+        is_optional="optional" in traits,
     )
 
 
@@ -141,20 +124,20 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(ResourceSlice, "resource.k8s.io/v1", "resourceslices", NODE_ROLES),
     _kind(ResourceClaim, "resource.k8s.io/v1", "resourceclaims", (SCHEDULER, BINDER), "namespaced"),
     _kind(ResourceClaimTemplate, "resource.k8s.io/v1", "resourceclaimtemplates", (SCHEDULER, BINDER), "namespaced"),
-    _kind(StorageClass, "storage.k8s.io/v1", "storageclasses", (SCHEDULER,)),
-    _kind(CSIDriver, "storage.k8s.io/v1", "csidrivers", (SCHEDULER,)),
-    _kind(CSINode, "storage.k8s.io/v1", "csinodes", (SCHEDULER,)),
-    _kind(CSIStorageCapacity, "storage.k8s.io/v1", "csistoragecapacities", (SCHEDULER,), "namespaced"),
-    _kind(VolumeAttachment, "storage.k8s.io/v1", "volumeattachments", (SCHEDULER,)),
+    _kind(storage.StorageClass, "storage.k8s.io/v1", "storageclasses", (SCHEDULER,)),
+    _kind(storage.CSIDriver, "storage.k8s.io/v1", "csidrivers", (SCHEDULER,)),
+    _kind(storage.CSINode, "storage.k8s.io/v1", "csinodes", (SCHEDULER,)),
+    _kind(storage.CSIStorageCapacity, "storage.k8s.io/v1", "csistoragecapacities", (SCHEDULER,), "namespaced"),
+    _kind(storage.VolumeAttachment, "storage.k8s.io/v1", "volumeattachments", (SCHEDULER,)),
     _kind(PersistentVolume, "v1", "persistentvolumes", (SCHEDULER, BINDER)),
     _kind(PersistentVolumeClaim, "v1", "persistentvolumeclaims", (SCHEDULER, BINDER), "namespaced"),
-    _kind(Service, "v1", "services", (SCHEDULER,), "namespaced"),
-    _kind(ReplicationController, "v1", "replicationcontrollers", (SCHEDULER,), "namespaced"),
-    _kind(ReplicaSet, "apps/v1", "replicasets", GROUPERS, "namespaced"),
-    _kind(StatefulSet, "apps/v1", "statefulsets", GROUPERS, "namespaced"),
-    _kind(Deployment, "apps/v1", "deployments", GROUPERS, "namespaced"),
-    _kind(CronJob, "batch/v1", "cronjobs", GROUPERS, "namespaced"),
-    _kind(BatchJob, "batch/v1", "jobs", GROUPERS, "namespaced"),
+    _kind(workloads.Service, "v1", "services", (SCHEDULER,), "namespaced"),
+    _kind(workloads.ReplicationController, "v1", "replicationcontrollers", (SCHEDULER,), "namespaced"),
+    _kind(workloads.ReplicaSet, "apps/v1", "replicasets", GROUPERS, "namespaced"),
+    _kind(workloads.StatefulSet, "apps/v1", "statefulsets", GROUPERS, "namespaced"),
+    _kind(workloads.Deployment, "apps/v1", "deployments", GROUPERS, "namespaced"),
+    _kind(workloads.CronJob, "batch/v1", "cronjobs", GROUPERS, "namespaced"),
+    _kind(workloads.BatchJob, "batch/v1", "jobs", GROUPERS, "namespaced"),
     _kind(PriorityClass, "scheduling.k8s.io/v1", "priorityclasses", (SCHEDULER,)),
     _kind(Topology, "kai.scheduler/v1alpha1", "topologies", (SCHEDULER,), "optional"),
     _kind(PodGroup, "scheduling.run.ai/v2alpha2", "podgroups", GROUPERS, "optional namespaced"),

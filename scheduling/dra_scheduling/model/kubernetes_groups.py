@@ -1,6 +1,6 @@
 """Kubernetes' own PodGroup, CompositePodGroup and Workload (scheduling.k8s.io), each in one model for all versions."""
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import NamespacedObject, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.pods import PodResourceClaim, PodResourceClaimStatus
 
@@ -88,26 +88,22 @@ class KubernetesPodGroupStatus(Value, frozen=True):
     resource_claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
 
 
-class KubernetesPodGroup(Value, frozen=True):
+class KubernetesPodGroup(NamespacedObject, frozen=True):
     """The group that pods name in `spec.schedulingGroup`."""
 
-    metadata: ObjectMeta
     spec: KubernetesPodGroupSpec = KubernetesPodGroupSpec()
     status: KubernetesPodGroupStatus = KubernetesPodGroupStatus()
 
 
-class CompositePodGroup(Value, frozen=True):
+class CompositePodGroup(NamespacedObject, frozen=True):
     """The parent of PodGroups and of other CompositePodGroups."""
 
-    metadata: ObjectMeta
     spec: KubernetesPodGroupSpec = KubernetesPodGroupSpec()
     status: KubernetesPodGroupStatus = KubernetesPodGroupStatus()
 
 
-class KubernetesWorkload(Value, frozen=True):
+class KubernetesWorkload(NamespacedObject, frozen=True):
     """Only its labels and annotations are read: controllers copy its templates into the groups."""
-
-    metadata: ObjectMeta
 
 
 KubernetesGroup = KubernetesPodGroup | CompositePodGroup

@@ -1,14 +1,12 @@
 """Namespaces (v1), of which only the labels are read."""
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject
 
 ADMIN_ACCESS_LABEL = "resource.kubernetes.io/admin-access"
 
 
-class Namespace(Value, frozen=True):
+class Namespace(ClusterScopedObject, frozen=True):
     """A namespace."""
-
-    metadata: ObjectMeta
 
     @property
     def allows_admin_access(self) -> bool:

@@ -2,8 +2,6 @@
 
 import re
 
-import msgspec
-
 from dra_scheduling.model.base import Value
 
 REFUSING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
@@ -21,8 +19,7 @@ class NodeSelectorRequirement(Value, frozen=True):
 
     def __post_init__(self) -> None:
         if self.operator not in OPERATORS:
-            msg = f"unknown operator {self.operator!r}, expected one of {', '.join(sorted(OPERATORS))}"
-            raise ValueError(msg)
+            raise ValueError(f"unknown operator {self.operator!r}, expected one of {', '.join(sorted(OPERATORS))}")
 
 
 class LabelSelector(Value, frozen=True):
@@ -75,7 +72,7 @@ class Toleration(Value, frozen=True):
     """A pod's or a device request's toleration; an empty operator means Equal, an empty effect means all."""
 
     key: str = ""
-    operator: str = msgspec.field(default="Equal")
+    operator: str = "Equal"
     value: str = ""
     effect: str = ""
     toleration_seconds: int | None = None

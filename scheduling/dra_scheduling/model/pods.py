@@ -4,7 +4,7 @@ from msgspec import field
 from msgspec.structs import force_setattr
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
 from dra_scheduling.model.ids import ObjectKey, shared_key
 from dra_scheduling.model.node_selectors import NodeSelector, PreferredSchedulingTerm, Taint, Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY, PodAffinity, TopologySpreadConstraint
@@ -341,17 +341,11 @@ class NodeStatus(Value, frozen=True):
     images: tuple[ContainerImage, ...] = ()
 
 
-class Node(Value, frozen=True):
+class Node(ClusterScopedObject, frozen=True):
     """A node."""
 
-    metadata: ObjectMeta
     spec: NodeSpec = NodeSpec()
     status: NodeStatus = NodeStatus()
-
-    @property
-    def name(self) -> str:
-        """The node's name."""
-        return self.metadata.name
 
     @property
     def ready(self) -> NodeCondition | None:

@@ -2,7 +2,7 @@
 
 from msgspec import field
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.node_selectors import NodeSelector, Taint
 from kube_cel.quantity import Quantity
 from kube_cel.semver import Version
@@ -25,8 +25,7 @@ class DeviceAttribute(Value, frozen=True):
     def __post_init__(self) -> None:
         values = (self.int_, self.bool_, self.string, self.version, self.ints, self.bools, self.strings, self.versions)
         if sum(value is not None for value in values) != 1:
-            msg = f"expected exactly one of {', '.join(TYPE_NAMES)}"
-            raise ValueError(msg)
+            raise ValueError(f"expected exactly one of {', '.join(TYPE_NAMES)}")
         for text in (self.version, *(self.versions or ())):
             if text is not None:
                 Version.parse(text)
@@ -126,11 +125,9 @@ class ResourcePool(Value, frozen=True, omit_defaults=False):
 
     def __post_init__(self) -> None:
         if not self.name:
-            msg = "expected a pool name"
-            raise ValueError(msg)
+            raise ValueError("expected a pool name")
         if self.resource_slice_count < 1:
-            msg = f"resourceSliceCount is {self.resource_slice_count}, expected at least 1"
-            raise ValueError(msg)
+            raise ValueError(f"resourceSliceCount is {self.resource_slice_count}, expected at least 1")
 
 
 class ResourceSliceSpec(Value, frozen=True):
@@ -150,18 +147,15 @@ class ResourceSliceSpec(Value, frozen=True):
 
     def __post_init__(self) -> None:
         if not self.driver:
-            msg = "expected a driver name"
-            raise ValueError(msg)
+            raise ValueError("expected a driver name")
         ways = (bool(self.node_name), self.node_selector is not None, self.all_nodes, self.per_device_node_selection)
         if sum(ways) != 1:
-            msg = "expected exactly one of nodeName, nodeSelector, allNodes, perDeviceNodeSelection"
-            raise ValueError(msg)
+            raise ValueError("expected exactly one of nodeName, nodeSelector, allNodes, perDeviceNodeSelection")
 
 
-class ResourceSlice(Value, frozen=True):
+class ResourceSlice(ClusterScopedObject, frozen=True):
     """A part of a pool, published by a driver."""
 
-    metadata: ObjectMeta
     spec: ResourceSliceSpec
 
 
@@ -198,8 +192,7 @@ class DeviceClassSpec(Value, frozen=True):
     extended_resource_name: str = ""
 
 
-class DeviceClass(Value, frozen=True):
+class DeviceClass(ClusterScopedObject, frozen=True):
     """A named kind of device."""
 
-    metadata: ObjectMeta
     spec: DeviceClassSpec = DeviceClassSpec()

@@ -2,7 +2,7 @@
 
 from msgspec import field
 
-from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, NamespacedObject, Value
 from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from kube_cel.quantity import Quantity
@@ -26,10 +26,9 @@ class TopologySelectorTerm(Value, frozen=True):
     match_label_expressions: tuple[TopologySelectorLabelRequirement, ...] = ()
 
 
-class StorageClass(Value, frozen=True):
+class StorageClass(ClusterScopedObject, frozen=True):
     """How and when volumes are provisioned. The API server fills in a missing `volumeBindingMode` as Immediate."""
 
-    metadata: ObjectMeta
     provisioner: str = ""
     volume_binding_mode: str = ""
     allowed_topologies: tuple[TopologySelectorTerm, ...] = ()
@@ -61,10 +60,9 @@ class CSINodeSpec(Value, frozen=True):
     drivers: tuple[CSINodeDriver, ...] = ()
 
 
-class CSINode(Value, frozen=True):
+class CSINode(ClusterScopedObject, frozen=True):
     """The CSI drivers of the node of the same name."""
 
-    metadata: ObjectMeta
     spec: CSINodeSpec = CSINodeSpec()
 
 
@@ -75,10 +73,9 @@ class CSIDriverSpec(Value, frozen=True):
     prevent_pod_scheduling_if_missing: bool = False
 
 
-class CSIDriver(Value, frozen=True):
+class CSIDriver(ClusterScopedObject, frozen=True):
     """A CSI driver."""
 
-    metadata: ObjectMeta
     spec: CSIDriverSpec = CSIDriverSpec()
 
 
@@ -111,10 +108,9 @@ class VolumeAttachmentSpec(Value, frozen=True):
     source: VolumeAttachmentSource = VolumeAttachmentSource()
 
 
-class VolumeAttachment(Value, frozen=True):
+class VolumeAttachment(ClusterScopedObject, frozen=True):
     """A volume that is attached to a node, or is being attached or detached."""
 
-    metadata: ObjectMeta
     spec: VolumeAttachmentSpec = VolumeAttachmentSpec()
 
 

@@ -4,7 +4,7 @@ Of what can be scaled, also the replicas. Of a Job, also what says whether it ha
 survives the loss of a pod.
 """
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import NamespacedObject, Value
 from dra_scheduling.model.node_selectors import LabelSelector
 
 
@@ -27,38 +27,33 @@ class DeploymentSpec(Value, frozen=True):
     replicas: int | None = None
 
 
-class Service(Value, frozen=True):
+class Service(NamespacedObject, frozen=True):
     """A Service (v1)."""
 
-    metadata: ObjectMeta
     spec: LabelSetSpec = LabelSetSpec()
 
 
-class ReplicationController(Value, frozen=True):
+class ReplicationController(NamespacedObject, frozen=True):
     """A ReplicationController (v1)."""
 
-    metadata: ObjectMeta
     spec: LabelSetSpec = LabelSetSpec()
 
 
-class ReplicaSet(Value, frozen=True):
+class ReplicaSet(NamespacedObject, frozen=True):
     """A ReplicaSet (apps/v1)."""
 
-    metadata: ObjectMeta
     spec: LabelSelectorSpec = LabelSelectorSpec()
 
 
-class StatefulSet(Value, frozen=True):
+class StatefulSet(NamespacedObject, frozen=True):
     """A StatefulSet (apps/v1)."""
 
-    metadata: ObjectMeta
     spec: LabelSelectorSpec = LabelSelectorSpec()
 
 
-class Deployment(Value, frozen=True):
+class Deployment(NamespacedObject, frozen=True):
     """A Deployment (apps/v1)."""
 
-    metadata: ObjectMeta
     spec: DeploymentSpec = DeploymentSpec()
 
 
@@ -124,18 +119,15 @@ class BatchJobStatus(Value, frozen=True):
         return any(one.get("type") in types and one.get("status") == "True" for one in readable)
 
 
-class BatchJob(Value, frozen=True):
+class BatchJob(NamespacedObject, frozen=True):
     """A Job (batch/v1)."""
 
-    metadata: ObjectMeta
     spec: BatchJobSpec = BatchJobSpec()
     status: BatchJobStatus = BatchJobStatus()
 
 
-class CronJob(Value, frozen=True):
+class CronJob(NamespacedObject, frozen=True):
     """A CronJob (batch/v1)."""
-
-    metadata: ObjectMeta
 
 
 MetadataObject = Deployment | BatchJob | CronJob

@@ -7,13 +7,7 @@ import msgspec
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.bindrequests import (
-    BindPromise,
-    ExtendedResourceClaimAllocation,
-    GroupClaims,
-    ResourceClaimAllocation,
-    VolumeBinding,
-)
+from dra_scheduling.model.crds import bindrequests
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.state.gang_refusals import GangRefusal
@@ -28,20 +22,20 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
 
     pod: Pod
     node: str
-    claims: tuple[ResourceClaimAllocation, ...] = ()
+    claims: tuple[bindrequests.ResourceClaimAllocation, ...] = ()
     claim_keys: tuple[ObjectKey, ...] = ()
-    extended: ExtendedResourceClaimAllocation | None = None
+    extended: bindrequests.ExtendedResourceClaimAllocation | None = None
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
-    volumes: tuple[VolumeBinding, ...] = ()
+    volumes: tuple[bindrequests.VolumeBinding, ...] = ()
     was_promised: bool = False
     """Whether the pod was nominated to a node before."""
-    promise: BindPromise | None = None
+    promise: bindrequests.BindPromise | None = None
     """Set if the place is only promised, and victims have to go first."""
     gang: tuple[str, ...] = ()
     """The names of the pods that are bound all or none, this one among them. Empty if it stands alone."""
     follows: str = ""
     """The name of a pod that has to be bound first: this one is surplus of a gang whose minimum is being bound."""
-    group_claims: GroupClaims | None = None
+    group_claims: bindrequests.GroupClaims | None = None
     queue: str = ""
     """The queue that the pod keeps once it is bound; empty in a cluster without Queues."""
 
@@ -63,7 +57,7 @@ class VolumeUse(msgspec.Struct, frozen=True):
 
     pod: Pod
     node: str
-    bindings: tuple[VolumeBinding, ...] = ()
+    bindings: tuple[bindrequests.VolumeBinding, ...] = ()
     planned_labels: Mapping[str, str] | None = None
 
 
@@ -89,13 +83,18 @@ class PreemptionDelay(Value, frozen=True):
         return f"preemption: delayed until {time_of(self.until)}{cause}"
 
 
-class Unschedulable(msgspec.Struct, frozen=True, kw_only=True, tag=True):
-    """The outcome that no node takes the pod: a line for people, folded reasons, and what change could help."""
+class _NotPlaced(msgspec.Struct, frozen=True, kw_only=True, tag=True):
+    """An outcome without a place: a line for people, folded reasons, and what change could help."""
 
     pod: Pod
     message: str
     reasons: tuple[FoldedReason, ...]
     wake: ClusterEvent
+
+
+class Unschedulable(_NotPlaced, frozen=True, kw_only=True):
+    """The outcome that no node takes the pod."""
+
     is_delayed: bool = False
     """Whether its search for victims was deferred."""
     delay: PreemptionDelay | None = None
@@ -103,37 +102,24 @@ class Unschedulable(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     """The obstacle that the search for a gang has met. The message begins with its text."""
 
 
-class Waiting(msgspec.Struct, frozen=True, kw_only=True, tag=True):
+class Waiting(_NotPlaced, frozen=True, kw_only=True):
     """The outcome that nothing was tried: the pod waits for its claim's creation, or a scheduling gate."""
 
-    pod: Pod
-    message: str
-    reasons: tuple[FoldedReason, ...]
-    wake: ClusterEvent
 
-
-class OutOfBudget(msgspec.Struct, frozen=True, kw_only=True, tag=True):
+class OutOfBudget(_NotPlaced, frozen=True, kw_only=True):
     """The outcome that the search ended undecided. The pod is tried again later, and holds up no other."""
 
-    pod: Pod
-    message: str
-    reasons: tuple[FoldedReason, ...]
-    wake: ClusterEvent
     steps: int = 0
     delay: PreemptionDelay | None = None
     gang: GangRefusal | None = None
 
 
-class Nominated(msgspec.Struct, frozen=True, kw_only=True, tag=True):
+class Nominated(_NotPlaced, frozen=True, kw_only=True):
     """The outcome that the pod waits for a NodeClaim by name, or for a `node` that is about to have room.
 
-    `place` is its turn among the pods of the NodeClaim, from 0 on: in this order they have been planned.
+    `place` is its position among the pods of the NodeClaim, from 0 on: in this order they have been planned.
     """
 
-    pod: Pod
-    message: str
-    reasons: tuple[FoldedReason, ...]
-    wake: ClusterEvent
     node_claim: str = ""
     place: int = 0
     node: str = ""

@@ -35,22 +35,12 @@ class LogMark(NamedTuple):
 class ChangeLog:
     """Names of changed nodes, in the order of the changes."""
 
-    __slots__ = (
-        "_base",
-        "_entries",
-        "_oldest",
-        "_start",
-        "_tried",
-        "journal",
-        "shared_takes",
-        "upheavals",
-    )
-
     def __init__(self, journal: Journal | None = None) -> None:
         self.journal = Journal() if journal is None else journal
         self._base = 0
         self._oldest = 0
-        self._start: LogMark | None = None
+        self.start: LogMark | None = None
+        """How the log was when the open statement began, None while none is open."""
         self._tried: list[tuple[int, frozenset[str]]] = []
         """The nodes that the open statement had changed at some cursors, so that none is read twice."""
         self._entries: list[str] = []
@@ -66,7 +56,7 @@ class ChangeLog:
 
     def changed(self, node: str) -> None:
         """Note that something on this node changed."""
-        if len(self._entries) >= KEPT_ENTRIES and self._start is None:
+        if len(self._entries) >= KEPT_ENTRIES and self.start is None:
             self.everything_changed()
         self._entries.append(node)
 
@@ -80,7 +70,7 @@ class ChangeLog:
     def everything_changed(self) -> None:
         """Note that any node may have changed."""
         self.upheavals += 1
-        if self._start is None:
+        if self.start is None:
             self._base += len(self._entries) + 1
             self._entries.clear()
         else:
@@ -94,14 +84,9 @@ class ChangeLog:
         return frozenset(self._entries[cursor - self._base :])
 
     @property
-    def start(self) -> LogMark | None:
-        """How the log was when the open statement began, None while none is open."""
-        return self._start
-
-    @property
     def tried(self) -> frozenset[str] | Everything:
         """The nodes that are not as they were before the open statement, or all, where any may be another one."""
-        start = self._start
+        start = self.start
         if start is None:
             return frozenset()
         if start.shared_takes != self.shared_takes or start.end < self._oldest:
@@ -114,11 +99,11 @@ class ChangeLog:
 
     def begin(self) -> None:
         """Drop no entries until `rewind` has come back to this point for the last time."""
-        self._start = self.mark()
+        self.start = self.mark()
 
     def finish(self) -> None:
         """Take note that the statement is over."""
-        self._start = None
+        self.start = None
 
     def before_trial(self, cursor: int) -> list[str]:
         """Return the entries from the cursor up to the open statement.
@@ -126,9 +111,9 @@ class ChangeLog:
         A reader takes these in for good. If a rollback brought them back, one that only looks during trials would
         read more each time.
         """
-        if self._start is None or cursor < self._oldest:
+        if self.start is None or cursor < self._oldest:
             return []
-        return self._entries[cursor - self._base : self._start.end - self._base]
+        return self._entries[cursor - self._base : self.start.end - self._base]
 
     def mark(self) -> LogMark:
         """Return the present as a point to come back to."""

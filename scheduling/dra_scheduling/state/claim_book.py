@@ -9,6 +9,7 @@ from itertools import filterfalse
 from operator import attrgetter
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source, held_by, holder_of, special_holder, special_owner
@@ -58,18 +59,6 @@ class _ClaimState(NamedTuple):
 
 class ClaimBook:
     """Claims by name, the special claims by pod, and allocations that the API server does not show yet."""
-
-    __slots__ = (
-        "_assumed",
-        "_changes",
-        "_claims",
-        "_intents",
-        "_ledger",
-        "_pools",
-        "_special",
-        "of_groups",
-        "on_change",
-    )
 
     def __init__(self, ledger: Ledger, pools: PoolIndex, changes: ChangeLog) -> None:
         self._claims: dict[ObjectKey, ResourceClaim] = {}
@@ -130,9 +119,8 @@ class ClaimBook:
         self._claims[key] = claim
         if claim.reserving_group:
             self.of_groups[key] = claim
-        owner = special_owner(claim)
         self._touch(key)
-        if owner:
+        if owner := special_owner(claim):
             self._special.setdefault(owner, set()).add(key)
         freed += self.hold(claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
         change = ClusterEvent.NOTHING if state and self._state_of(key) == state else ClusterEvent.CLAIMS
@@ -244,7 +232,7 @@ class ClaimBook:
         return change | ClusterEvent.DEVICES if freed else change
 
     def _prospect(self, key: ObjectKey) -> tuple[AllocationResult | None, bool]:
-        """Return what another pod with this claim is told: the allocation, written or not, and whether it is full."""
+        """Return what another pod with this claim sees: the allocation, written or not, and whether it is full."""
         claim = self._claims.get(key)
         written = claim.status.allocation if claim is not None else None
         return written or self.intended_allocation(key), self._is_full(key)
@@ -274,12 +262,9 @@ class ClaimBook:
     def _disown(self, claim: ResourceClaim) -> None:
         if self.of_groups:
             self.of_groups.pop(claim.key, None)
-        owner = special_owner(claim)
         self._touch(claim.key)
-        if owner in self._special:
-            self._special[owner].discard(claim.key)
-            if not self._special[owner]:
-                del self._special[owner]
+        if owner := special_owner(claim):
+            move_member(self._special, claim.key, owner, None)
 
     def _release(self, source: Source) -> list[DeviceID]:
         return self.hold(source, NOTHING_HELD)

@@ -48,24 +48,6 @@ class Commitment(msgspec.Struct, frozen=True, gc=False):
 class Commitments:
     """Pods, BindRequests and plans by pod name, with the commitment that follows from them."""
 
-    __slots__ = (
-        "_by_node",
-        "_changes",
-        "_claims",
-        "_commitments",
-        "_key_of",
-        "_nodes",
-        "_pod_of",
-        "_requests",
-        "_topology",
-        "_use_volumes",
-        "lowest_priority",
-        "node_watchers",
-        "plans",
-        "pod_watchers",
-        "pods",
-    )
-
     def __init__(
         self,
         nodes: dict[str, NodeState],
@@ -321,8 +303,7 @@ class Commitments:
         return change if before is None else change | self._withdraw_old(before, now)
 
     def _replace_charge(self, before: Commitment | None, now: Commitment | None) -> ClusterEvent:
-        same = before is not None and now is not None and _room(before) == _room(now)
-        if same:
+        if before is not None and now is not None and _room(before) == _room(now):
             return ClusterEvent.NOTHING
         if before is not None:
             self.charges_on(before.node).pop(before.pod_uid, None)
@@ -405,8 +386,9 @@ def derive_commitment(pod: Pod, plan: PlannedPlacement | None, requests: list[Bi
         node = node or spec.selected_node
         of_claims = of_claims or spec.node_allocatable_resource_claim_statuses
         volumes += spec.volume_bindings
-        said = _intents(pod, spec.resource_claim_allocations, spec.extended_resource_claim_allocation)
-        intents += tuple(_told_apart(intent, request) for intent in said) if intents else said
+        # The entries of a second decision get names of their own.
+        own = _intents(pod, spec.resource_claim_allocations, spec.extended_resource_claim_allocation)
+        intents += tuple(one._replace(entry=f"{one.entry} of {request.key.name}") for one in own) if intents else own
     return Commitment(pod.metadata.uid, node, charge_of(pod, of_claims, mappings), intents, volumes) if node else None
 
 
@@ -432,7 +414,3 @@ def _intents(
     if extended is not None:
         intents.append(Intent(SPECIAL_ENTRY, None, extended.allocation, special=extended))
     return tuple(intents)
-
-
-def _told_apart(intent: Intent, request: BindRequest) -> Intent:
-    return intent._replace(entry=f"{intent.entry} of {request.metadata.name}")

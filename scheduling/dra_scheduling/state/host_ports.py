@@ -6,7 +6,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.pod_requests import is_sidecar
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import ContainerPort, Pod
+from dra_scheduling.model.pods import Pod
 
 ANY_ADDRESS = "0.0.0.0"  # noqa: S104 - the API's wildcard, nothing is bound here
 DEFAULT_PROTOCOL = "TCP"
@@ -48,7 +48,7 @@ def host_ports(pod: Pod) -> tuple[HostPort, ...]:
         containers += tuple(filter(is_sidecar, pod.spec.init_containers))
     for container in containers:
         for port in container.ports:
-            number = _number(port, pod)
+            number = port.host_port or (port.container_port if pod.spec.host_network else 0)
             if number:
                 found.append(HostPort(port.host_ip or ANY_ADDRESS, port.protocol or DEFAULT_PROTOCOL, number))
     return tuple(found)
@@ -74,7 +74,3 @@ def daemon_port_refusal(port: HostPort, daemon: ObjectKey) -> Refusal:
         message=f"host port {port} is taken by DaemonSet {daemon}",
         wake=ClusterEvent.SUPPLY | ClusterEvent.NODE,
     )
-
-
-def _number(port: ContainerPort, pod: Pod) -> int:
-    return port.host_port or (port.container_port if pod.spec.host_network else 0)

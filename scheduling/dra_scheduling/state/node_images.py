@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.model.pods import ContainerImage, Node
 from dra_scheduling.state.change_log import ChangeLog
 
@@ -49,8 +50,6 @@ class ImageWorth(NamedTuple):
 class NodeImages:
     """The images of all nodes. A node costs one reference for each name; the names themselves are shared."""
 
-    __slots__ = ("_changes", "_images", "_nodes_by_size", "_signatures", "pulled")
-
     def __init__(self, changes: ChangeLog) -> None:
         self._changes = changes
         self._images: dict[str, tuple[ContainerImage, ...]] = {}
@@ -71,8 +70,7 @@ class NodeImages:
             sizes = _sizes(images)
             self.pulled[node.name] = tuple(sizes)
             for name, size in sizes.items():
-                counts = self._nodes_by_size.setdefault(name, {})
-                counts[size] = counts.get(size, 0) + 1
+                add_count(self._nodes_by_size.setdefault(name, {}), size, 1)
             if before is not None:
                 self._changes.changed(node.name)
         self._images[node.name] = images
@@ -82,11 +80,8 @@ class NodeImages:
         self._signatures.clear()
         self.pulled.pop(node, None)
         for name, size in _sizes(self._images.pop(node, ())).items():
-            counts = self._nodes_by_size[name]
-            counts[size] -= 1
-            if not counts[size]:
-                del counts[size]
-            if not counts:
+            add_count(self._nodes_by_size[name], size, -1)
+            if not self._nodes_by_size[name]:
                 del self._nodes_by_size[name]
 
     def worth(self, images: tuple[str, ...]) -> ImageWorth:

@@ -21,7 +21,7 @@ DAEMON_SET = "DaemonSet"
 class PodCharge(msgspec.Struct, frozen=True, gc=False):
     """What one pod takes from a node: amounts in base units (cpu in milli) and host ports.
 
-    `is_daemon` tells pods of DaemonSets, which every node like this one has, `is_going` those that are being deleted.
+    `is_daemon` marks pods of DaemonSets, which every node like this one has, `is_going` those that are being deleted.
     `from_plugin` and `from_dra` name its extended resources by what served them when it was placed.
     """
 
@@ -44,12 +44,13 @@ class NodeOffer(msgspec.Struct, frozen=True, eq=False):
 
 
 class NodeSignature:
-    """What a node offers and what is left of it. Nodes with one signature have the same; told apart by identity."""
+    """What a node offers and what is left of it. Nodes with one signature have the same; compared by identity."""
 
     __slots__ = ("__weakref__",)
 
 
 _signatures = WeakValueDictionary[tuple[NodeOffer, tuple[int, ...]], NodeSignature]()
+"""Each stays the same for as long as a node or a kept answer has it."""
 
 
 def charge_of(
@@ -123,8 +124,11 @@ class NodeState:
         """Take over the node's new state; the charges stay."""
         self.node = node
         self.place = NodePlace(node.name, node.metadata.labels, node.status.declared_features)
-        self.is_guarded = _is_guarded(node)
-        self._offer = offer = _offer_of(tuple(_base_units(node).items()))
+        self.is_guarded = bool(node.spec.unschedulable or node.spec.taints or node.is_being_set_up)
+        """Whether the node keeps some pods off, or would rather not have them."""
+        amounts = in_base_units(node.status.allocatable.items())
+        # A resource with the amount 0 is the same as one that is absent.
+        self._offer = offer = _offer_of(tuple([(name, amount) for name, amount in amounts.items() if amount > 0]))
         self.allocatable, self.offered, self.offers_devices = offer.allocatable, offer.offered, offer.offers_devices
         self._signature: NodeSignature | None = None
         self.free = dict(self.allocatable)
@@ -176,9 +180,8 @@ class NodeState:
         A node with `migrating` resources is equivalent to no other.
         """
         if self._signature is None:
-            self._signature = (
-                NodeSignature() if self.migrating else _signature_of(self._offer, (*self.free.values(), *self.surplus))
-            )
+            key, new = (self._offer, (*self.free.values(), *self.surplus)), NodeSignature()
+            self._signature = new if self.migrating else _signatures.setdefault(key, new)
         return self._signature
 
     @property
@@ -204,19 +207,3 @@ def _offer_of(amounts: tuple[tuple[str, int], ...]) -> NodeOffer:
     """Return one object for all nodes that offer the same: looking at thousands of nodes waits for memory most."""
     names = frozenset(name for name, _ in amounts)
     return NodeOffer(dict(amounts), names, any(map(is_extended_name, names)))
-
-
-def _signature_of(offer: NodeOffer, free: tuple[int, ...]) -> NodeSignature:
-    """Return the same one for as long as a node or a kept answer has it."""
-    return _signatures.setdefault((offer, free), NodeSignature())
-
-
-def _base_units(node: Node) -> dict[str, int]:
-    """Return what the node offers; a resource with the amount 0 is the same as one that is absent."""
-    amounts = in_base_units(node.status.allocatable.items())
-    return {name: amount for name, amount in amounts.items() if amount > 0}
-
-
-def _is_guarded(node: Node) -> bool:
-    """Whether the node keeps some pods off, or would rather not have them."""
-    return bool(node.spec.unschedulable or node.spec.taints or node.is_being_set_up)

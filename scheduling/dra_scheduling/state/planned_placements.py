@@ -40,8 +40,6 @@ class PlannedPlacement(msgspec.Struct, frozen=True):
 class Plans:
     """The plans by pod UID. `on_victim` is called with the UID of a pod that becomes a victim or ceases to be one."""
 
-    __slots__ = ("_awaiting", "_on_victim", "_plans", "get", "victims")
-
     def __init__(self, on_victim: Callable[[str], None]) -> None:
         self._plans: dict[str, PlannedPlacement] = {}
         self._awaiting: dict[str | ObjectKey, dict[str, Promise]] = {}

@@ -43,8 +43,6 @@ class KnownTerms:
     Terms of pending pods are included, so the class of a pod that they select stays valid while a plan places them.
     """
 
-    __slots__ = ("_index", "_journal", "_released", "uses")
-
     def __init__(self, journal: Journal) -> None:
         self.uses: dict[AffinityTerm, TermUse] = {}
         self._journal = journal

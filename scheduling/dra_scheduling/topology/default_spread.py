@@ -11,15 +11,7 @@ from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pod_topology import DO_NOT_SCHEDULE, SCHEDULE_ANYWAY, TopologyArgs, TopologySpreadConstraint
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, SelectingObject, Service, StatefulSet
-from dra_scheduling.topology.pod_selectors import (
-    Conjunction,
-    PodSelector,
-    SelectorIndex,
-    conjunction,
-    equalities,
-    holds,
-    requirements_of,
-)
+from dra_scheduling.topology import pod_selectors
 from dra_scheduling.topology.pod_terms import KEPT_WORKLOADS, NO_TERMS, PodTerms, spread_terms
 from dra_scheduling.topology.term_faults import selector_faults, spread_faults
 
@@ -38,13 +30,11 @@ CONTROLLERS: Mapping[tuple[str, str], type[SelectingObject]] = {
 class DefaultSpread:
     """The selectors of Services and controllers. Source: kube-scheduler's `helper.DefaultSelector`."""
 
-    __slots__ = ("_constraints", "_selectors", "_services", "has_hard")
-
     def __init__(self, args: TopologyArgs) -> None:
         self._constraints = SYSTEM_DEFAULTS if args.default_constraints is None else args.default_constraints
         self.has_hard = any(one.when_unsatisfiable == DO_NOT_SCHEDULE for one in self._constraints)
-        self._selectors: dict[tuple[type[SelectingObject], ObjectKey], Conjunction] = {}
-        self._services = SelectorIndex[ObjectKey]()
+        self._selectors: dict[tuple[type[SelectingObject], ObjectKey], pod_selectors.Conjunction] = {}
+        self._services = pod_selectors.SelectorIndex[ObjectKey]()
 
     def put(self, kind: type[SelectingObject], key: ObjectKey, value: SelectingObject | None) -> bool:
         """Store the selector of an object, or remove it; return whether it changed."""
@@ -54,7 +44,7 @@ class DefaultSpread:
         if now:
             self._selectors[kind, key] = now
             if kind is Service:
-                self._services.add(key, PodSelector(now, (key.namespace,)))
+                self._services.add(key, pod_selectors.PodSelector(now, (key.namespace,)))
         return before != now
 
     def terms_for(self, pod: Pod) -> PodTerms:
@@ -63,7 +53,7 @@ class DefaultSpread:
             return NO_TERMS
         meta, owner = pod.metadata, pod.metadata.controller
         services = (self._selectors[Service, key] for key in self._services.candidates(pod))
-        found = [one for selector in services if holds(selector, meta.labels) for one in selector]
+        found = [one for selector in services if pod_selectors.holds(selector, meta.labels) for one in selector]
         if owner is not None and (kind := CONTROLLERS.get((owner.api_version, owner.kind))):
             of_owner = self._selectors.get((kind, ObjectKey(meta.namespace, owner.name)), ())
             if kind is ReplicationController:
@@ -90,13 +80,15 @@ def default_constraints_of(text: str) -> tuple[TopologySpreadConstraint, ...] | 
 
 
 @lru_cache(KEPT_WORKLOADS)
-def _terms(constraints: tuple[TopologySpreadConstraint, ...], namespace: str, requirements: Conjunction) -> PodTerms:
-    selector = PodSelector(conjunction(requirements), (namespace,))
+def _terms(
+    constraints: tuple[TopologySpreadConstraint, ...], namespace: str, requirements: pod_selectors.Conjunction
+) -> PodTerms:
+    selector = pod_selectors.PodSelector(pod_selectors.conjunction(requirements), (namespace,))
     return spread_terms((one, selector) for one in constraints)
 
 
-def _selector_of(value: SelectingObject) -> Conjunction:
+def _selector_of(value: SelectingObject) -> pod_selectors.Conjunction:
     selector = value.spec.selector
     if isinstance(selector, dict):
-        return conjunction(equalities(selector))
-    return () if any(selector_faults("", selector)) else requirements_of(selector)
+        return pod_selectors.conjunction(pod_selectors.equalities(selector))
+    return () if any(selector_faults("", selector)) else pod_selectors.requirements_of(selector)

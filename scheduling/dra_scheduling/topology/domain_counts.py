@@ -58,20 +58,6 @@ class CountQuery(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
 class DomainCounts:
     """The answer to a query: the sorted `pods` of each domain that has any."""
 
-    __slots__ = (
-        "_all_nodes",
-        "_credit",
-        "_emptiest",
-        "_histogram",
-        "_levels",
-        "_nodes",
-        "_revision",
-        "_total",
-        "layer",
-        "pods",
-        "query",
-    )
-
     def __init__(self, query: CountQuery, layer: Layer, nodes: NodeSets) -> None:
         self.query, self.layer, self._nodes = query, layer, nodes
         self.pods: dict[str, list[ObjectKey]] = {}

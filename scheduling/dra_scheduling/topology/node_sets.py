@@ -73,8 +73,6 @@ class DomainTable:
 class NodeSets:
     """The nodes that rules count, their bits, and the tables of the partitions that were used last."""
 
-    __slots__ = ("_free_bits", "_names", "_tables", "bits", "by_name", "revision")
-
     def __init__(self) -> None:
         self.by_name: dict[str, Node] = {}
         self.bits: dict[str, NodeMask] = {}

@@ -40,8 +40,6 @@ class PlacedPod(msgspec.Struct, frozen=True, gc=False):
 class PlacedPods:
     """Placed pods by name, node and namespace, and within a namespace by the labels that selectors have asked for."""
 
-    __slots__ = ("_by_label", "_by_namespace", "by_key", "by_node", "nominated")
-
     def __init__(self) -> None:
         self.by_key: dict[ObjectKey, PlacedPod] = {}
         self.by_node: dict[str, set[ObjectKey]] = {}

@@ -53,8 +53,6 @@ class PodSelector(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
 class SelectorIndex(Generic[Item]):
     """Items with a selector, each filed under its namespaces and the rarest label that it requires."""
 
-    __slots__ = ("_anchors", "_items")
-
     def __init__(self) -> None:
         self._items: dict[Anchor, set[Item]] = {}
         self._anchors: dict[Item, tuple[Anchor, ...]] = {}
@@ -146,8 +144,5 @@ def _text(requirement: Requirement) -> str:
 def is_covered(pod: Pod, budget: PodDisruptionBudget) -> bool:
     """Whether the budget selects the pod, as the Eviction API sees it."""
     selector, meta = budget.spec.selector, pod.metadata
-    return (
-        selector is not None
-        and budget.metadata.namespace == meta.namespace
-        and holds(requirements_of(selector), meta.labels)
-    )
+    is_in_scope = budget.metadata.namespace == meta.namespace
+    return selector is not None and is_in_scope and holds(requirements_of(selector), meta.labels)

@@ -18,14 +18,7 @@ from dra_scheduling.model.pod_topology import (
     TopologySpreadConstraint,
 )
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.topology.pod_selectors import (
-    Conjunction,
-    Labels,
-    PodSelector,
-    conjunction,
-    equalities,
-    requirements_of,
-)
+from dra_scheduling.topology import pod_selectors
 from dra_scheduling.topology.term_faults import affinity_faults, spread_faults
 
 KEPT_WORKLOADS = 8_192
@@ -47,7 +40,7 @@ class AffinityTerm(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
     """A term with its topology key. Only a preferred one has a weight, which is negative for anti-affinity."""
 
     kind: TermKind
-    selector: PodSelector
+    selector: pod_selectors.PodSelector
     key: str
     weight: int = 0
 
@@ -55,7 +48,7 @@ class AffinityTerm(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
 class SpreadTerm(msgspec.Struct, frozen=True, cache_hash=True, gc=False, kw_only=True):
     """A spread constraint with its topology key."""
 
-    selector: PodSelector
+    selector: pod_selectors.PodSelector
     key: str
     max_skew: int
     min_domains: int
@@ -93,7 +86,7 @@ def terms_of(pod: Pod) -> PodTerms:
     return _parsed(written, meta.namespace, () if meta.resource_version else labels, labels)
 
 
-def spread_terms(constraints: Iterable[tuple[TopologySpreadConstraint, PodSelector]]) -> PodTerms:
+def spread_terms(constraints: Iterable[tuple[TopologySpreadConstraint, pod_selectors.PodSelector]]) -> PodTerms:
     """Return valid constraints, each given with the pods that it counts, as hard and soft terms."""
     hard: list[SpreadTerm] = []
     soft: list[SpreadTerm] = []
@@ -137,18 +130,15 @@ def _parsed(written: bytes, namespace: str, affinity_labels: LabelPairs, spread_
         if fault := next(spread_faults(one), None):
             faults.append(f"spec.topologySpreadConstraints[{number}].{fault}")
         else:
-            constraints.append((one, PodSelector(_merged(one, dict(spread_labels)), (namespace,))))
+            constraints.append((one, pod_selectors.PodSelector(_merged(one, dict(spread_labels)), (namespace,))))
+    message = f"parsing pod: {faults[0]}" if faults else ""
     return msgspec.structs.replace(
         spread_terms(constraints),
         affinity=tuple(terms[TermKind.AFFINITY]),
         anti_affinity=tuple(terms[TermKind.ANTI_AFFINITY]),
         preferred=tuple(terms[TermKind.PREFERRED]),
-        fault=_invalid(faults[0]) if faults else None,
+        fault=Refusal(reason="InvalidPodRule", message=message, wake=ClusterEvent.POD) if faults else None,
     )
-
-
-def _invalid(fault: str) -> Refusal:
-    return Refusal(reason="InvalidPodRule", message=f"parsing pod: {fault}", wake=ClusterEvent.POD)
 
 
 def written_terms(affinity: PodAffinity, anti: PodAffinity) -> Iterator[tuple[str, PodAffinityTerm, TermKind, int]]:
@@ -164,7 +154,7 @@ def written_terms(affinity: PodAffinity, anti: PodAffinity) -> Iterator[tuple[st
             yield where, one.pod_affinity_term, TermKind.PREFERRED, sign * one.weight
 
 
-def _selector(term: PodAffinityTerm, namespace: str, labels: Labels) -> PodSelector:
+def _selector(term: PodAffinityTerm, namespace: str, labels: pod_selectors.Labels) -> pod_selectors.PodSelector:
     mismatches = (
         Requirement(key=key, values=frozenset((labels[key],)), excludes=True, may_be_absent=True)
         for key in term.mismatch_label_keys
@@ -172,14 +162,14 @@ def _selector(term: PodAffinityTerm, namespace: str, labels: Labels) -> PodSelec
     )
     requirements, listed = _merged(term, labels, mismatches), tuple(sorted(set(term.namespaces)))
     if term.namespace_selector is None:
-        return PodSelector(requirements, listed or (namespace,))
-    return PodSelector(requirements, listed, requirements_of(term.namespace_selector))
+        return pod_selectors.PodSelector(requirements, listed or (namespace,))
+    return pod_selectors.PodSelector(requirements, listed, pod_selectors.requirements_of(term.namespace_selector))
 
 
 def _merged(
-    term: PodAffinityTerm | TopologySpreadConstraint, labels: Labels, more: Iterable[Requirement] = ()
-) -> Conjunction | None:
+    term: PodAffinityTerm | TopologySpreadConstraint, labels: pod_selectors.Labels, more: Iterable[Requirement] = ()
+) -> pod_selectors.Conjunction | None:
     if term.label_selector is None:
         return None
-    matches = equalities({key: labels[key] for key in term.match_label_keys if key in labels})
-    return conjunction((*requirements_of(term.label_selector), *matches, *more))
+    matches = pod_selectors.equalities({key: labels[key] for key in term.match_label_keys if key in labels})
+    return pod_selectors.conjunction((*pod_selectors.requirements_of(term.label_selector), *matches, *more))

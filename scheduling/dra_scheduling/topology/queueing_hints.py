@@ -46,8 +46,6 @@ class PendingTerms(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
 class QueueingHints:
     """The arrivals and departures that pending pods wait for."""
 
-    __slots__ = ("_awaited", "_indexes", "_namespaces", "_pending")
-
     def __init__(self, namespaces: NamespaceLabels) -> None:
         self._namespaces = namespaces
         self._pending: dict[PendingTerms, int] = {}
@@ -71,10 +69,9 @@ class QueueingHints:
         """Whether this change of one pod can open a domain."""
         stays = before is not None and now is not None and before.is_at(now)
         if before is not None:
-            kept = terms_of(now.pod).anti_affinity if now is not None and stays else ()
-            if terms_of(before.pod).anti_affinity != kept or self._is_awaited(
-                DEPARTURE, before, now if stays else None
-            ):
+            staying = now if stays else None
+            kept = () if staying is None else terms_of(staying.pod).anti_affinity
+            if terms_of(before.pod).anti_affinity != kept or self._is_awaited(DEPARTURE, before, staying):
                 return True
         return now is not None and bool(self._awaited) and self._is_awaited(ARRIVAL, now, before if stays else None)
 

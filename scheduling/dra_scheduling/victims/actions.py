@@ -1,7 +1,6 @@
 """Tries consolidation, reclaim and preemption for a job, in KAI's order."""
 
 from collections.abc import Callable, Iterator, Mapping
-from functools import partial
 from math import inf
 
 import msgspec
@@ -68,7 +67,12 @@ def find_victims(
 ) -> SearchResult:
     """Return who would have to go for the job. The cluster stays as it is; no statement may be open."""
     cluster, ended = occupants.cluster, frozenset[str]()
-    search = partial(_search, occupants, settings=settings, now=now, turn=turn, is_late=is_late)
+
+    def search(job: Preemptor) -> SearchResult:
+        occupants.refresh(now)
+        budget = SearchBudget(steps=settings.steps + MEMBER_STEPS * job.count, is_late=is_late)
+        return _Searches(occupants, job, settings, now, budget, turn).result()
+
     results = [search(preemptor)]
     # The victims of a nominee count as leaving only if it keeps its promise, so the job needs its own right to them.
     while (displaced := _displaced(cluster, results[-1])) > ended:
@@ -84,38 +88,6 @@ def _displaced(cluster: Cluster, result: SearchResult) -> frozenset[str]:
     return evicting_nominees(cluster, (one.pod for one in result.victims.pods) if result.victims else ())
 
 
-def _search(
-    occupants: Occupants,
-    preemptor: Preemptor,
-    settings: EvictionSettings,
-    now: float,
-    turn: SearchAttempt,
-    is_late: IsLate,
-) -> SearchResult:
-    occupants.refresh(now)
-    budget = SearchBudget(steps=settings.steps + MEMBER_STEPS * preemptor.count, is_late=is_late)
-    searches = _Searches(occupants, preemptor, settings, now, budget, turn)
-    failures: dict[str, NoVictims] = {}
-    if isinstance(awaited := searches.among_leaving(), Victims):
-        return SearchResult(victims=awaited, steps=searches.steps, placements=searches.placements)
-    for rights in (one for one in rights_of(occupants, preemptor, settings) if one.is_relevant):
-        if (refused := ineligible(preemptor, now)) is not None:
-            return refused
-        found = NoVictims(message=rights.refusal) if rights.refusal else searches.under(rights)
-        if isinstance(found, Victims):
-            return SearchResult(victims=found, steps=searches.steps, placements=searches.placements)
-        failures[rights.title] = found
-    # One that took several attempts stays at its end. If it started over, two of them might never end together.
-    searched = {title: one.searched for title, one in failures.items() if one.is_cut or title in turn.searched}
-    return SearchResult(
-        message="; ".join(f"{title}: {one.message}" for title, one in failures.items()),
-        retry_at=min((one.retry_at for one in failures.values()), default=inf),
-        searched=searched if any(one.is_cut for one in failures.values()) else {},
-        steps=searches.steps,
-        placements=searches.placements,
-    )
-
-
 class _Searches(msgspec.Struct):
     """The searches of one attempt, and what they have cost."""
 
@@ -124,9 +96,31 @@ class _Searches(msgspec.Struct):
     settings: EvictionSettings
     now: float
     budget: SearchBudget
-    turn: SearchAttempt
+    attempt: SearchAttempt
     steps: int = 0
     placements: int = 0
+
+    def result(self) -> SearchResult:
+        """Return the victims under the first kind of rights that has any, else why each has none."""
+        failures: dict[str, NoVictims] = {}
+        if isinstance(awaited := self.among_leaving(), Victims):
+            return SearchResult(victims=awaited, steps=self.steps, placements=self.placements)
+        for rights in (one for one in rights_of(self.occupants, self.preemptor, self.settings) if one.is_relevant):
+            if (refused := ineligible(self.preemptor, self.now)) is not None:
+                return refused
+            found = NoVictims(message=rights.refusal) if rights.refusal else self.under(rights)
+            if isinstance(found, Victims):
+                return SearchResult(victims=found, steps=self.steps, placements=self.placements)
+            failures[rights.title] = found
+        # One that took several attempts stays at its end. If it started over, two of them might never end together.
+        searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
+        return SearchResult(
+            message="; ".join(f"{title}: {one.message}" for title, one in failures.items()),
+            retry_at=min((one.retry_at for one in failures.values()), default=inf),
+            searched=searched if any(one.is_cut for one in failures.values()) else {},
+            steps=self.steps,
+            placements=self.placements,
+        )
 
     def among_leaving(self) -> Victims | NoVictims | None:
         """Search the places of terminating pods, if the job is a running gang below its minimum."""
@@ -142,7 +136,7 @@ class _Searches(msgspec.Struct):
         if isinstance(rights, Consolidate):
             # In a fragmented cluster every job tries this first, mostly without success.
             limit = min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
-        found = self._run(rights, limit, self.turn.searched.get(rights.title, 0))
+        found = self._run(rights, limit, self.attempt.searched.get(rights.title, 0))
         if isinstance(found, NoVictims) or type(rights) is not Reclaim or rights.is_sparing(found.units):
             return found
         limit = min(limit, SPARING_STEPS + 3 * self.steps)
@@ -150,19 +144,13 @@ class _Searches(msgspec.Struct):
         return sparing if isinstance(sparing, Victims) and _is_no_worse(sparing, found) else found
 
     def _run(self, rights: Rights, limit: int, skip: int) -> Victims | NoVictims:
-        cluster, budget = self.occupants.cluster, self.budget
-        share = max(budget.steps // self.turn.jobs - self.steps, budget.steps // SMALLEST_PART)
+        cluster, budget, settings = self.occupants.cluster, self.budget, self.settings
+        share = max(budget.steps // self.attempt.jobs - self.steps, budget.steps // SMALLEST_PART)
         with cluster.statement() as statement:
             trials = Trials(cluster, statement, self.preemptor.pods, msgspec.structs.replace(budget, steps=limit))
-            trials.check = self.turn.check
+            trials.check = self.attempt.check
             search = VictimSearch(
-                self.occupants,
-                self.preemptor,
-                rights,
-                trials,
-                self.settings.budgets,
-                self.now,
-                brake=self.settings.brake,
+                self.occupants, self.preemptor, rights, trials, settings.budgets, self.now, brake=settings.brake
             )
             found = search.run(skip, share)
         self.steps += search.steps

@@ -3,6 +3,7 @@
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, JobKey
 from dra_scheduling.model.claims import ResourceClaim
@@ -25,21 +26,17 @@ def idle_claims_in_the_way(cluster: Cluster, preemptor: Preemptor) -> tuple[str,
             statement.release(claim_source(claim))
         trials = Trials(cluster, statement, preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
         placed = trials.place(cluster.nodes)
-    parts = [part for one in placed for part in (*one.claims, one.extended) if part is not None]
+    allocations = [one for place in placed for one in allocations_of(place)]
     # By pool, since a partition is kept from the job by other devices than itself.
-    pools = {device.pool_key for part in parts for device in held_by("", part.allocation).everything}
-    found = [
-        one for one in idle if any(each.pool_key in pools for each in held_by("", one.status.allocation).everything)
-    ]
+    pools = {device.pool_key for one in allocations for device in held_by("", one).everything}
+    devices = ((claim, held_by("", claim.status.allocation).everything) for claim in idle)
+    found = [claim for claim, held in devices if any(one.pool_key in pools for one in held)]
     return in_short(sorted(map(_kept, found)), SHOWN_CLAIMS), trials.steps
 
 
 def _is_idle(cluster: Cluster, claim: ResourceClaim, own: JobKey) -> bool:
-    jobs, at, key = (
-        cluster.jobs,
-        cluster.placements,
-        JobKey(claim.key.namespace, claim.reserving_group, KUBERNETES_GROUP),
-    )
+    jobs, at = cluster.jobs, cluster.placements
+    key = JobKey(claim.key.namespace, claim.reserving_group, KUBERNETES_GROUP)
     pods = (pod for pod in map(at.pods.get, jobs.kubernetes.pods.get(key, ())) if pod and not pod.metadata.is_deleting)
     return key in jobs.groups and not any(at.is_committed(pod.key) or jobs.job_of(pod).key == own for pod in pods)
 

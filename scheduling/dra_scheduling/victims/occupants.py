@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
@@ -313,9 +314,7 @@ class Occupants:
             if one.is_placed_member:
                 self.groups[one.job.key][one.leaf].remove(one)
                 self._group_changed(one.job)
-            self.attribute_counts[one.attributes] -= 1
-            if not self.attribute_counts[one.attributes]:
-                del self.attribute_counts[one.attributes]
+            add_count(self.attribute_counts, one.attributes, -1)
         return found
 
     def _drop_entries(self, node: str) -> None:

@@ -85,12 +85,11 @@ def next_step(cluster: Cluster, pods: Sequence[Pod]) -> Sequence[Pod]:
     """Return the pending members that are decided together: those of a minimum, else the first alone."""
     if len(pods) == 1:
         return pods
-    job = cluster.jobs.job_of(pods[0])
-    return NextStep(cluster, job, pods).pods
+    return NextStep(cluster, cluster.jobs.job_of(pods[0]), pods).pods
 
 
 def refused_among(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[Refused]:
-    """Return the outcomes of a job's turn that call for new nodes or victims.
+    """Return the outcomes of a job's attempt that call for new nodes or victims.
 
     A single pod that ran out of steps goes on with other nodes at its next try. A gang would only start over.
     """

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.rules import static_refusal
+from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.crds.bindrequests import BindPromise, Victim
 from dra_scheduling.model.pods import Pod
@@ -27,11 +27,8 @@ EVICTIONS_A_SECOND = 5
 
 def expiry(found: Victims, now: float) -> float:
     """Return until when the victims are waited for, in seconds since 1970."""
-    return (
-        max([now, *(end_of(one.pod, now) for one in found.pods)])
-        + MARGIN_SECONDS
-        + len(found.pods) // EVICTIONS_A_SECOND
-    )
+    last_end = max([now, *(end_of(one.pod, now) for one in found.pods)])
+    return last_end + MARGIN_SECONDS + len(found.pods) // EVICTIONS_A_SECOND
 
 
 def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:
@@ -42,18 +39,15 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
     freed = freed_group_claims(cluster, found.pods, (one.pod for one in found.assignments))
 
     def promise(part: list[Occupant]) -> BindPromise:
-        awaited = dict.fromkeys(one for one in part if is_leaving(cluster, one.pod.metadata.uid))
+        awaited = dict.fromkeys(one for one in part if is_leaving(cluster, one.uid))
         claims = (claim for one in part for claim in one.claims if not claim.reserving_group or claim.key in freed)
+        destinations = {place.node for one in part if (place := found.moves.get(one.uid))}
         return BindPromise(
             reason=found.reason,
-            victims=tuple(
-                Victim(*one.pod.key, one.pod.metadata.uid, one in found.violating) for one in part if one not in awaited
-            ),
-            awaited=tuple(one.pod.metadata.uid for one in awaited),
+            victims=tuple(Victim(*one.pod.key, one.uid, one in found.violating) for one in part if one not in awaited),
+            awaited=tuple(one.uid for one in awaited),
             victim_claims=tuple(sorted({str(claim.key) for claim in claims})),
-            destinations=tuple(
-                sorted({place.node for one in part if (place := found.moves.get(one.pod.metadata.uid))})
-            ),
+            destinations=tuple(sorted(destinations)),
             expires=expires,
         )
 
@@ -95,8 +89,7 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
 
 def has_lost_node(cluster: Cluster, promise: Promise) -> bool:
     """Whether the promised node is gone, or refuses the pod whoever leaves: it was cordoned, tainted or relabeled."""
-    state = cluster.nodes.get(promise.assignment.node)
-    return state is None or static_refusal(promise.assignment.pod, state.node) is not None
+    return not is_usable(cluster, promise.assignment.node, promise.assignment.pod)
 
 
 def is_half_evicted(cluster: Cluster, promises: Sequence[Promise]) -> bool:

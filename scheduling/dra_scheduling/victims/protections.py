@@ -65,11 +65,11 @@ class Protections:
     def staying(self, nodes: Iterable[str]) -> list[str]:
         """Return in words which pods stay in the domain, and which claims they keep from being freed."""
         verdicts, by_uid = self._rights.verdicts, self._occupants.by_uid
-        pods = {
-            one: self._reasons.get(one, verdicts[one.attributes]) for node in nodes for one in self._occupants.on[node]
-        }
+        on_nodes = (one for node in nodes for one in self._occupants.on[node])
+        pods = {one: self._reasons.get(one, verdicts[one.attributes]) for one in on_nodes}
         counts = Counter(why for why in pods.values() if isinstance(why, str))
-        claims = [claim for one, verdict in pods.items() if not isinstance(verdict, str) for claim in one.claims]
+        allowed = [one for one, verdict in pods.items() if not isinstance(verdict, str)]
+        claims = [claim for one in allowed for claim in one.claims]
         shared = {
             f"pod {other.pod.key} keeps ResourceClaim {claim.key}"
             for claim in claims
@@ -77,7 +77,6 @@ class Protections:
             if (other := by_uid.get(user.uid))
             and (other in self._reasons or other.attributes not in self._rights.tiers)
         }
-        allowed = [one for one, verdict in pods.items() if not isinstance(verdict, str)]
         freed = freed_group_claims(self._cluster, allowed, self._preemptor.pods)
         shared.update(
             f"PodGroup {claim.reserving_group} keeps ResourceClaim {claim.key} unless all its pods are evicted"

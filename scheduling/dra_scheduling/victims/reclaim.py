@@ -31,27 +31,24 @@ class Reclaim(Rights):
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
-        table = cluster.shares.current()
+        self._table = cluster.shares.current()
         self._demanding = list(preemptor.minimum or preemptor.pods[: preemptor.count])
         demand = cluster.charges.demand(self._demanding)
-        queues = {one.queue for one in occupants.attribute_counts if one.state is not OccupantState.FOREIGN} - {
-            job.queue
-        }
-        reclaimer = Reclaimer(
+        queues = {one.queue for one in occupants.attribute_counts if one.state is not OccupantState.FOREIGN}
+        self._reclaimer = Reclaimer(
             queue=job.queue,
             demand=demand,
             is_preemptible=job.is_preemptible,
             released=released,
             returning=_being_moved(cluster),
         )
-        self._table, self._reclaimer = table, reclaimer
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
         self._charged: dict[Hashable, VictimCharge] = {}
-        # Most waiting jobs are above their own share, which takes no look at other queues.
-        self._rights = ReclaimRights(table, reclaimer, frozenset())
+        # Most waiting jobs are above their own share, which is known without reading other queues.
+        self._rights = ReclaimRights(self._table, self._reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
-        self._ranks: dict[str, int | str] = dict.fromkeys(sorted(queues), self.refusal)
+        self._ranks: dict[str, int | str] = dict.fromkeys(sorted(queues - {job.queue}), self.refusal)
         if not self.refusal:
             self._rank_queues()
         super().__init__(occupants, preemptor)
@@ -93,10 +90,8 @@ class Reclaim(Rights):
 
     def is_sparing(self, units: Sequence[Unit]) -> bool:
         """Whether `SparingReclaim` would allow these victims, too."""
-        tally = self._rights.tally()
-        return not any(
-            tally.take_sparingly(one) for one, _ in self._charges([one for one in units if one.tier != FREE])
-        )
+        tally, paid = self._rights.tally(), [unit for unit in units if unit.tier != FREE]
+        return not any(tally.take_sparingly(charge) for charge, _ in self._charges(paid))
 
     def _rank_queues(self) -> None:
         table, demand = self._table, self._reclaimer.demand

@@ -91,13 +91,8 @@ class Preempt(Rights):
         return any(one.priority < job.priority for one in occupants.attribute_counts)
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
-        if (
-            self._cluster.queues
-            and attributes.queue != self._job.queue
-            and attributes.state is not OccupantState.FOREIGN
-        ):
-            return "of other queues"
-        return self._by_priority(attributes)
+        is_of_other = attributes.queue != self._job.queue and attributes.state is not OccupantState.FOREIGN
+        return "of other queues" if is_of_other and self._cluster.queues else self._by_priority(attributes)
 
     def _by_priority(self, attributes: VictimAttributes) -> int | str:
         return 0 if attributes.priority < self._job.priority else "of equal or higher priority"

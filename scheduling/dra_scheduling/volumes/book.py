@@ -10,19 +10,10 @@ from typing import Any, NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.model import storage
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import AVAILABLE, PersistentVolume, PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.storage import (
-    WAIT_FOR_FIRST_CONSUMER,
-    CSIDriver,
-    CSIDriverSpec,
-    CSINode,
-    CSIStorageCapacity,
-    StorageClass,
-    StorageObject,
-    VolumeAttachment,
-)
 from dra_scheduling.state.assignments import VolumeUse
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.volumes.class_supply import ClassSupply
@@ -30,7 +21,7 @@ from dra_scheduling.volumes.in_tree import PLUGINS, Attachable, in_tree_attachab
 from dra_scheduling.volumes.node_volumes import Mounts, NodeDrivers, NodeVolumes
 from dra_scheduling.volumes.topology import AccessingNodes, Labels
 
-DEFAULT_DRIVER = CSIDriverSpec()
+DEFAULT_DRIVER = storage.CSIDriverSpec()
 
 
 class Provisioning(NamedTuple):
@@ -63,14 +54,14 @@ class VolumeBook:
     def __init__(self, changes: ChangeLog) -> None:
         self.claims: dict[ObjectKey, PersistentVolumeClaim] = {}
         self.volumes: dict[str, PersistentVolume] = {}
-        self.classes: dict[str, StorageClass] = {}
+        self.classes: dict[str, storage.StorageClass] = {}
         self.nodes = AccessingNodes()
         self.on_nodes = NodeVolumes(changes)
         self._changes = changes
         self._wake = ClusterEvent.NOTHING
-        self._drivers: dict[str, CSIDriverSpec] = {}
-        self._capacities: dict[ObjectKey, CSIStorageCapacity] = {}
-        self._attachments: dict[str, VolumeAttachment] = {}
+        self._drivers: dict[str, storage.CSIDriverSpec] = {}
+        self._capacities: dict[ObjectKey, storage.CSIStorageCapacity] = {}
+        self._attachments: dict[str, storage.VolumeAttachment] = {}
         self._detached: set[str] = set()
         self._supplies: dict[str, ClassSupply] = {}
         self._uses: dict[ObjectKey, VolumeUse] = {}
@@ -83,7 +74,7 @@ class VolumeBook:
         self._volumes_by_claim: dict[ObjectKey, set[str]] = {}
         self._attachments_by_volume: dict[str, set[str]] = {}
 
-    def driver(self, name: str) -> CSIDriverSpec:
+    def driver(self, name: str) -> storage.CSIDriverSpec:
         """Return the settings of a CSI driver, or the defaults if it has no CSIDriver object."""
         return self._drivers.get(name, DEFAULT_DRIVER)
 
@@ -119,16 +110,18 @@ class VolumeBook:
         distinct = {(one.driver, one.handle): one for one in found if one is not None}
         return Mounts(node, tuple(distinct.values()), tuple(disk for one in volumes for disk in inline_disks(one)))
 
-    def set_object(self, kind: type[StorageObject], key: ObjectKey, value: StorageObject | None) -> ClusterEvent:
+    def set_object(
+        self, kind: type[storage.StorageObject], key: ObjectKey, value: storage.StorageObject | None
+    ) -> ClusterEvent:
         """Record an object, or with None its removal; return which pending pods this could help."""
-        setters: dict[type[StorageObject], Callable[[ObjectKey, Any], None]] = {
+        setters: dict[type[storage.StorageObject], Callable[[ObjectKey, Any], None]] = {
             PersistentVolumeClaim: self._set_claim,
             PersistentVolume: self._set_volume,
-            StorageClass: self._set_class,
-            CSINode: self._set_csi_node,
-            CSIDriver: self._set_driver,
-            CSIStorageCapacity: self._set_capacity,
-            VolumeAttachment: self._set_attachment,
+            storage.StorageClass: self._set_class,
+            storage.CSINode: self._set_csi_node,
+            storage.CSIDriver: self._set_driver,
+            storage.CSIStorageCapacity: self._set_capacity,
+            storage.VolumeAttachment: self._set_attachment,
         }
         setters[kind](key, value)
         return self._take_wake()
@@ -167,7 +160,7 @@ class VolumeBook:
             if not entry.is_ephemeral or claim is None or not claim.is_bound:
                 continue
             storage_class = self.classes.get(claim.storage_class)
-            if storage_class is not None and storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER:
+            if storage_class is not None and storage_class.volume_binding_mode == storage.WAIT_FOR_FIRST_CONSUMER:
                 self._changes.journal.note(partial(self.set_object, PersistentVolumeClaim, entry.key, claim))
                 self.set_object(PersistentVolumeClaim, entry.key, claim.recreated())
 
@@ -212,17 +205,17 @@ class VolumeBook:
             self._settle_attachment(attachment)
         self._may_help()
 
-    def _set_class(self, key: ObjectKey, storage_class: StorageClass | None) -> None:
+    def _set_class(self, key: ObjectKey, storage_class: storage.StorageClass | None) -> None:
         before = exchange(self.classes, key.name, storage_class)
         if _class_content(before) != _class_content(storage_class):
             self._settle_claims(claim.key for claim in self.claims.values() if claim.storage_class == key.name)
             self._may_help()
 
-    def _set_csi_node(self, key: ObjectKey, node: CSINode | None) -> None:
+    def _set_csi_node(self, key: ObjectKey, node: storage.CSINode | None) -> None:
         if self.on_nodes.set_drivers(key.name, None if node is None else NodeDrivers.of(node)):
             self._may_help()
 
-    def _set_driver(self, key: ObjectKey, driver: CSIDriver | None) -> None:
+    def _set_driver(self, key: ObjectKey, driver: storage.CSIDriver | None) -> None:
         before = exchange(self._drivers, key.name, None if driver is None else driver.spec) or DEFAULT_DRIVER
         now = self.driver(key.name)
         if (before.storage_capacity and not now.storage_capacity) or (
@@ -230,7 +223,7 @@ class VolumeBook:
         ):
             self._may_help()
 
-    def _set_capacity(self, key: ObjectKey, capacity: CSIStorageCapacity | None) -> None:
+    def _set_capacity(self, key: ObjectKey, capacity: storage.CSIStorageCapacity | None) -> None:
         before = exchange(self._capacities, key, capacity)
         if before is not None and (capacity is None or _segment_of(before) != _segment_of(capacity)):
             self.supply(before.storage_class_name).remove_capacity(before)
@@ -240,7 +233,7 @@ class VolumeBook:
             if before is None or _has_grown(before, capacity):
                 self._may_help()
 
-    def _set_attachment(self, key: ObjectKey, attachment: VolumeAttachment | None) -> None:
+    def _set_attachment(self, key: ObjectKey, attachment: storage.VolumeAttachment | None) -> None:
         before = exchange(self._attachments, key.name, attachment)
         old, new = (None if one is None else one.spec.source.persistent_volume_name for one in (before, attachment))
         move_member(self._attachments_by_volume, key.name, old, new)
@@ -262,8 +255,8 @@ class VolumeBook:
             self._may_help()
 
     def _settle_volume(self, name: str) -> None:
-        volume = self.volumes.get(name)
-        if volume is not None and (name in self._held_volumes or not _is_available(volume)):
+        volume = None if name in self._held_volumes else self.volumes.get(name)
+        if volume and (volume.spec.claim_ref or volume.status.phase != AVAILABLE or volume.metadata.is_deleting):
             volume = None
         before = exchange(self._available, name, volume)
         if before is volume:
@@ -330,24 +323,17 @@ class VolumeBook:
         return Attachable(plugin.driver, handle, plugin.name)
 
 
-def _is_available(volume: PersistentVolume) -> bool:
-    return volume.spec.claim_ref is None and volume.status.phase == AVAILABLE and not volume.metadata.is_deleting
-
-
-def _class_content(one: StorageClass | None) -> object:
+def _class_content(one: storage.StorageClass | None) -> object:
     return None if one is None else (one.provisioner, one.volume_binding_mode, one.allowed_topologies)
 
 
-def _segment_of(capacity: CSIStorageCapacity) -> object:
+def _segment_of(capacity: storage.CSIStorageCapacity) -> object:
     return capacity.storage_class_name, capacity.node_topology
 
 
-def _has_grown(before: CSIStorageCapacity, now: CSIStorageCapacity) -> bool:
+def _has_grown(before: storage.CSIStorageCapacity, now: storage.CSIStorageCapacity) -> bool:
     """Return whether a larger volume fits now, or more volumes; without `capacity` their sum is unlimited."""
     if now.largest_volume > before.largest_volume:
         return True
-    return (
-        bool(now.largest_volume)
-        and before.capacity is not None
-        and (now.capacity is None or now.capacity > before.capacity)
-    )
+    has_more = before.capacity is not None and (now.capacity is None or now.capacity > before.capacity)
+    return bool(now.largest_volume) and has_more

@@ -13,15 +13,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import CSIStorageCapacity
 from dra_scheduling.state.change_log import ChangeLog
-from dra_scheduling.volumes.topology import (
-    Access,
-    AccessingNodes,
-    Labels,
-    anchors,
-    is_accessible,
-    selector_access,
-    volume_access,
-)
+from dra_scheduling.volumes import topology
 
 FEW_SEGMENTS = 16
 UNANCHORED = (("", ""),)
@@ -33,7 +25,7 @@ class Segment:
 
     __slots__ = ("access", "capacities", "name", "reserved", "volumes")
 
-    def __init__(self, access: Access, reserved: int) -> None:
+    def __init__(self, access: topology.Access, reserved: int) -> None:
         self.access = access
         self.name = repr(access)
         """Identifies and orders segments, whatever order they were created in."""
@@ -52,25 +44,23 @@ class Segment:
 class ClassSupply:
     """The segments of one StorageClass."""
 
-    __slots__ = ("_by_anchor", "_changes", "_nodes", "_provisioning", "epoch", "segments")
-
-    def __init__(self, nodes: AccessingNodes, changes: ChangeLog) -> None:
+    def __init__(self, nodes: topology.AccessingNodes, changes: ChangeLog) -> None:
         self._nodes, self._changes = nodes, changes
-        self.segments: dict[Access, Segment] = {}
+        self.segments: dict[topology.Access, Segment] = {}
         self.epoch = 0
         """Counts the changes that were not logged. Verdicts that rely on the log hold for one epoch."""
         self._by_anchor: dict[str, dict[str, set[Segment]]] = {}
-        self._provisioning: dict[ObjectKey, tuple[int, Labels]] = {}
+        self._provisioning: dict[ObjectKey, tuple[int, topology.Labels]] = {}
 
     @property
     def has_few_segments(self) -> bool:
         """Whether the segments belong into signatures, because their changes are not logged."""
         return len(self.segments) <= FEW_SEGMENTS and not self._by_anchor.get(HOSTNAME_LABEL)
 
-    def segments_at(self, labels: Labels) -> list[Segment]:
+    def segments_at(self, labels: topology.Labels) -> list[Segment]:
         """Return the segments that a node with these labels can access."""
         found = {one for key, by_value in self._by_anchor.items() for one in by_value.get(labels.get(key, ""), ())}
-        return [one for one in found if is_accessible(one.access, labels)]
+        return [one for one in found if topology.is_accessible(one.access, labels)]
 
     def segments_by(self, keys: Iterable[str]) -> set[Segment]:
         """Return the segments that a node with only these label keys may be able to access."""
@@ -78,13 +68,13 @@ class ClassSupply:
 
     def add_volume(self, volume: PersistentVolume) -> None:
         """Offer a volume that is not on offer yet."""
-        segment = self._segment(volume_access(volume))
+        segment = self._segment(topology.volume_access(volume))
         insort(segment.volumes, (volume.size, volume.name, volume))
         self._changed(segment)
 
     def remove_volume(self, volume: PersistentVolume) -> None:
         """Withdraw a volume, given as it was added."""
-        segment = self.segments[volume_access(volume)]
+        segment = self.segments[topology.volume_access(volume)]
         del segment.volumes[bisect_left(segment.volumes, (volume.size, volume.name))]
         self._changed(segment)
 
@@ -100,7 +90,7 @@ class ClassSupply:
         del segment.capacities[capacity.key]
         self._changed(segment)
 
-    def reserve(self, claim: ObjectKey, size: int, labels: Labels) -> None:
+    def reserve(self, claim: ObjectKey, size: int, labels: topology.Labels) -> None:
         """Count the bytes of a claim that is being provisioned for a node with these labels."""
         self._provisioning[claim] = (size, labels)
         self._charge(size, labels)
@@ -110,18 +100,20 @@ class ClassSupply:
         size, labels = self._provisioning.pop(claim)
         self._charge(-size, labels)
 
-    def _charge(self, size: int, labels: Labels) -> None:
+    def _charge(self, size: int, labels: topology.Labels) -> None:
         for segment in self.segments_at(labels):
             segment.reserved += size
             if segment.capacities:
                 self._changed(segment)
 
-    def _segment(self, access: Access) -> Segment:
+    def _segment(self, access: topology.Access) -> Segment:
         segment = self.segments.get(access)
         if segment is None:
-            reserved = sum(size for size, labels in self._provisioning.values() if is_accessible(access, labels))
+            reserved = sum(
+                size for size, labels in self._provisioning.values() if topology.is_accessible(access, labels)
+            )
             segment = self.segments[access] = Segment(access, reserved)
-            for key, value in anchors(access) or UNANCHORED:
+            for key, value in topology.anchors(access) or UNANCHORED:
                 self._by_anchor.setdefault(key, {}).setdefault(value, set()).add(segment)
         return segment
 
@@ -135,11 +127,11 @@ class ClassSupply:
                 self._changes.changed(name)
         if not segment.volumes and not segment.capacities:
             del self.segments[segment.access]
-            for key, value in anchors(segment.access) or UNANCHORED:
+            for key, value in topology.anchors(segment.access) or UNANCHORED:
                 self._by_anchor[key][value].remove(segment)
                 if not self._by_anchor[key][value]:
                     del self._by_anchor[key][value]
 
 
-def _capacity_access(capacity: CSIStorageCapacity) -> Access:
-    return () if capacity.node_topology is None else selector_access(capacity.node_topology)
+def _capacity_access(capacity: CSIStorageCapacity) -> topology.Access:
+    return () if capacity.node_topology is None else topology.selector_access(capacity.node_topology)

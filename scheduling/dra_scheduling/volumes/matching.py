@@ -117,11 +117,9 @@ def match_volumes(claims: PodVolumes, offers: Iterable[SegmentOffer], site: Volu
         access = claim.migrated if claim.plugin in site.migrated else claim.access
         if not site.can_access(access):
             refusal = node_conflict(claim, access)
-            return (
-                replace(refusal, message=f"{refusal.message}, {found.message}")
-                if isinstance(found, Refusal)
-                else refusal
-            )
+            if isinstance(found, Refusal):
+                return replace(refusal, message=f"{refusal.message}, {found.message}")
+            return refusal
     return found
 
 
@@ -162,12 +160,10 @@ def bind_conflict(claim: DelayedClaim) -> Refusal:
     elif claim.reserved is not None:
         cause = f"has PersistentVolume {claim.reserved.name} reserved, which needs {access_text(claim.reserved.access)}"
     else:
-        limit = (
-            f"provisions only for {access_text(claim.provisionable)}" if claim.provisionable else "has no provisioner"
-        )
-        cause = (
-            f"needs a matching {_bytes_text(claim.size)} volume of StorageClass {claim.storage_class}, which {limit}"
-        )
+        where = claim.provisionable
+        limit = f"provisions only for {access_text(where)}" if where else "has no provisioner"
+        size = _bytes_text(claim.size)
+        cause = f"needs a matching {size} volume of StorageClass {claim.storage_class}, which {limit}"
     message = f"node(s) didn't find available persistent volumes to bind: {volume_title(claim.volume)} {cause}"
     return volume_refusal("VolumeBindConflict", message, ClusterEvent.NODE)
 
@@ -223,9 +219,8 @@ def _not_enough_storage(claims: tuple[DelayedClaim, ...]) -> Refusal:
     titles = " and ".join(volume_title(claim.volume) for claim in claims)
     size = _bytes_text(sum(claim.size for claim in claims))
     cause = f"no CSIStorageCapacity of StorageClass {claims[0].storage_class} has {size} left for {titles}"
-    return volume_refusal(
-        "InsufficientStorage", f"node(s) did not have enough free storage: {cause}", ClusterEvent.NODE
-    )
+    message = f"node(s) did not have enough free storage: {cause}"
+    return volume_refusal("InsufficientStorage", message, ClusterEvent.NODE)
 
 
 def _bytes_text(size: int) -> str:

@@ -35,8 +35,6 @@ class Mounts(NamedTuple):
 class NodeVolumes:
     """Reference counts of the volumes on all nodes. Every change is logged for its node only."""
 
-    __slots__ = ("_attached", "_changes", "_counts", "_disks", "_in_use", "_mounted", "_sources", "drivers")
-
     def __init__(self, changes: ChangeLog) -> None:
         self._changes = changes
         self.drivers: dict[str, NodeDrivers] = {}
@@ -86,9 +84,8 @@ class NodeVolumes:
     def _count(self, source: ObjectKey | str, mounts: Mounts, step: int) -> None:
         node = mounts.node
         for driver, handle, _ in mounts.attachables:
-            had = (node, driver, handle) in self._attached
-            add_count(self._attached, (node, driver, handle), step)
-            if had != ((node, driver, handle) in self._attached):
+            is_first_or_last = add_count(self._attached, (node, driver, handle), step) == max(step, 0)
+            if is_first_or_last:
                 add_count(self._counts, (node, driver), step)
             if isinstance(source, ObjectKey):
                 add_count(self._mounted, (node, driver, handle), step)

@@ -2,15 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
-from dra_scheduling.basics.requirements import (
-    BETA_REGION,
-    BETA_ZONE,
-    HOSTNAME_LABEL,
-    REGION_LABEL,
-    ZONE_LABEL,
-    term_matches,
-    terms_text,
-)
+from dra_scheduling.basics import requirements
 from dra_scheduling.model.node_selectors import LabelSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import StorageClass
@@ -20,18 +12,18 @@ Labels = Mapping[str, str]
 Access = tuple[NodeSelectorTerm, ...] | None
 """Terms on labels of which one must hold. None is accessible everywhere, no terms nowhere."""
 
-ZONE_LABELS = (BETA_ZONE, BETA_REGION, ZONE_LABEL, REGION_LABEL)
+ZONE_LABELS = (requirements.BETA_ZONE, requirements.BETA_REGION, requirements.ZONE_LABEL, requirements.REGION_LABEL)
 ZONE_SEPARATOR = "__"
 
 
 def is_accessible(access: Access, labels: Labels) -> bool:
     """Return whether an object with these labels meets one of the terms."""
-    return access is None or any(term_matches(term, "", labels) for term in access)
+    return access is None or any(requirements.term_matches(term, "", labels) for term in access)
 
 
 def access_text(access: Access) -> str:
     """Return the terms for a message."""
-    return "any node" if access is None else terms_text(access)
+    return "any node" if access is None else requirements.terms_text(access)
 
 
 def one_of(key: str, values: Iterable[str]) -> NodeSelectorRequirement:
@@ -87,15 +79,13 @@ def anchors(access: Access) -> frozenset[tuple[str, str]] | None:
         listed = [one for one in term.match_expressions if one.operator == "In"]
         if not listed:
             return None
-        narrowest = min(listed, key=lambda one: (one.key != HOSTNAME_LABEL, one.key in ZONE_LABELS))
+        narrowest = min(listed, key=lambda one: (one.key != requirements.HOSTNAME_LABEL, one.key in ZONE_LABELS))
         found.update((narrowest.key, value) for value in narrowest.values)
     return frozenset(found)
 
 
 class AccessingNodes:
     """An index of the nodes that can access some storage. A label key is indexed on first use."""
-
-    __slots__ = ("_by_key", "labels")
 
     def __init__(self) -> None:
         self.labels: dict[str, Labels] = {}

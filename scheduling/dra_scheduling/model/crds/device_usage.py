@@ -1,6 +1,6 @@
 """The record of device time by queue and namespace."""
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 
 RECORD_NAME = "default"
 """The name of the one DeviceUsage."""
@@ -24,8 +24,7 @@ class DeviceUsageStatus(Value, frozen=True):
     entries: tuple[DeviceUsageEntry, ...] = ()
 
 
-class DeviceUsage(Value, frozen=True):
+class DeviceUsage(ClusterScopedObject, frozen=True):
     """A DeviceUsage (dra-scheduler.dev/v1alpha1). Only the scheduler writes it, and no decision reads it."""
 
-    metadata: ObjectMeta
     status: DeviceUsageStatus = DeviceUsageStatus()

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
@@ -52,7 +52,7 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Who passes a reservation. They are the same on all its nodes. `demand` is what the job adds to its queue."""
 
     number: int = 0
-    """Tells it from the other reservations that exist at the same time."""
+    """Distinguishes it from the other reservations that exist at the same time."""
     queue: str = ""
     priority: int = 0
     demand: StoredAmounts = {}
@@ -139,15 +139,14 @@ def hold_key(kind: str, id_: str, namespace: str = "") -> ObjectKey:
 
 
 def gang_move_reason(gang: object, member: str) -> str:
-    """Return the `reason` of the new place of a moving gang's member."""
+    """Return the `reason` of the new place of a moving gang's member. Older releases go by its first words."""
     return f"{_GANG_MOVE}{gang} (pod {member})"
 
 
 def upgraded(stored: Hold) -> Hold:
     """Return a stored hold with the field that releases before 0.7.0 have only in its reason."""
-    return (
-        replace(stored, is_gang_move=True) if stored.kind == MOVE and stored.reason.startswith(_GANG_MOVE) else stored
-    )
+    is_gang_move = stored.kind == MOVE and stored.reason.startswith(_GANG_MOVE)
+    return replace(stored, is_gang_move=True) if is_gang_move else stored
 
 
 def bind_hold_id(pod_uid: str, holder: str, device: DeviceID) -> str:
@@ -161,8 +160,7 @@ class HoldSetSpec(Value, frozen=True):
     holds: tuple[Hold, ...] = ()
 
 
-class HoldSet(Value, frozen=True):
+class HoldSet(ClusterScopedObject, frozen=True):
     """A HoldSet (dra-scheduler.dev/v1alpha1). It has the name of its node, and only the scheduler writes it."""
 
-    metadata: ObjectMeta
     spec: HoldSetSpec = HoldSetSpec()

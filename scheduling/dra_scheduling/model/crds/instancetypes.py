@@ -5,17 +5,11 @@ from typing import Annotated
 
 from msgspec import Meta
 
+from dra_scheduling.model import slices
 from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import LabelRequirement
 from dra_scheduling.model.node_selectors import PromisedTaint
-from dra_scheduling.model.slices import (
-    Counter,
-    DeviceAttribute,
-    DeviceCapacity,
-    DeviceCounterConsumption,
-    NodeAllocatableResource,
-)
 from kube_cel.quantity import Quantity
 
 INSTANCE_TYPE_LABEL = "node.kubernetes.io/instance-type"
@@ -44,16 +38,16 @@ class DeviceGroup(Value, frozen=True):
     driver: str
     name: str
     count: int = 1
-    attributes: dict[str, DeviceAttribute] = {}
-    attributes_by_index: dict[str, tuple[DeviceAttribute, ...]] = {}
-    capacity: dict[str, DeviceCapacity] = {}
-    consumes_counters: tuple[DeviceCounterConsumption, ...] = ()
+    attributes: dict[str, slices.DeviceAttribute] = {}
+    attributes_by_index: dict[str, tuple[slices.DeviceAttribute, ...]] = {}
+    capacity: dict[str, slices.DeviceCapacity] = {}
+    consumes_counters: tuple[slices.DeviceCounterConsumption, ...] = ()
     allow_multiple_allocations: bool = False
     taints: tuple[PromisedTaint, ...] = ()
     binds_to_node: bool = False
     binding_conditions: tuple[str, ...] = ()
     binding_failure_conditions: tuple[str, ...] = ()
-    node_allocatable_resources: dict[str, NodeAllocatableResource] = {}
+    node_allocatable_resources: dict[str, slices.NodeAllocatableResource] = {}
 
 
 class CounterSetGroup(Value, frozen=True):
@@ -62,7 +56,7 @@ class CounterSetGroup(Value, frozen=True):
     driver: str
     name: str
     count: int = 1
-    counters: dict[str, Counter] = {}
+    counters: dict[str, slices.Counter] = {}
 
 
 class BoundDevices(Value, frozen=True):
@@ -76,12 +70,12 @@ class BoundDevices(Value, frozen=True):
 class AttributeBinding(Value, frozen=True):
     """Devices that will have one value of the attribute, whatever it is.
 
-    `published_value` is what a made-up driver publishes; planning does not look at it.
+    `published_value` is what a simulated driver publishes; planning does not look at it.
     """
 
     attribute: str
     devices: tuple[BoundDevices, ...] = ()
-    published_value: DeviceAttribute | None = None
+    published_value: slices.DeviceAttribute | None = None
 
 
 class InstanceDevices(Value, frozen=True):
@@ -169,7 +163,7 @@ class InstanceTypeStatus(Value, frozen=True):
         return self.registration_failed_offerings if failure is Failure.REGISTRATION else self.device_failed_offerings
 
     def row(self, failure: Failure) -> tuple[int, str]:
-        """Return how often in a row machines have failed at that, and until when the type rests therefore."""
+        """Return how often in a row machines have failed at that, and when the back-off of the type ends."""
         if failure is Failure.LAUNCH:
             return self.launch_failures, self.launch_retry_after
         if failure is Failure.REGISTRATION:

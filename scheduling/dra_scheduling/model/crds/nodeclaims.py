@@ -23,8 +23,7 @@ class LabelRequirement(Value, frozen=True):
 
     def __post_init__(self) -> None:
         if self.operator not in OPERATORS:
-            msg = f"unknown operator {self.operator!r}, expected one of {', '.join(OPERATORS)}"
-            raise ValueError(msg)
+            raise ValueError(f"unknown operator {self.operator!r}, expected one of {', '.join(OPERATORS)}")
 
 
 class NodeRequirement(LabelRequirement, frozen=True):

@@ -1,6 +1,6 @@
 """KAI's PodGroup (scheduling.run.ai/v2alpha2) and Topology (kai.scheduler/v1alpha1), and PriorityClasses."""
 
-from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, NamespacedObject, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup, KubernetesWorkload
 from dra_scheduling.model.workloads import MetadataObject
@@ -151,17 +151,15 @@ class TopologySpec(Value, frozen=True):
     levels: tuple[TopologyLevel, ...] = ()
 
 
-class Topology(Value, frozen=True):
+class Topology(ClusterScopedObject, frozen=True):
     """A hierarchy of node labels, such as zone, block and rack."""
 
-    metadata: ObjectMeta
     spec: TopologySpec = TopologySpec()
 
 
-class PriorityClass(Value, frozen=True):
+class PriorityClass(ClusterScopedObject, frozen=True):
     """A named priority (scheduling.k8s.io/v1)."""
 
-    metadata: ObjectMeta
     value: int = 0
     global_default: bool = False
     preemption_policy: str = ""

@@ -1,6 +1,6 @@
 """Queues (scheduling.run.ai/v2, with KAI's fields) and the record of their past usage."""
 
-from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
+from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
 from kube_cel.quantity import Quantity
 
@@ -85,9 +85,8 @@ class QueueUsageStatus(Value, frozen=True):
     queues: dict[str, dict[str, float]] = {}
 
 
-class QueueUsage(Value, frozen=True):
+class QueueUsage(ClusterScopedObject, frozen=True):
     """The usage record. Time-based fair share is on while it exists."""
 
-    metadata: ObjectMeta
     spec: QueueUsageSpec = QueueUsageSpec()
     status: QueueUsageStatus = QueueUsageStatus()

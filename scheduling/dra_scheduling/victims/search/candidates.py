@@ -52,9 +52,8 @@ class LeastCosts:
         for name, amount in lacking.items():
             gains = [(sum([one.gain.get(name, 0) for one in some]), cost.loss) for cost, some in parts]
             count, loss = max(count, _fewest(gains, amount)), max(loss, _fractional_loss(gains, amount))
-        _, _, losses, sizes, jobs, priorities, ages = (
-            sorted(one)[:count] for one in zip(*(c for c, _ in parts), strict=True)
-        )
+        columns = zip(*(cost for cost, _ in parts), strict=True)
+        _, _, losses, sizes, jobs, priorities, ages = (sorted(one)[:count] for one in columns)
         tier = self._tiers[pods[-1].attributes]
         return Cost(0, tier, max(loss, sum(losses)), sum(sizes), sum(jobs), sum(priorities), ages[-1])
 

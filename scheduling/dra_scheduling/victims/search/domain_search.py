@@ -122,12 +122,12 @@ class DomainSearch:
 
     def _put_back(self, found: Solution) -> Solution:
         """Put back each unit without which the job has any placement."""
-        doubtful = self._doubtful(found.units)
-        if not doubtful:
+        unproven = self._unproven(found.units)
+        if not unproven:
             return found
         self._trials.evict_only(occupants_of(found.units))
         may_fit = self._trials.room_check(self._nodes)
-        for unit in doubtful:
+        for unit in unproven:
             if self._trials.is_late():
                 break
             fewer = [other for other in found.units if other is not unit]
@@ -138,7 +138,7 @@ class DomainSearch:
     def _put_back_in_place(self, found: Solution) -> Solution:
         """Put units back while each member keeps its node, which takes no search however large the gang is."""
         kept = found.units
-        for unit in self._doubtful(found.units):
+        for unit in self._unproven(found.units):
             nodes = {one.node for one in unit.occupants}
             fewer = [other for other in kept if other is not unit]
             beside = [one for one in found.assignments if one.node in nodes]
@@ -150,7 +150,7 @@ class DomainSearch:
         placed = self._trials.place_again(self._nodes, found.assignments)
         return Solution(kept, placed) if placed else found
 
-    def _doubtful(self, units: Sequence[Unit]) -> list[Unit]:
+    def _unproven(self, units: Sequence[Unit]) -> list[Unit]:
         """Return the units that counting does not prove to be needed, the most important first."""
         self._count_only(units)
         return [unit for unit in reversed(units) if self._may_spare(unit)]

@@ -12,7 +12,6 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, d
 from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
-from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.gangs.gang_search import PLACEMENT_STEPS
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import JobKey
@@ -132,8 +131,7 @@ class Trials:
             return pod_class
         if len(nodes) > 1 or self.undecided:
             return NO_FIT
-        devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
-        found = find_placement(pod_class, cluster.nodes[next(iter(nodes))], devices)
+        found = find_placement(pod_class, cluster.nodes[next(iter(nodes))], cluster.node_signatures.devices)
         if isinstance(found, NodePlacement):
             return NO_FIT
         return found if isinstance(found, Refusal) else found.refusal

@@ -311,7 +311,7 @@ class VictimSearch:
             # Domains that counting could not rule out were the closest.
             nodes, _ = min(helpful, key=lambda one: (-inf if one[1].found is None else -one[1].found, min(one[0])))
             if self._is_moving and len(nodes) == 1:
-                # It may have been ruled out without a look at its pods.
+                # It may have been ruled out without reading its pods.
                 self._protections.unprotected(self._candidates.units(nodes))
             if staying := self._protections.staying(nodes):
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"

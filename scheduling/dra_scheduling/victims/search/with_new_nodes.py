@@ -40,6 +40,7 @@ class NodesWithVictims:
     ) -> None:
         self._occupants, self._cluster, self._preemptor = occupants, occupants.cluster, preemptor
         self._settings, self._options, self._now = settings, options, now
+        self._may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT
         self.plans = 0
         self.retry_at: float | None = None
 
@@ -77,7 +78,9 @@ class NodesWithVictims:
             if found is None:
                 return None
             units, result = found
-            offenders = {*rights.unjustified(units), *self._over_budget(units)}
+            offenders = set(rights.unjustified(units))
+            violating = {} if self._may_violate else Budgets(self._occupants).violations(occupants_of(units))
+            offenders.update(unit for unit in units if any(one in violating for one in unit.occupants))
             if not offenders:
                 return result if units and result.created and self._is_permitted(rights, units, result) else None
             left = [unit for unit in left if unit not in offenders]
@@ -91,8 +94,10 @@ class NodesWithVictims:
         protections = Protections(self._occupants, self._preemptor, rights, self._now, brake=self._settings.brake)
         units = protections.unprotected([one for one in units_of(self._occupants, pods) if not one.is_substitute])
         self._retry(protections.retry_at)
-        budgets = self._budgets()
-        return [unit for unit in units if budgets is None or not budgets.violations(unit.occupants)]
+        if self._may_violate:
+            return units
+        budgets = Budgets(self._occupants)
+        return [unit for unit in units if not budgets.violations(unit.occupants)]
 
     def _on_useful_nodes(self) -> Iterator[Occupant]:
         preemptor, jobs = self._preemptor, self._cluster.jobs
@@ -135,14 +140,6 @@ class NodesWithVictims:
             statement.unreserve_only(freed_group_claims(cluster, victims, pods))
             result = Planner(cluster, self._options).run(pods)
         return result if len(result.nominations) >= self._preemptor.count else None
-
-    def _budgets(self) -> Budgets | None:
-        return None if self._settings.budgets is BudgetPolicy.BEST_EFFORT else Budgets(self._occupants)
-
-    def _over_budget(self, units: Sequence[Unit]) -> list[Unit]:
-        budgets = self._budgets()
-        violating = {} if budgets is None else budgets.violations(occupants_of(units))
-        return [unit for unit in units if any(one in violating for one in unit.occupants)]
 
     def _is_permitted(self, rights: Rights, units: Sequence[Unit], result: ProvisioningResult) -> bool:
         """Whether the last check would pass these victims once the nodes of the plan are there."""
