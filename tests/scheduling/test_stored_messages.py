@@ -6,6 +6,7 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_scheduling.allocation.refusals import NO_MATCH, NOT_ENOUGH, stored_device_reason, without_subject
 from dra_scheduling.basics.reasons import ClusterEvent, fold, one_line, read_line
 from dra_scheduling.cycle.allocate import allocate, by_steps
+from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.nodes import nomination_messages as messages
 from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
 from dra_scheduling.cycle.status.fault_messages import fault_condition, is_about_same_faults
@@ -180,6 +181,18 @@ def test_the_hold_set_of_an_older_release_gives_back_the_move_of_a_gang(reason, 
     cluster.apply(HoldSet(ObjectMeta(name="n"), HoldSetSpec((Hold(kind=MOVE, id="m", node="n", reason=reason),))))
 
     assert [one.is_gang_move for one in cluster.holds] == [is_gang_move]
+
+
+def test_the_recording_of_an_older_release_gives_back_the_move_of_a_gang():
+    cluster = cluster_of({"nodes": {"n": {}}})
+
+    HoldEnds(cluster, [Hold(kind=MOVE, id="m", node="n", reason="for the move of PodGroup default/g (pod m)")])
+
+    assert [one.is_gang_move for one in cluster.holds] == [True]
+
+
+def test_an_older_release_knows_the_move_of_a_gang_by_its_reason():
+    assert gang_move_reason(GANG, "m") == "for the move of PodGroup default/g (pod m)"
 
 
 @pytest.mark.parametrize(

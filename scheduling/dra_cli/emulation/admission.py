@@ -10,9 +10,9 @@ from dra_cli.emulation.limit_ranges import LimitRange, outside_of_limits, with_d
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.crds.podgroups import PriorityClass
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.wire import KubernetesObject, WireFault, read_as
 from kube_cel.quantity import Quantity
 

@@ -27,9 +27,9 @@ from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.podgroups import PodGroup
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import (
     InvalidObjectError,

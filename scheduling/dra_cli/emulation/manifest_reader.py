@@ -27,12 +27,18 @@ from dra_cli.terminal.problems import InputProblem
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PriorityClass
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.model.workloads import BatchJob, Deployment, ReplicaSet, ReplicationController, StatefulSet
+from dra_scheduling.model.workloads import (
+    BatchJob,
+    DaemonSet,
+    Deployment,
+    ReplicaSet,
+    ReplicationController,
+    StatefulSet,
+)
 from dra_scheduling.wire import (
     InvalidObjectError,
     KubernetesObject,

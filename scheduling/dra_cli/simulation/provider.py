@@ -19,10 +19,10 @@ from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.pods import INITIALIZED_LABEL, REGISTERED_LABEL, Node, NodeCondition, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED

@@ -55,7 +55,6 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import JobObject
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.eviction_events import EvictionEvent
 from dra_scheduling.model.ids import ObjectKey, PoolKey
@@ -65,7 +64,7 @@ from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArg
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES, Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
-from dra_scheduling.model.workloads import ReplicaSet, SelectingObject, StatefulSet
+from dra_scheduling.model.workloads import DaemonSet, ReplicaSet, SelectingObject, StatefulSet
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.queues.fair_shares import FairShares
 from dra_scheduling.queues.queue_tree import QueueTree

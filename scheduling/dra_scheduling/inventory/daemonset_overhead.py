@@ -8,10 +8,10 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged, on_new_nodes, under_present_name
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.fit.plugins.taint_toleration import is_tolerated
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
 from dra_scheduling.model.pods import INITIALIZED_LABEL, REGISTERED_LABEL, Pod
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.state.host_ports import HostPort, host_ports
 
 MADE_NODE = Requirements.of_labels({REGISTERED_LABEL: "true", INITIALIZED_LABEL: "true"})

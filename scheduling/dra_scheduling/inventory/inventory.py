@@ -27,10 +27,10 @@ from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.template_devices import AttributeBindings, DeviceHostType, TemplateDevices
 
 InventoryObject = NodePool | InstanceType | NodeClaim | DaemonSet | ResourceClaimTemplate

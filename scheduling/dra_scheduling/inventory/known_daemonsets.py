@@ -7,10 +7,10 @@ from msgspec.structs import replace
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, overhead_of
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.state.node_state import DAEMON_SET
 
 

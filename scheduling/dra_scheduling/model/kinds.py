@@ -18,7 +18,6 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.eviction_events import EvictionEvent
 from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesPodGroup, KubernetesWorkload
@@ -27,6 +26,7 @@ from dra_scheduling.model.persistent_volumes import PersistentVolume, Persistent
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.workloads import DaemonSet
 
 KubernetesObject = (
     Node

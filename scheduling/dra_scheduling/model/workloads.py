@@ -1,11 +1,14 @@
 """Services and the controllers of pods. Selectors are read for default topology spread, metadata for grouping.
 
 Of what can be scaled, also the replicas. Of a Job, also what says whether it has finished, and whether it
-survives the loss of a pod.
+survives the loss of a pod. Of a DaemonSet, the pod that takes room and devices of nodes to come.
 """
 
-from dra_scheduling.model.base import NamespacedObject, Value
+from msgspec.structs import replace
+
+from dra_scheduling.model.base import NamespacedObject, ObjectMeta, Value
 from dra_scheduling.model.node_selectors import LabelSelector
+from dra_scheduling.model.pods import Pod, PodSpec
 
 
 class LabelSetSpec(Value, frozen=True):
@@ -55,6 +58,31 @@ class Deployment(NamespacedObject, frozen=True):
     """A Deployment (apps/v1)."""
 
     spec: DeploymentSpec = DeploymentSpec()
+
+
+class PodTemplate(Value, frozen=True):
+    """The pod that a workload makes."""
+
+    metadata: ObjectMeta = ObjectMeta()
+    spec: PodSpec = PodSpec()
+
+
+class DaemonSetSpec(Value, frozen=True):
+    """What runs on every node."""
+
+    template: PodTemplate = PodTemplate()
+
+
+class DaemonSet(NamespacedObject, frozen=True):
+    """A pod for every node that it may run on."""
+
+    spec: DaemonSetSpec = DaemonSetSpec()
+
+    @property
+    def pod(self) -> Pod:
+        """A pod as it would run on a node."""
+        template = self.spec.template
+        return Pod(metadata=replace(template.metadata, namespace=self.metadata.namespace), spec=template.spec)
 
 
 class ExitCodes(Value, frozen=True):

@@ -103,8 +103,7 @@ class NodeSets:
 
     def table(self, partition: Partition) -> DomainTable:
         """Return the domains of the partition. The first call for it reads all nodes."""
-        table = self._tables.get(partition)
-        if table is not None:
+        if (table := self._tables.get(partition)) is not None:
             self._tables.move_to_end(partition)
             return table
         table = self._tables[partition] = DomainTable()

@@ -218,9 +218,8 @@ class VolumeBook:
     def _set_driver(self, key: ObjectKey, driver: storage.CSIDriver | None) -> None:
         before = exchange(self._drivers, key.name, None if driver is None else driver.spec) or DEFAULT_DRIVER
         now = self.driver(key.name)
-        if (before.storage_capacity and not now.storage_capacity) or (
-            before.prevent_pod_scheduling_if_missing and not now.prevent_pod_scheduling_if_missing
-        ):
+        lifts_capacity = before.storage_capacity and not now.storage_capacity
+        if lifts_capacity or (before.prevent_pod_scheduling_if_missing and not now.prevent_pod_scheduling_if_missing):
             self._may_help()
 
     def _set_capacity(self, key: ObjectKey, capacity: storage.CSIStorageCapacity | None) -> None:

@@ -109,10 +109,8 @@ class ClassSupply:
     def _segment(self, access: topology.Access) -> Segment:
         segment = self.segments.get(access)
         if segment is None:
-            reserved = sum(
-                size for size, labels in self._provisioning.values() if topology.is_accessible(access, labels)
-            )
-            segment = self.segments[access] = Segment(access, reserved)
+            sizes = (size for size, labels in self._provisioning.values() if topology.is_accessible(access, labels))
+            segment = self.segments[access] = Segment(access, sum(sizes))
             for key, value in topology.anchors(access) or UNANCHORED:
                 self._by_anchor.setdefault(key, {}).setdefault(value, set()).add(segment)
         return segment

@@ -15,9 +15,9 @@ from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType, InstanceTypeStatus
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.template_devices import Scope
 from dra_scheduling.wire import read, read_as
 

@@ -14,8 +14,8 @@ from dra_scheduling.inventory import MachineTable, PoolTemplate
 from dra_scheduling.inventory.machine import machine_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import pool_faults
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.provisioning.hosts.refusals import values_text

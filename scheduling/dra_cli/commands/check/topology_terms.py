@@ -7,9 +7,9 @@ from dra_cli.commands.check.nodepools import NodeSupply
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.requirements import FORMER_NAMES, HOSTNAME_LABEL, WELL_KNOWN_LABELS, merged
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.pod_topology import DO_NOT_SCHEDULE
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.topology.pod_selectors import NamespaceLabels, PodSelector, holds
 from dra_scheduling.topology.pod_terms import AffinityTerm, SpreadTerm, TermKind, terms_of, written_terms
 

@@ -19,11 +19,11 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import Deadlines, is_own
 from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, INITIALIZED
 from dra_scheduling.provisioning.who_provisions import karpenter_pools

@@ -26,9 +26,8 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims import eviction_backoff
-from dra_scheduling.victims.final_check import Stranded, eviction_refusal
+from dra_scheduling.victims.final_check import Stranded, below_minimum, eviction_refusal
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
-from dra_scheduling.victims.whole_units import below_minimum
 
 BRAKED, REFUSED = "EvictionBrake", "EvictionFailed"
 LOOK_SECONDS = 1.0
