@@ -115,6 +115,10 @@ def test_one_scheduler_name_is_a_set_of_one(made):
     assert (made().scheduler_names, made().scheduler_name) == ({"gpu"}, "gpu")
 
 
+def test_queues_do_not_take_a_part_of_one_scheduler_name_for_it():
+    assert Cluster("gpu").charges.sources.scheduler_names == {"gpu"}
+
+
 def test_an_old_and_a_new_keyword_together_are_refused():
     with pytest.raises(TypeError, match="both scheduler_name and scheduler_names"):
         Cluster(scheduler_name="a", scheduler_names=frozenset("b"))
