@@ -6,7 +6,6 @@ The members of a gang are marked so that the binder keeps them together, and `bi
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import nullcontext
 
-import msgspec
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
@@ -87,8 +86,7 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
         key = pod.key
         while key not in outcomes:
             found, spent = allocate_job(cluster, (pod, *other_members(cluster, pod)), new_budget())
-            for outcome in found:
-                outcomes[outcome.pod.key] = outcome
+            outcomes |= {one.pod.key: one for one in found}
             steps += spent
     return CycleResult(outcomes=tuple(outcomes.values()), search_steps=steps)
 
@@ -103,19 +101,15 @@ def bind_request(
 
     Where a binder runs, each decision about a gang needs a `gang_id` of its own.
     """
-    pod = assignment.pod
-    members = assignment.gang or (pod.metadata.name,)
+    pod, name = assignment.pod, assignment.pod.metadata.name
+    members = assignment.gang or (name,)
     gang = BindGang(gang_id or members[0], len(members), assignment.follows)
-    owner = OwnerReference(api_version="v1", kind="Pod", name=pod.metadata.name, uid=pod.metadata.uid)
+    owner = OwnerReference(api_version="v1", kind="Pod", name=name, uid=pod.metadata.uid)
+    labels = {SELECTED_NODE_LABEL: assignment.node} if len(assignment.node) <= LONGEST_LABEL_VALUE else {}
     return BindRequest(
-        metadata=ObjectMeta(
-            name=pod.metadata.name,
-            namespace=pod.metadata.namespace,
-            labels={SELECTED_NODE_LABEL: assignment.node} if len(assignment.node) <= LONGEST_LABEL_VALUE else {},
-            owner_references=(owner,),
-        ),
+        metadata=ObjectMeta(name=name, namespace=pod.metadata.namespace, labels=labels, owner_references=(owner,)),
         spec=BindRequestSpec(
-            pod_name=pod.metadata.name,
+            pod_name=name,
             pod_uid=pod.metadata.uid,
             selected_node=assignment.node,
             received_resource_type=REGULAR,
@@ -165,11 +159,10 @@ def allocate(
 ) -> tuple[Outcome, int]:
     """Return what becomes of one pod, counted in the cluster at once, and the search steps that this took."""
     promise = cluster.placements.promise_of(pod.metadata.uid)
-    outcome, steps = (
-        search.decide_pod(cluster, pod, budget, hints)
-        if promise is None
-        else _decide_nominated(cluster, pod, promise, budget, search)
-    )
+    if promise is None:
+        outcome, steps = search.decide_pod(cluster, pod, budget, hints)
+    else:
+        outcome, steps = _decide_nominated(cluster, pod, promise, budget, search)
     if isinstance(outcome, Assignment):
         if hints.only not in {None, outcome.node} and not hints.failed and promise is None:
             return tied_to_plan(pod, len(cluster.nodes)), steps
@@ -197,13 +190,9 @@ def allocate_gang(
         found = search.place_job(cluster, trial, pods, budget, hints)
         trial.rollback(start)
     names = tuple(sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod)))
+    gang, promise_of = names if len(names) > 1 else (), cluster.placements.promise_of
     placed = [
-        replace(
-            one,
-            gang=names if len(names) > 1 else (),
-            follows=leader,
-            was_promised=cluster.placements.promise_of(one.pod.metadata.uid) is not None,
-        )
+        replace(one, gang=gang, follows=leader, was_promised=promise_of(one.pod.metadata.uid) is not None)
         for one in found.assignments
     ]
     for assignment in placed:
@@ -219,7 +208,7 @@ def _decide_nominated(
     with cluster.without_nomination(pod):
         outcome, steps = search.decide_pod(cluster, pod, budget, NodeHints(nominated=(node,)))
     if isinstance(outcome, Assignment):
-        return msgspec.structs.replace(outcome, was_promised=True), steps
+        return replace(outcome, was_promised=True), steps
     if not isinstance(outcome, Unschedulable):
         return outcome, steps
     if node in cluster.nodes and cluster.placements.awaits_victims(promise):

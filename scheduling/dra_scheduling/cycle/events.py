@@ -94,10 +94,6 @@ Event = (
 
 def changes_cluster(event: Event) -> bool:
     """Whether a refusal may be outdated after the event; a decision that is written counted before."""
-    match event:
-        case BindRequestWrite(result=WriteResult.DONE) | NodeClaimWrite(result=WriteResult.DONE) | DecideDuration():
-            return False
-        case SearchEnded():
-            return False
-        case _:
-            return True
+    if isinstance(event, (BindRequestWrite, NodeClaimWrite)):
+        return event.result is not WriteResult.DONE
+    return not isinstance(event, (DecideDuration, SearchEnded))

@@ -1,11 +1,12 @@
 """The hooks of the loop's stateful parts. They only keep state: what is decided is in the `STEPS` of `scheduler.py`."""
 
 from collections.abc import Mapping
+from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.cycle.events import Event
+from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
@@ -32,7 +33,12 @@ class LoopPart:
         """Observe a change that the cluster has taken in, and for which the loop will `wake` pods."""
 
     def observe_event(self, event: Event, now: float) -> None:
-        """Observe what is no change of an object: the end of a write, or a change of leadership."""
+        """Observe what is no change of an object, such as the end of a write. An override replaces `set_leading`."""
+        if isinstance(event, LeadershipChanged):
+            self.set_leading(now, is_leading=event.is_leading)
+
+    def set_leading(self, now: float, *, is_leading: bool) -> None:
+        """Observe that this replica has gained or lost the lead."""
 
     def advance(self, now: float) -> ClusterEvent | None:
         """Let time pass, before each event and each call of `decide`; not while a plan is being made."""
@@ -66,11 +72,12 @@ class LoopParts:
         self.all = tuple(part for part in parts if part is not None)
         self.before_change = self._with("before_change")
         self.after_change = self._with("after_change")
-        self.observing = self._with("observe_event")
+        self.observing = self._with("observe_event", "set_leading")
         self.advancing = self._with("advance")
         self.beginning = self._with("begin")
         self.settling = self._with("settled")
         self.timed = self._with("next_time")
 
-    def _with(self, method: str) -> tuple[LoopPart, ...]:
-        return tuple(part for part in self.all if getattr(type(part), method) is not getattr(LoopPart, method))
+    def _with(self, *hooks: str) -> tuple[LoopPart, ...]:
+        inherited = attrgetter(*hooks)(LoopPart)
+        return tuple(part for part in self.all if attrgetter(*hooks)(type(part)) != inherited)

@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle import steps
 from dra_scheduling.cycle.background.searches import NO_BACKGROUND, Background
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
 from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved, changes_cluster
@@ -18,22 +19,7 @@ from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
-from dra_scheduling.cycle.steps import (
-    Cycle,
-    admit_leaders,
-    allocate,
-    disrupt,
-    evict_for_faults,
-    evict_stale_gangs,
-    evict_unready_gangs,
-    hold_for_replacements,
-    provision,
-    repair_gangs,
-    reserve,
-    tidy_up,
-    wake_for_decisions,
-    withdraw_duplicates,
-)
+from dra_scheduling.cycle.steps import Cycle, wake_for_decisions
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.cycle.wiring import Wiring
 from dra_scheduling.fit.rule import Rule
@@ -45,20 +31,20 @@ from dra_scheduling.wire import KubernetesObject, key_of
 
 # All that a call of `decide` can decide, in order. The call ends once a step has returned decisions.
 STEPS = (
-    evict_for_faults,  # pods on faulty devices; this ends no call
-    hold_for_replacements,  # places for the replacements of those that are members of gangs
-    admit_leaders,  # room for the pods that a leader will create
-    reserve,  # room for jobs that have waited long, before later jobs take it
-    tidy_up,  # decides nothing: caches, background searches, ended holds
-    evict_stale_gangs,  # below their minimum for too long
-    evict_unready_gangs,  # bound, but never ready; these go out together with the stale ones
-    repair_gangs,  # a free spare, else victims, else a move, before new work takes that room
-    withdraw_duplicates,  # NodeClaims for pods that have an older one
-    provision,  # new nodes for the pods that no node takes; may go on in the next call
-    allocate,  # for each job a free place, else the promised one, else victims, which is timed as `preempt`
-    disrupt,  # nodes that are empty, underutilized, drifted or expired
+    steps.evict_for_faults,  # pods on faulty devices; this ends no call
+    steps.hold_for_replacements,  # places for the replacements of those that are members of gangs
+    steps.admit_leaders,  # room for the pods that a leader will create
+    steps.reserve,  # room for jobs that have waited long, before later jobs take it
+    steps.tidy_up,  # decides nothing: caches, background searches, ended holds
+    steps.evict_stale_gangs,  # below their minimum for too long
+    steps.evict_unready_gangs,  # bound, but never ready; these go out together with the stale ones
+    steps.repair_gangs,  # a free spare, else victims, else a move, before new work takes that room
+    steps.withdraw_duplicates,  # NodeClaims for pods that have an older one
+    steps.provision,  # new nodes for the pods that no node takes; may go on in the next call
+    steps.allocate,  # for each job a free place, else the promised one, else victims, which is timed as `preempt`
+    steps.disrupt,  # nodes that are empty, underutilized, drifted or expired
 )
-_WHILE_PLANNING = STEPS[STEPS.index(provision) :]
+_WHILE_PLANNING = STEPS[STEPS.index(steps.provision) :]
 UNLIMITED = 10**15
 """Search steps, for a caller that has nothing else to do meanwhile."""
 AT_ONCE = 0.0
@@ -78,7 +64,7 @@ class Backlog(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Scheduler:
-    """Observes a cluster and decides about its pods and nodes."""
+    """The scheduling loop. It observes a cluster, and decides about its pods and nodes."""
 
     def __init__(  # noqa: PLR0913 - the ports
         self,

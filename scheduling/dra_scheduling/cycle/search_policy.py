@@ -118,7 +118,7 @@ class SearchPauses:
 
     def __init__(self, state: Mapping[str, PausedSearch]) -> None:
         self._by_job = dict(state)
-        self._recent, self._looked_at = set(state), -inf
+        self._recent, self._checked_at = set(state), -inf
         """The jobs whose pauses were not over at the last check, and when that was."""
         # No part of the state: a signature holds pod classes, which are forgotten when a recording begins.
         self._by_signature: dict[Hashable, PausedSearch] = {}
@@ -161,8 +161,8 @@ class SearchPauses:
     def next_attempt(self, preemptor: Preemptor, now: float) -> SearchAttempt:
         """Return where the job's search goes on, and with how many others it shares the steps."""
         own = self._by_job.get(preemptor.uid)
-        jobs = self._recent if now >= self._looked_at else self._by_job
-        self._recent, self._looked_at = {uid for uid in jobs if now < self._by_job[uid].until}, now
+        jobs = self._recent if now >= self._checked_at else self._by_job
+        self._recent, self._checked_at = {uid for uid in jobs if now < self._by_job[uid].until}, now
         others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid}
         return SearchAttempt(searched={} if own is None else own.searched, jobs=1 + len(others))
 

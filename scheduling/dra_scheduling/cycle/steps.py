@@ -101,9 +101,7 @@ def withdraw_duplicates(loop: Wiring, cycle: Cycle) -> None:
     """Delete the NodeClaims that were made for pods which wait for older ones."""
     _wake_preemptors(loop, cycle.now)
     cycle.most_pods = 0
-    cycle.decisions = Decisions(
-        withdrawn=() if loop.provisioner is None else loop.provisioner.tracker.take_duplicates()
-    )
+    cycle.decisions = Decisions(withdrawn=loop.provisioner.tracker.take_duplicates() if loop.provisioner else ())
 
 
 def _is_plan_due(loop: Wiring, cycle: Cycle) -> bool:
@@ -148,10 +146,8 @@ def disrupt(loop: Wiring, cycle: Cycle) -> None:
     """Go on removing nodes. No new removal begins while pods wait for a decision."""
     queue, is_planning = loop.pods.queue, loop.provisioner is not None and bool(loop.provisioner.depth)
     is_quiet = not (queue.depth.ready or queue.sets.is_dirty or is_planning or loop.searches.by_key)
-    if loop.disruptor is not None:
-        cycle.decisions = Decisions(
-            disruption=loop.disruptor.steps(cycle.now, loop.vanished.awaited, is_quiet=is_quiet)
-        )
+    writes = loop.disruptor.steps(cycle.now, loop.vanished.awaited, is_quiet=is_quiet) if loop.disruptor else ()
+    cycle.decisions = Decisions(disruption=writes)
 
 
 def wake_for_decisions(loop: Wiring, now: float) -> None:

@@ -1,9 +1,10 @@
 """Times that the loop waits for: the end of a back-off and of a cooldown, and by when a search has to be over."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from typing import Protocol
 
 from dra_scheduling.allocation.search_budget import IsLate, never
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
 from dra_scheduling.model.ids import DeviceID
@@ -24,11 +25,8 @@ class BackoffTimers:
 
     def changed(self, name: str, value: InstanceType | None, now: float) -> None:
         """Take note of a type as it is from now on, None where it is gone."""
-        ends = tuple(end for end in _ends_of(value) if end > now) if value is not None else ()
-        if ends:
-            self._ends[name] = ends
-        else:
-            self._ends.pop(name, None)
+        ends = () if value is None else (seconds_of(value.status.row(failure)[1]) for failure in Failure)
+        exchange(self._ends, name, tuple(end for end in ends if end > now) or None)
 
     def next_time(self) -> float | None:
         """Return when the next back-off ends, None if none does."""
@@ -42,11 +40,6 @@ class BackoffTimers:
         left = {name: tuple(end for end in ends if end > now) for name, ends in self._ends.items()}
         self._ends = {name: ends for name, ends in left.items() if ends}
         return True
-
-
-def _ends_of(value: InstanceType) -> Iterator[float]:
-    for failure in Failure:
-        yield seconds_of(value.status.row(failure)[1])
 
 
 class CooldownTimers:

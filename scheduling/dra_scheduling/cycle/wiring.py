@@ -95,16 +95,12 @@ class Wiring:
 
         promises = PromisedJobs(cluster, pods, reporter, known.moves, known.heirs)
         self.evictions = DecidedEvictions(cluster, eviction, known.evictions)
-        self.preemption = Preemption(
+        self.preemption = preemption = Preemption(
             cluster, eviction, promises, known.paused_searches, self.evictions, self.holds.end_outdated, self.timed_step
         )
+        reserve_after = settings.reservation_seconds
         self.reservations = Reservations(
-            cluster,
-            pods.queue,
-            lambda: self.preemption.occupants,
-            settings.reservation_seconds,
-            known.reserve,
-            reporter=reporter,
+            cluster, pods.queue, lambda: preemption.occupants, reserve_after, known.reserve, reporter=reporter
         )
         self.attempts = JobAttempts(
             cluster,
@@ -127,15 +123,10 @@ class Wiring:
         self.replacements = HeldReplacements(
             cluster, settings.replacement_seconds, known.replacements, is_leading=known.is_leading
         )
+        spares = SpareSearch(cluster, preemption, makes_nodes=self.provisioner is not None)
+        due = known.spares, known.gang_moves
         self.repair = GangRepair(
-            cluster,
-            self.replacements,
-            SpareSearch(cluster, self.preemption, makes_nodes=self.provisioner is not None),
-            self.evictions,
-            (known.spares, known.gang_moves),
-            grace=grace,
-            deadlines=deadlines,
-            reporter=reporter,
+            cluster, self.replacements, spares, self.evictions, due, grace=grace, deadlines=deadlines, reporter=reporter
         )
         cooldown = settings.cooldown_seconds
         unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None

@@ -32,7 +32,7 @@ LONGEST_SILENCE = 1_800.0
 
 
 class EqualJobs:
-    """Decides which of the jobs in the sets of the queue have an attempt."""
+    """The gate in front of the queue's sets of equal jobs: it decides which of them have an attempt."""
 
     after_turn = OldAttribute("after_attempt")
 
@@ -41,7 +41,7 @@ class EqualJobs:
         self._has_plans = has_plans
         self._prechecks = Prechecks(cluster, preemption)
         self._to_report: dict[EquivalenceKey, str] = {}
-        """By set, the UID of the pod whose refusal the other jobs are to be told."""
+        """By set, the UID of the pod whose refusal is to be reported for the other jobs, too."""
         self._may_be_outrun = self._has_hold_ended = False
         cluster.holds.end_watchers.append(self._hold_ended)
 
@@ -110,20 +110,20 @@ class EqualJobs:
             self._queue.rouse(before.first[0], now, at_once=True)
 
     def retold(self, conditions: Iterable[object]) -> list[Unschedulable]:
-        """Return the refusals of one call as the other jobs of their sets are told them, where that is due."""
+        """Return copies of one call's refusals for the other jobs of their sets, where a report is due."""
         if not self._to_report:
             return []
-        told = {one.pod.metadata.uid: one for one in conditions if isinstance(one, Unschedulable)}
+        refused = {one.pod.metadata.uid: one for one in conditions if isinstance(one, Unschedulable)}
         due, self._to_report = self._to_report.values(), {}
-        return [each for uid in due if uid in told for each in self._reported_like(told[uid], told)]
+        return [each for uid in due if uid in refused for each in self._reported_like(refused[uid], refused)]
 
-    def _reported_like(self, outcome: Unschedulable, told: dict[str, Unschedulable]) -> Iterable[Unschedulable]:
+    def _reported_like(self, outcome: Unschedulable, reported: dict[str, Unschedulable]) -> Iterable[Unschedulable]:
         entry, job_of = self._queue.entry(outcome.pod), self._cluster.jobs.job_of
         if entry is None or entry.seat is None or (equal := self._sets.of(entry)) is None:
             return
         job, own = job_of(outcome.pod), [one.pod for one in equal.jobs[entry.seat.first]]
         for uid, entries in equal.jobs.items():
-            if uid not in told:
+            if uid not in reported:
                 pods = [one.pod for one in entries]
                 said = refusal_of_equal(outcome, job, own, (job_of(pods[0]), pods)) if job.is_gang else outcome
                 yield from (replace(said, pod=pod) for pod in pods)
@@ -149,12 +149,11 @@ class EqualJobs:
 
     def _is_seated(self, entries: Sequence[QueueEntry], seat: SetSeat) -> bool:
         """Whether these pods, and no others, have the seat."""
-        equal = self._sets.of(entries[0])
-        has_it = equal is not None and all(one.seat == seat for one in entries)
+        equal, has_it = self._sets.of(entries[0]), all(one.seat == seat for one in entries)
         return equal is not None and has_it and len(equal.jobs[seat.first]) == len(entries)
 
     def _note_refusal(self, equal: WaitingSet, outcome: Unschedulable, now: float) -> None:
-        """Start the safety net again. Figures in a message change with each release, so the others are told seldom."""
+        """Start the safety net again. Figures in a message change with each release, so the others get it seldom."""
         terms, reasons = equal.terms, tuple(sorted({one.reason for one in outcome.reasons}))
         pause = min(SAFETY_NET * len(self._sets), LONGEST_SILENCE)
         reserving = tuple(sorted(self._cluster.reservations.terms))

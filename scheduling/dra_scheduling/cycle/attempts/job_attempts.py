@@ -53,7 +53,7 @@ LEAST_STEPS = 25
 
 
 class JobAttempts:
-    """Decides about the pods that the queue hands out, and puts each back according to its outcome."""
+    """The attempts of one loop: for the pods that the queue hands out, each put back according to its outcome."""
 
     def __init__(  # noqa: PLR0913 - the parts of the loop
         self,
@@ -91,11 +91,9 @@ class JobAttempts:
         searches, find = self._searches, cast("FindPlan", plan_in_steps)
         if searches.has_plan:
             # They have had no attempt since their plan began.
-            for one in provisioner.take_these(searches.by_key[PLAN].uids):
-                found |= {
-                    pod.metadata.uid: replace(one, pod=pod)
-                    for pod in self._pods.queue.take_waiting((one.pod.metadata.uid,))
-                }
+            known = {one.pod.metadata.uid: one for one in provisioner.take_these(searches.by_key[PLAN].uids)}
+            for pod in self._pods.queue.take_waiting(known):
+                found[pod.metadata.uid] = replace(known[pod.metadata.uid], pod=pod)
         else:
             yield from self._last_attempts(provisioner, found, now)
         if searches.patience is not None:
@@ -195,8 +193,7 @@ class JobAttempts:
         self._reporter.allocating(pod)
         budget = attempt_budget(self._deadlines)
         try:
-            others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
-            pods = (pod, *others)
+            pods = (pod, *filter(self._pods.queue.may_try, other_members(self.cluster, pod)))
             if (cluster := self.cluster).holds:
                 with lent_to(cluster, pods) as self._lent, passing_reservations(cluster, pods, self._lent.values()):
                     found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
@@ -218,7 +215,7 @@ class JobAttempts:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             outcomes[outcome.pod.metadata.uid] = with_remark(self._forced.explained(outcome), remark)
             if isinstance(outcome, Assignment):
-                # Before the next attempt, so that the next in line can reserve.
+                # Before the next attempt, so that the next job in queue order can reserve.
                 self._reservations.note(outcome, now)
         if pod.metadata.uid not in outcomes:
             # The minimum was met without it, so it has another attempt as surplus.
@@ -270,11 +267,7 @@ class JobAttempts:
         else:
             find = find_victims if search is None else search.find_victims
             searched, more = self._preemption.search(refused, now, budget.is_late, find)
-            if (
-                self._both is not None
-                and not self._searches.is_planning
-                and all(isinstance(one, Refused) for one in searched)
-            ):
+            if self._both and not self._searches.is_planning and all(isinstance(one, Refused) for one in searched):
                 self._both.without_victims(refused, now)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
 
@@ -309,24 +302,23 @@ class JobAttempts:
         for outcome in outcomes:
             reported = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
             reported = self._promises.condition_of(outcome) or reported
-            self._settle(reported or outcome, now, is_told=reported is not None)
+            self._settle(reported or outcome, now, is_reported=reported is not None)
             if isinstance(outcome, Unschedulable):
                 self.refused[outcome.pod.metadata.uid] = outcome
             if isinstance(reported, Assignment) and self.cluster.queues:
                 was_promised = reported.was_promised or self._promises.is_withdrawn(reported.pod)
-                reported = replace(
-                    reported, queue=self.cluster.jobs.queue_to_keep(reported.pod), was_promised=was_promised
-                )
+                queue = self.cluster.jobs.queue_to_keep(reported.pod)
+                reported = replace(reported, queue=queue, was_promised=was_promised)
             if reported is not None:
                 found.append(reported)
         return found
 
-    def _settle(self, outcome: Outcome | Nominated, now: float, *, is_told: bool = True) -> None:
-        """Put the pod where its outcome says. One that is not told yet is planned for first."""
+    def _settle(self, outcome: Outcome | Nominated, now: float, *, is_reported: bool = True) -> None:
+        """Put the pod where its outcome says. One whose outcome is not reported yet is planned for first."""
         self._pods.settle(outcome, now)
         if not is_stand_in(outcome.pod):
             self._reporter.decided(outcome)
-        if is_told:
+        if is_reported:
             self._reservations.note(outcome, now)
             self._note_repair(outcome)
 

@@ -65,7 +65,7 @@ class PodSample:
 
 
 class MixLearning(LoopPart):
-    """Keeps the mix of `Cluster.waste` close to the pods that there are, of whichever scheduler."""
+    """The part that keeps the mix of `Cluster.waste` close to the pods that there are, of whichever scheduler."""
 
     def __init__(self, cluster: Cluster, state: MixState) -> None:
         self._cluster, self._state, self._arrivals = cluster, state, state.arrivals

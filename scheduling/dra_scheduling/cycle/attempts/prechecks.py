@@ -99,10 +99,9 @@ class Prechecks:
         if not any(closed):
             return without
         # A job that only reservations keep out is to say whose they are.
-        untold = (terms.number for key, terms in reserved.terms.items() if key not in equal.terms.reserving)
-        return self._room_for(equal, ask, closed) or (
-            PrecheckResult.UNSURE if set(closed[0]) & set(untold) else PrecheckResult.NONE
-        )
+        unreported = {terms.number for key, terms in reserved.terms.items() if key not in equal.terms.reserving}
+        otherwise = PrecheckResult.NONE if unreported.isdisjoint(closed[0]) else PrecheckResult.UNSURE
+        return self._room_for(equal, ask, closed) or otherwise
 
     def _ask(self, equal: WaitingSet) -> _Ask | None:
         entries, known = equal.first, self._asks.get(equal.likeness)

@@ -20,20 +20,13 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, d
 from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.allocate import PlaceSearch, allocate_job
-from dra_scheduling.cycle.background.result_checks import (
-    as_places,
-    as_refusals,
-    checked_places,
-    checked_victims,
-    job_basis,
-    places_in,
-    refusals_of,
-)
+from dra_scheduling.cycle.background import result_checks
+from dra_scheduling.cycle.background.result_checks import checked_places, checked_victims, job_basis, places_in
 from dra_scheduling.cycle.background.search_results import BackgroundResult, FoundVictims
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError, search_key
 from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, RETRY_INTERVAL, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
-from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline, foreground_part
+from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.gangs.job_placement import JobPlacement
@@ -130,7 +123,7 @@ class ForegroundSearch(PlaceSearch):
         if fits or self._result is None or not self._result.refusals:
             raise TooLongError
         self.has_used_finding = True
-        return JobPlacement(refusals=refusals_of(self._result.refusals, pods))
+        return JobPlacement(refusals=result_checks.refusals_of(self._result.refusals, pods))
 
 
 class Attempts(Protocol):
@@ -156,7 +149,7 @@ class Attempts(Protocol):
 
 @dataclass(slots=True)
 class BackgroundAttempts:
-    """Runs attempts within the foreground time limit, defers the others, and takes their results over."""
+    """The attempts under a foreground time limit: long ones are deferred, and their results taken over."""
 
     cluster: Cluster
     queue: SchedulingQueue
@@ -172,7 +165,7 @@ class BackgroundAttempts:
         if searches.patience is None:
             return decide(pods, budget, now, None)
         own = searches.by_key.get(key := search_key(self.cluster, pods))
-        is_long = foreground_deadline(self.deadlines, searches.patience, foreground_part(key, pods, searches.by_key))
+        is_long = foreground_deadline(self.deadlines, searches.patience, searches.part_for(key, pods))
         if searches.by_key and self._has_to_wait(key, pods, replace(budget, is_late=is_long)):
             searches.keep_behind(pods if own is None else ())
             raise TooLongError
@@ -231,9 +224,9 @@ def search_in_full(
     """Return the job's free places, else its victims if it may search for any. The cluster stays as it is."""
     with cluster.statement():
         outcomes, _ = allocate_job(cluster, pods, budget, hints)
-    places, refused = as_places(outcomes), refused_among(cluster, outcomes)
+    places, refused = result_checks.as_places(outcomes), refused_among(cluster, outcomes)
     victims = victims_for(refused) if refused and not places else None
-    found = BackgroundResult(basis="", places=places, refusals=as_refusals(outcomes), victims=victims)
+    found = BackgroundResult(basis="", places=places, refusals=result_checks.as_refusals(outcomes), victims=victims)
     return replace(found, basis=job_basis(cluster, pods, hints, places_in(found)))
 
 

@@ -17,17 +17,12 @@ from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cluster.pod_placement import HintsOf, assignment_of
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.cycle.background.search_results import (
-    BackgroundResult,
-    FoundPlace,
-    FoundRefusal,
-    FoundUnit,
-    FoundVictims,
-)
+from dra_scheduling.cycle.background import search_results
+from dra_scheduling.cycle.background.search_results import FoundPlace, FoundRefusal, FoundUnit, FoundVictims
 from dra_scheduling.gangs.device_choices import placement_with
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Refused, Unschedulable, Waiting
 from dra_scheduling.victims.actions import SearchResult
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
@@ -58,7 +53,7 @@ def job_basis(cluster: Cluster, pods: Sequence[Pod], hints: HintsOf, places: Ite
     return digest_of((pods_basis(pods), members, terms, running, labels, topologies))
 
 
-def places_in(finding: BackgroundResult) -> tuple[FoundPlace, ...]:
+def places_in(finding: search_results.BackgroundResult) -> tuple[FoundPlace, ...]:
     """Return the places of the job, be they free or those of victims."""
     return finding.places if finding.victims is None else finding.victims.places
 
@@ -70,27 +65,15 @@ def as_places(outcomes: Iterable[Outcome]) -> tuple[FoundPlace, ...]:
 
 def as_refusals(outcomes: Iterable[Outcome]) -> tuple[FoundRefusal, ...]:
     """Return the other outcomes."""
-    return tuple(
-        FoundRefusal(
-            one.pod.metadata.uid,
-            cast("Any", type(one).__name__),
-            one.message,
-            one.reasons,
-            one.wake,
-            None if isinstance(one, Waiting) else one.gang,
-        )
-        for one in outcomes
-        if not isinstance(one, Assignment)
-    )
+    return tuple(_as_refusal(one) for one in outcomes if not isinstance(one, Assignment))
 
 
 def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult) -> FoundVictims:
     """Return the result of a search for victims in the form that leaves the background."""
     if (found := result.victims) is None:
-        retry_at = result.retry_at if result.retry_at < inf else None
         return FoundVictims(
             message=result.message,
-            retry_at=retry_at,
+            retry_at=result.retry_at if result.retry_at < inf else None,
             searched=result.searched,
             steps=result.steps,
             is_delayed=result.is_delayed,
@@ -109,9 +92,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
     return replace(finding, room=tuple(one.slots for one in bounds))
 
 
-def refusals_of(
-    found: Iterable[FoundRefusal], pods: Iterable[Pod]
-) -> tuple[Unschedulable | Waiting | OutOfBudget, ...]:
+def refusals_of(found: Iterable[FoundRefusal], pods: Iterable[Pod]) -> tuple[Refused | Waiting, ...]:
     """Return the outcomes of the pods as they are now."""
     by_uid = {pod.metadata.uid: pod for pod in pods}
     outcomes = []
@@ -145,10 +126,9 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
     Whether they may be evicted is for `eviction_refusal` to say, as after any search.
     """
     if not found.places:
-        retry_at = inf if found.retry_at is None else found.retry_at
         return SearchResult(
             message=found.message,
-            retry_at=retry_at,
+            retry_at=inf if found.retry_at is None else found.retry_at,
             searched=found.searched,
             steps=found.steps,
             is_delayed=found.is_delayed,
@@ -194,6 +174,11 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
 def _as_place(assignment: Assignment) -> FoundPlace:
     devices = tuple(result.device_id for one in allocations_of(assignment) for result in one.devices.results)
     return FoundPlace(assignment.pod.metadata.uid, assignment.node, devices)
+
+
+def _as_refusal(one: Refused | Waiting) -> FoundRefusal:
+    gang = None if isinstance(one, Waiting) else one.gang
+    return FoundRefusal(one.pod.metadata.uid, cast("Any", type(one).__name__), one.message, one.reasons, one.wake, gang)
 
 
 def _as_unit(unit: Unit) -> FoundUnit:

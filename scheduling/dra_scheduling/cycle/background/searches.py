@@ -177,7 +177,7 @@ class BackgroundSearches(LoopPart):
         return foreground_part(key, pods, self.by_key)
 
     def has_twins(self, pods: Sequence[Pod]) -> bool:
-        """Whether the last searches in line are for gangs like this one, so that its victims would take long, too."""
+        """Whether the searches deferred last are for gangs like this one, so that its victims would take long, too."""
         if len(self.by_key) < TWINS or not pods[1:]:
             return False
         deferred = (self._queue.pods_of(one.uids) for one in reversed(self.by_key.values()))
@@ -214,7 +214,7 @@ class BackgroundSearches(LoopPart):
         if (ended := self.by_key.pop(key, None)) is None:
             return
         if self._queue.rate_limiter.floods(ended.tenant):
-            # Its other searches go to the end of the line.
+            # Its other searches go to the end of the order.
             for other in [other for other, one in self.by_key.items() if one.tenant == ended.tenant]:
                 self.by_key[other] = self.by_key.pop(other)
         self._wasted.pop(key, None)
@@ -231,7 +231,7 @@ class BackgroundSearches(LoopPart):
     def _next_key(self) -> str | None:
         """Return the job that is due an attempt: that with a result, else the most important one that waits.
 
-        Searches that are repeated, and those of floods, are only tried at the head of the line. They may never end.
+        Searches that are repeated, and those of floods, are only tried once they are the oldest. They may never end.
         """
         for key, one in self._running.items():
             if key != PLAN:

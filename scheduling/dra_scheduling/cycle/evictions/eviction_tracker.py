@@ -11,17 +11,12 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
-from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
-from dra_scheduling.model.crds.eviction_records import (
-    DecidedEviction,
-    EvictionRecord,
-    EvictionRecordSpec,
-    GangReadiness,
-)
+from dra_scheduling.model.crds import eviction_records
+from dra_scheduling.model.crds.eviction_records import DecidedEviction, EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -78,9 +73,9 @@ class DecidedEvictions(LoopPart):
         if isinstance(record := change.value, EvictionRecord) and record.spec.under_way is not None:
             self._deadlines.setdefault(record.key, change.now + SETTLE_SECONDS)
 
-    def observe_event(self, event: Event, now: float) -> None:
+    def set_leading(self, now: float, *, is_leading: bool) -> None:
         """Take over. The last leader may have written a promise, but not its record."""
-        if not isinstance(event, LeadershipChanged) or not event.is_leading:
+        if not is_leading:
             return
         under_way = {key: one.spec.under_way for key, one in self._records.items() if one.spec.under_way}
         self._deadlines = dict.fromkeys(under_way, now + SETTLE_SECONDS)
@@ -104,15 +99,12 @@ class DecidedEvictions(LoopPart):
             if unit and (self._settings.brake or unit[1:] or is_awaited):
                 by_job.setdefault(eviction_backoff.record_key(self._cluster, unit[0]), []).append(unit)
         for key, own in by_job.items():
-            spec = self._counted(key) or EvictionRecordSpec(
-                job=eviction_backoff.job_reference(self._cluster, own[0][0])
-            )
+            pods = [pod for unit in own for pod in unit]
+            spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(self._cluster, pods[0]))
             before = spec.under_way or DecidedEviction()
             earlier = (unit for unit in before.units if self._running(unit))
             added = (tuple(pod.metadata.uid for pod in unit) for unit in own)
-            is_new = self._settings.brake and eviction_backoff.is_another_time(
-                spec, (pod for unit in own for pod in unit)
-            )
+            is_new = self._settings.brake and eviction_backoff.is_another_time(spec, pods)
             under_way = DecidedEviction(
                 time=before.time if before.counts or (before.time and not is_new) else time_of(now),
                 units=tuple(dict.fromkeys((*earlier, *added))),
@@ -147,16 +139,15 @@ class DecidedEvictions(LoopPart):
             notices=tuple(notices),
         )
 
-    def note_readiness(self, group: JobKey, readiness: GangReadiness | None, now: float) -> None:
+    def note_readiness(self, group: JobKey, readiness: eviction_records.GangReadiness | None, now: float) -> None:
         """Store whether a gang has been ready, or how often it was freed."""
         key, jobs = eviction_backoff.group_record_key(group), self._cluster.jobs
         if (record := self._records.get(key)) is not None:
             spec = record.spec
         else:
             members = jobs.members(job) if (job := jobs.get(group)) else ()
-            spec = EvictionRecordSpec(
-                job=eviction_backoff.job_reference(self._cluster, members[0]) if members else OwnerReference()
-            )
+            owner = eviction_backoff.job_reference(self._cluster, members[0]) if members else OwnerReference()
+            spec = EvictionRecordSpec(job=owner)
         self._set(key, replace(spec, readiness=readiness), now)
         self._cluster.holds.wake(self._cluster.failed_starts.set_record(key, self._records.get(key)))
 
@@ -205,9 +196,8 @@ class DecidedEvictions(LoopPart):
             return None if record is None else record.spec
         if not any(map(self._has_begun, eviction.units)):
             return record.spec
-        spec = replace(
-            eviction_backoff.with_eviction(record.spec, eviction.time), under_way=replace(eviction, counts=False)
-        )
+        spec = eviction_backoff.with_eviction(record.spec, eviction.time)
+        spec = replace(spec, under_way=replace(eviction, counts=False))
         if spec.pauses and self._settings.brake:
             message = f"{spec.job.kind} {spec.job.name} keeps being evicted, and is spared until {spec.spared_until}"
             self._notices.append(EvictionNotice(key.namespace, spec.job, BRAKED, message))
@@ -252,6 +242,5 @@ class DecidedEvictions(LoopPart):
 
 
 def _is_stored(spec: EvictionRecordSpec) -> bool:
-    return bool(spec.evictions or spec.readiness) or (
-        spec.under_way is not None and any(unit[1:] for unit in spec.under_way.units)
-    )
+    units = () if spec.under_way is None else spec.under_way.units
+    return bool(spec.evictions or spec.readiness) or any(unit[1:] for unit in units)

@@ -9,7 +9,6 @@ from collections.abc import Mapping
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
-from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.base import Value
@@ -20,16 +19,10 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.victims import mass_fault_guard
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff
 from dra_scheduling.victims.final_check import OnFaultyDevice, eviction_obstacle
-from dra_scheduling.victims.mass_fault_guard import (
-    CALMING,
-    FaultWaves,
-    MassFault,
-    added_at,
-    listed_faults,
-    stored_guard,
-)
+from dra_scheduling.victims.mass_fault_guard import CALMING, FaultWaves, MassFault, added_at, listed_faults
 from dra_scheduling.victims.settings import EvictionSettings
 
 SETTLE_SECONDS = 3.0
@@ -68,7 +61,7 @@ class FaultEvictions(LoopPart):
         for key in state.evicting:
             self._faults.judge(key, is_evicting=True)
         for key, why in state.spared:
-            self._faults.judge(key, spared=why, guard=stored_guard(why))
+            self._faults.judge(key, spared=why, guard=mass_fault_guard.stored_guard(why))
         self._faults.watchers.append(self._touch)
 
     def saved(self) -> Mapping[str, object]:
@@ -88,13 +81,12 @@ class FaultEvictions(LoopPart):
         times = (when for when in (self._next_look, *self._due.values()) if when is not None)
         return 0.0 if self._changed else min(times, default=None)
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Judge anew after a change of leadership."""
-        if isinstance(event, LeadershipChanged):
-            for key in sorted(self._faults.pods):
-                self._faults.judge(key)
-            self._changed.update(self._faults.pods)
-            self._not_before.clear()
+        for key in sorted(self._faults.pods):
+            self._faults.judge(key)
+        self._changed.update(self._faults.pods)
+        self._not_before.clear()
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Look again at spared pods after a change of taints, devices, a budget, an owner, or one of these pods."""
@@ -167,8 +159,7 @@ class FaultEvictions(LoopPart):
             if not cluster.placements.is_victim(pod.metadata.uid):
                 self._evictions.decided(((pod,),), now, RETRY_SECONDS)
                 message = f"pod {pod.metadata.name} is evicted to be replaced: {faults[0]}"
-                self._decided.append(
-                    EvictionRequest(cluster.jobs.job_of(pod).key, (pod,), message, EvictionCause.DEVICE_FAULT)
-                )
+                job = cluster.jobs.job_of(pod)
+                self._decided.append(EvictionRequest(job.key, (pod,), message, EvictionCause.DEVICE_FAULT))
         self._due[key] = start
         return True

@@ -53,9 +53,8 @@ class GroupReleases:
         unused = self._unused(own)
         if not unused:
             # The last member may leave without freeing anything that the refusal names.
-            return [
-                one if isinstance(one, Assignment) else replace(one, wake=one.wake | ClusterEvent.ROOM) for one in found
-            ]
+            room = ClusterEvent.ROOM
+            return [one if isinstance(one, Assignment) else replace(one, wake=one.wake | room) for one in found]
         start = self._request(refused[min(refused)], unused, now)
         why = "because its PodGroup has no placed pods and does not fit"
         if start > now:
@@ -70,12 +69,8 @@ class GroupReleases:
 
     def _of_claim(self, key: ObjectKey) -> Iterator[tuple[ClaimRelease, ObjectKey]]:
         if claim := self._cluster.claims.of_groups.get(key):
-            for user in claim.status.reserved_for:
-                if user.is_group:
-                    yield (
-                        ClaimRelease(key, claim.metadata.resource_version, user.uid),
-                        ObjectKey(key.namespace, user.name),
-                    )
+            for user in (one for one in claim.status.reserved_for if one.is_group):
+                yield ClaimRelease(key, claim.metadata.resource_version, user.uid), ObjectKey(key.namespace, user.name)
 
     def _of_member(self, pod: Pod) -> Iterator[tuple[ClaimRelease, ObjectKey]]:
         for key, uid in self._cluster.jobs.kubernetes.claims_of(pod).items():

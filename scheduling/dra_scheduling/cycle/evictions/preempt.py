@@ -123,22 +123,17 @@ class Preemption(LoopPart):
             is_running = preemptor.job.key in self._cluster.reached_minimums
             woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
             return woken, result.steps
-        explained = [
-            replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused
-        ]
-        return _as_delayed(
-            explained, PreemptionDelay(result.retry_at)
-        ) if result.is_delayed else explained, result.steps
+        noted = _explained(refused, result.message)
+        return _as_delayed(noted, PreemptionDelay(result.retry_at)) if result.is_delayed else noted, result.steps
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None or self.pauses.is_paused(preemptor, now):
             return None
-        occupants, attempt = self.occupants, self.pauses.next_attempt(preemptor, now)
-        return as_victims(
-            occupants, preemptor, find_victims(occupants, preemptor, self.settings, now, attempt, is_late)
-        )
+        attempt = self.pauses.next_attempt(preemptor, now)
+        result = find_victims(self.occupants, preemptor, self.settings, now, attempt, is_late)
+        return as_victims(self.occupants, preemptor, result)
 
     def checked(
         self,
@@ -157,9 +152,8 @@ class Preemption(LoopPart):
             return replace(result, message=message, steps=result.steps + steps)
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
-        return (
-            result if self.settings.mode is EvictionMode.ON else replace(result, victims=None, message=_report(found))
-        )
+        is_on = self.settings.mode is EvictionMode.ON
+        return result if is_on else replace(result, victims=None, message=_report(found))
 
     def follow(self, found: Victims, now: float) -> None:
         """Have the evictions counted and finished, once the cluster knows the victims as such."""
@@ -176,7 +170,7 @@ class Preemption(LoopPart):
     def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
         """Return the outcomes of a job that only waits for the devices of abandoned binds."""
         why = "preemption: not needed, it fits once the devices of an abandoned bind are free"
-        return _as_delayed(replace(one, message=f"{one.message}; {why}", wake=one.wake | MAY_EVICT) for one in refused)
+        return _as_delayed(_explained(refused, why))
 
     def _has_cause(self, job: Job) -> bool:
         """Whether a search can find anything without queues: of lower pods, terminating ones, or idle claims."""
@@ -203,6 +197,10 @@ class Preemption(LoopPart):
             return result
         self._results[key] = self.pauses.pause(preemptor, attempt, result, now)
         return self._results[key]
+
+
+def _explained(refused: Iterable[Refused], why: str) -> list[Refused]:
+    return [replace(one, message=f"{one.message}; {why}", wake=one.wake | MAY_EVICT) for one in refused]
 
 
 def _as_delayed(refused: Iterable[Refused], delay: PreemptionDelay | None = None) -> list[Refused]:

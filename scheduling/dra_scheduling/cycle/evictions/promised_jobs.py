@@ -13,7 +13,6 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members
 from dra_scheduling.cycle.decisions import Decisions, decided
-from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.wasted_evictions import WastedEvictions
 from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
 from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
@@ -43,7 +42,6 @@ class PromisedJobs(LoopPart):
     """The changes of promises during one call of `decide`, and the pods that are to be tried again for them."""
 
     end_mere_waits, told = OldAttribute("end_without_victims"), OldAttribute("condition_of")
-
     after_turn = OldAttribute("after_attempt")
 
     def __init__(
@@ -92,12 +90,10 @@ class PromisedJobs(LoopPart):
             pod = self._cluster.pod(value.pod_key) if isinstance(value, BindRequest) else value
             self._wasted.end_lost((pod.metadata.uid,) if isinstance(pod, Pod) else ())
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Take over the moves and promises of an earlier leader."""
-        if not isinstance(event, LeadershipChanged):
-            return
         self._wasted.forget_all()
-        if event.is_leading:
+        if is_leading:
             self.moves.rebuild()
             promises = self._placements.promised()
             self._wasted.promised(one.assignment for one in promises)
@@ -249,10 +245,8 @@ class PromisedJobs(LoopPart):
         """Return the condition of a pod that has a promise."""
         if not isinstance(outcome, Waiting) or not (held := self.held_by((outcome.pod,))):
             return None
-        node = held[0].assignment.node
-        return Nominated(
-            pod=outcome.pod, message=outcome.message, reasons=outcome.reasons, wake=outcome.wake, node=node
-        )
+        pod, node = outcome.pod, held[0].assignment.node
+        return Nominated(pod=pod, message=outcome.message, reasons=outcome.reasons, wake=outcome.wake, node=node)
 
     def added_to(self, decisions: Decisions) -> Decisions:
         """Return the decisions with the promises of this call. All pods have been settled."""

@@ -27,15 +27,8 @@ from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.jobs.staleness import stale_parts
-from dra_scheduling.model.crds.holds import (
-    COOLDOWN,
-    LONGEST_WAIT_SECONDS,
-    MOVE,
-    REPLACEMENT,
-    Hold,
-    HoldCharge,
-    gang_move_reason,
-)
+from dra_scheduling.model.crds import holds
+from dra_scheduling.model.crds.holds import COOLDOWN, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, HoldCharge
 from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Unschedulable
@@ -110,17 +103,9 @@ def _not_replaced(cluster: Cluster, job: Job, lost: Sequence[Hold], pending: Seq
 
 
 def _hold_of(job: Job, new: NewPlace, until: float) -> Hold:
-    member = new.member
-    hold = place_hold(
-        MOVE,
-        member.metadata.uid.removeprefix(STAND_IN),
-        new.place,
-        beneficiary=job.key,
-        reason=gang_move_reason(job.key, member_name(member)),
-        until=until,
-        subgroup=new.subgroup,
-        charge=new.charge,
-    )
+    member, subgroup, place, charge = new
+    uid, why = member.metadata.uid.removeprefix(STAND_IN), holds.gang_move_reason(job.key, member_name(member))
+    hold = place_hold(MOVE, uid, place, beneficiary=job.key, reason=why, until=until, subgroup=subgroup, charge=charge)
     return replace(hold, former_pod=member.key if member.spec.node_name else None, is_gang_move=True)
 
 
@@ -134,9 +119,8 @@ def find_relocation(cluster: Cluster, job: Job, pending: Sequence[Pod], budget: 
     parts = stale_parts(jobs, job, running_members(jobs, job), reached)
     broken = [one for one in job.root.walk() if one.name in parts]
     # A move jumps the queue, and a gang must not grow that way.
-    if not broken or (
-        reached and any(one.minimum > reached.minimums.get(one.name, one.minimum) for one in job.root.walk())
-    ):
+    minimums = reached.minimums if reached else {}
+    if not broken or any(one.minimum > minimums.get(one.name, one.minimum) for one in job.root.walk()):
         return None
     leaving = [pod for pod in jobs.members(job) if pod.metadata.is_deleting and pod.spec.node_name]
     leaves = {leaf.name for one in broken for leaf in one.leaves()}

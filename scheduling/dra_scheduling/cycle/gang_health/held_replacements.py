@@ -15,7 +15,6 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, is_usable
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.gangs.lost_places import former_of, found_place, has_bad_device, is_alive, is_doomed, left_place
 from dra_scheduling.jobs.job import Job, JobKey
@@ -91,13 +90,12 @@ class HeldReplacements(LoopPart):
         """Return now if a gang with holds has changed."""
         return 0.0 if self._changed or self._faulty else None
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
-        """Look at all gangs when this replica begins to lead."""
-        if isinstance(event, LeadershipChanged):
-            self._is_leading = self._is_taking_over = event.is_leading
-            self._placeless.clear()
-            self.wanting.clear()
-            self._repairs.blocked.clear()
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
+        """Review all gangs when this replica begins to lead."""
+        self._is_leading = self._is_taking_over = is_leading
+        self._placeless.clear()
+        self.wanting.clear()
+        self._repairs.blocked.clear()
 
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
         """Hold the place of a member that ends, or whose claim shows that first."""
@@ -317,8 +315,7 @@ class HeldReplacements(LoopPart):
         # An owner that restarts all members creates the first new pod only when the last old one is gone.
         until = max(map(self._end_of, needed.values()), default=0.0)
         for hold in needed.values():
-            moved = replace(hold, until=until) if abs((hold.until or 0.0) - until) >= SLACK_SECONDS else hold
-            self._put(moved)
+            self._put(replace(hold, until=until) if abs((hold.until or 0.0) - until) >= SLACK_SECONDS else hold)
         if key in self._placeless or any(has_bad_device(self._cluster, one) for one in needed.values()):
             self.wanting.add(key)
 
@@ -335,11 +332,8 @@ class HeldReplacements(LoopPart):
         if root.is_satisfied(counts):
             return
         minimum = {leaf.name: leaf.minimum for leaf in root.leaves()}
-        awaited = (
-            one
-            for one in holds
-            if one.pod and jobs.is_replaced(one.pod) and not ((pod := formers[one.key]) and has_completed(pod))
-        )
+        completed = {key for key, pod in formers.items() if pod and has_completed(pod)}
+        awaited = (one for one in holds if one.pod and jobs.is_replaced(one.pod) and one.key not in completed)
         renamed: list[Hold] = []
         latest_first = sorted(awaited, key=lambda one: (self._book.get(one.key) is None, -(one.since or self._now)))
         for hold in self._within_replicas(job, latest_first):
@@ -386,9 +380,8 @@ class HeldReplacements(LoopPart):
 
     def _hold_for(self, job: Job, pod: Pod) -> Hold | None:
         uid = pod.metadata.uid
-        return self._book.get(hold_key(REPLACEMENT, uid, job.key.namespace)) or self._placeless.get(job.key, {}).get(
-            uid
-        )
+        booked = self._book.get(hold_key(REPLACEMENT, uid, job.key.namespace))
+        return booked or self._placeless.get(job.key, {}).get(uid)
 
     def _holds_of(self, key: JobKey) -> list[Hold]:
         held = (one for one in self._book.held_for(key) if one.kind == REPLACEMENT)

@@ -6,7 +6,7 @@ A stand-in that gets a place becomes a hold. All of this follows from the object
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Protocol, TypeVar
+from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -14,8 +14,8 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import allocate_job, by_steps
-from dra_scheduling.cycle.decisions import BindGroup, Decisions
-from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.decisions import BindGroup, Decisions, PodCondition, ReleaseRequest
+from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.holds.lent_holds import lent_to
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
@@ -34,6 +34,7 @@ from dra_scheduling.state.assignments import Assignment, Promise
 
 CREATED_SECONDS = 300.0
 """So long places stay held once all members exist. If these have not used them by then, they do not fit there."""
+_Decision = TypeVar("_Decision", bound=Assignment | PodCondition | ReleaseRequest)
 
 
 class LeadersState(Value, frozen=True):
@@ -81,12 +82,11 @@ class Leaders(LoopPart):
         elif isinstance(change.value, ResourceClaimTemplate):
             self._changed.update(key for key in self._stand_ins if key.namespace == change.value.metadata.namespace)
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
-        """Look at all groups when this replica begins to lead."""
-        if isinstance(event, LeadershipChanged):
-            self._is_leading = event.is_leading
-            self._changed.update(self._stand_ins, (job.key for job in self._cluster.jobs))
-            self._touch_groups_of(self._cluster.holds.of_kind(LEADER))
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
+        """Review all groups when this replica begins to lead."""
+        self._is_leading = is_leading
+        self._changed.update(self._stand_ins, (job.key for job in self._cluster.jobs))
+        self._touch_groups_of(self._cluster.holds.of_kind(LEADER))
 
     def next_time(self) -> float | None:
         """Return now if a group with a leader has changed."""
@@ -213,14 +213,6 @@ def _beside_promised(cluster: Cluster, promises: Sequence[Promise], pods: Sequen
         for one in promises:
             trial.assume(replace(one.assignment, promise=None))
         return place_job(cluster, trial, pods, by_steps()).assignments
-
-
-class _AboutPod(Protocol):
-    @property
-    def pod(self) -> Pod: ...
-
-
-_Decision = TypeVar("_Decision", bound=_AboutPod)
 
 
 def _real(decisions: Iterable[_Decision]) -> tuple[_Decision, ...]:

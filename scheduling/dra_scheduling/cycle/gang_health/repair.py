@@ -9,15 +9,14 @@ the places. A replacement that comes while the victims terminate is promised its
 """
 
 import math
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import groupby
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
-from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
-from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.preempt import MAY_EVICT
 from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request
@@ -118,12 +117,11 @@ class GangRepair(LoopPart):
         if self._moves_due and wake & MAY_FIT:
             self._moves_due = {key: (earliest, earliest) for key, (_, earliest) in self._moves_due.items()}
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Leave the evictions that have not begun to the next leader."""
-        if isinstance(event, LeadershipChanged):
-            self._victims_due.clear()
-            for uid in list(self._evicting):
-                self._count_as_victim(uid, None)
+        self._victims_due.clear()
+        for uid in list(self._evicting):
+            self._count_as_victim(uid, None)
 
     def advance(self, now: float) -> None:
         """Give up on the victims that still run, so that others are chosen."""
@@ -142,33 +140,42 @@ class GangRepair(LoopPart):
 
     def decide(self, now: float) -> Decisions:
         """Hold spares, and return the evictions that this takes; if there are none, those of the gangs that move."""
-        cluster, wanting = self._cluster, self._replacements.wanting
+        decisions = self._seek_spares(now)
+        return self._seek_moves(now) if decisions.is_empty else decisions
+
+    def _seek_spares(self, now: float) -> Decisions:
         is_dirty, self._is_dirty = self._is_dirty, False
-        if wanting or self._victims_due:
-            self._victims_due = {key: when for key, when in self._victims_due.items() if key in wanting}
-            due = [key for key in wanting if is_dirty or self._victims_due.get(key, 0.0) <= now]
-            decisions = self._preemption.promises.added_to(self._for_each(due, self._hold_spares, now))
-            if not decisions.is_empty:
-                return decisions
+        if not (wanting := self._replacements.wanting) and not self._victims_due:
+            return NO_DECISIONS
+        self._victims_due = {key: when for key, when in self._victims_due.items() if key in wanting}
+        evictions: list[EvictionRequest] = []
+        for job in self._by_rank(key for key in wanting if is_dirty or self._victims_due.get(key, 0.0) <= now):
+            try:
+                evictions += self._hold_spares(job, now)
+            except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
+                self._victims_due[job.key] = now + VICTIMS_SECONDS
+                self._reporter.failed(Phase.ALLOCATE, error, ())
+        return self._preemption.promises.added_to(Decisions(stale=tuple(evictions)))
+
+    def _seek_moves(self, now: float) -> Decisions:
+        cluster = self._cluster
         if cluster.holds.count_of(MOVE):
             # While a gang is tried some of its holds are lent, and would outlast the others.
             cluster.holds.end(*needless_moves(cluster))
         blocked = cluster.repairs.blocked
         self._moves_due = {key: due for key, due in self._moves_due.items() if key in blocked and cluster.jobs.get(key)}
-        return self._for_each([key for key, (when, _) in self._moves_due.items() if when <= now], self._move, now)
-
-    def _for_each(
-        self, gangs: Iterable[JobKey], repair: Callable[[Job, float], Iterable[EvictionRequest]], now: float
-    ) -> Decisions:
-        """Return the evictions of one way of repair for these gangs, those of higher priority first."""
         evictions: list[EvictionRequest] = []
-        for job in sorted(filter(None, map(self._cluster.jobs.get, gangs)), key=lambda one: one.rank):
+        for job in self._by_rank(key for key, (when, _) in self._moves_due.items() if when <= now):
             try:
-                evictions += repair(job, now)
+                evictions += self._move(job, now)
             except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
-                self._victims_due[job.key] = now + VICTIMS_SECONDS
                 self._reporter.failed(Phase.ALLOCATE, error, ())
+            if is_moving(cluster, job.key):
+                self._moves_due[job.key] = (now + MOVE_RETRY_SECONDS, now + MOVE_RETRY_SECONDS)
         return Decisions(stale=tuple(evictions))
+
+    def _by_rank(self, gangs: Iterable[JobKey]) -> list[Job]:
+        return sorted(filter(None, map(self._cluster.jobs.get, gangs)), key=lambda one: one.rank)
 
     def _hold_spares(self, job: Job, now: float) -> list[EvictionRequest]:
         cluster, holds = self._cluster, self._replacements.reviewed(job.key)
@@ -209,8 +216,6 @@ class GangRepair(LoopPart):
             if self._evictions.passes(request := move_request(job, found), now):
                 cluster.holds.put(*move_holds(cluster, job, found, now))
                 yield request
-        if is_moving(cluster, job.key):
-            self._moves_due[job.key] = (now + MOVE_RETRY_SECONDS, now + MOVE_RETRY_SECONDS)
 
     def _mark_dirty(self) -> None:
         self._is_dirty = bool(self._replacements.wanting)

@@ -173,14 +173,11 @@ class SpareSearch:
             preemptor = preemptor_of(cluster, refused) if preemption.may_help(refused[0]) else None
             result = None if preemptor is None else preemption.checked(preemptor, now, budget.is_late)
         if preemptor is not None and result is not None:
-            if result.victims is not None:
+            if (found := result.victims) is not None:
                 # Only the binder may go past a budget or take claims from a group, for the real replacement.
-                return None if _needs_binder(result.victims) else result.victims
+                of_groups = (claim.reserving_group for one in found.pods for claim in one.claims)
+                return None if found.violating or any(of_groups) else found
             is_final &= not (result.searched or result.is_delayed)
         if is_final and trial.is_conclusive:
             cluster.repairs.set_blocked(trial.job.key, is_blocked=True)
         return None
-
-
-def _needs_binder(found: Victims) -> bool:
-    return bool(found.violating) or any(claim.reserving_group for one in found.pods for claim in one.claims)

@@ -15,7 +15,6 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
-from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.holds.held_moves import is_moving
 from dra_scheduling.cycle.part import ObservedChange
@@ -105,10 +104,9 @@ class StaleGangs(GangTimers):
             if key in self._reached and key not in self._due and jobs.get(key) is None and not jobs.size(Job(key=key)):
                 del self._reached[key]
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Take over when the leadership changes."""
-        if isinstance(event, LeadershipChanged):
-            self.take_over(is_leading=event.is_leading)
+        self.take_over(is_leading=is_leading)
 
     def touch(self, pods: Sequence[Pod], *, is_regrouped: bool = False) -> None:
         """Note that these pods or their jobs have changed, or that the pods are about to be removed."""
@@ -124,9 +122,8 @@ class StaleGangs(GangTimers):
             if self._is_leading and pod.spec.node_name and job.key not in noted and self._is_news(job, pod):
                 noted.add(job.key)
                 # Pods that become a gang while they run were not placed by its minimum.
-                self._note_reached(
-                    replace(job, may_grow=True) if is_regrouped and job.key not in self._reached else job
-                )
+                is_new_gang = is_regrouped and job.key not in self._reached
+                self._note_reached(replace(job, may_grow=True) if is_new_gang else job)
 
     def take_over(self, *, is_leading: bool = True) -> None:
         """Continue from what the last leader has noted in the conditions of PodGroups."""
@@ -172,9 +169,8 @@ class StaleGangs(GangTimers):
         placed = cluster.jobs.placed(job) if losses.parts else []
         if not placed or any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in placed):
             return
-        awaited = self._awaited(
-            key, losses, before, {part: held_back.get(part, changed) for part in losses.held_back()}
-        )
+        held_back = {part: held_back.get(part, changed) for part in losses.held_back()}
+        awaited = self._awaited(key, losses, before, held_back)
         since = {part: before.get(part, changed) for part in losses.parts if part not in awaited}
         if not since:
             return

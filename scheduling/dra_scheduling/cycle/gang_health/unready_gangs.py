@@ -14,7 +14,6 @@ from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
-from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.part import ObservedChange
@@ -77,9 +76,9 @@ class UnreadyGangs(GangTimers):
             if not change.is_removed and value.spec.node_name:
                 self._observe(value)
 
-    def observe_event(self, event: Event, now: float) -> None:
+    def set_leading(self, now: float, *, is_leading: bool) -> None:
         """Check all gangs when this replica begins to lead."""
-        if isinstance(event, LeadershipChanged) and event.is_leading and self._seconds > 0:
+        if is_leading and self._seconds > 0:
             for job in self._cluster.jobs:
                 self._check_by(job.key, now)
 
@@ -165,9 +164,7 @@ class UnreadyGangs(GangTimers):
         if job.root.is_satisfied(tally.counts) and not tally.victims and not tally.being_bound:
             yield from self._free(job, pods, late, known)
 
-    def _free(
-        self, job: Job, pods: Sequence[Pod], late: Sequence[Pod], known: GangReadiness
-    ) -> Iterator[EvictionRequest]:
+    def _free(self, job: Job, pods: Sequence[Pod], late: list[Pod], known: GangReadiness) -> Iterator[EvictionRequest]:
         # Members that run may only be waiting for one whose containers have not started.
         stuck = [pod for pod in late if pod.status.phase == "Pending"] or late
         names = in_short([f"{pod.metadata.name} on {pod.spec.node_name}" for pod in stuck], SHOWN)

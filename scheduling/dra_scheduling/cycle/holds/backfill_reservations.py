@@ -1,8 +1,8 @@
 """Reserves room for jobs that have waited long, as in EASY backfilling. Nobody is evicted for a reservation.
 
-Overdue jobs wait in one line for each queue and kind of hardware. After each change that matters, the first job of each
-line is reviewed: it gets a hold on each node of the room that will be free soonest. Jobs that end before then may still
-use that room (`fit/reserved_nodes.py`). A reservation that no review renews ends, so none can leak.
+Overdue jobs are classed by queue and kind of hardware. After each change that matters, the job of each class that is
+first in queue order is reviewed: it gets a hold on each node of the room that will be free soonest. Jobs that end
+earlier may still use that room (`fit/reserved_nodes.py`). A reservation that no review renews ends, so none can leak.
 """
 
 import heapq
@@ -21,8 +21,7 @@ from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
-from dra_scheduling.cycle.events import Event, LeadershipChanged
-from dra_scheduling.cycle.holds.overdue_jobs import OverdueLines, RefusedPod
+from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
@@ -49,7 +48,7 @@ _FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
 
 
 class ReservingJob(Value, frozen=True, kw_only=True):
-    """What is remembered of a reservation beside its holds. `pod` is the UID of the pod that was first in line."""
+    """What is remembered of a reservation beside its holds. `pod` is the UID of the pod that was reviewed."""
 
     job: JobKey
     pod: str
@@ -76,7 +75,7 @@ class ReserveState(Value, frozen=True, kw_only=True):
 class _Review(Enum):
     RESERVED = auto()
     WAITS = auto()
-    """The job is about to start, or the room that it needs is reserved for an earlier one. It stays first in line."""
+    """The job is about to start, or the room that it needs is reserved for an earlier one. It keeps its position."""
     CANNOT = auto()
 
 
@@ -90,7 +89,7 @@ class _Round(msgspec.Struct):
 
 
 class Reservations(LoopPart):
-    """Makes, moves and ends the holds of reservations. With negative `seconds` it only ends those that it finds."""
+    """The part that makes, moves and ends reservations. With negative `seconds` it only ends those that it finds."""
 
     before_turn = OldAttribute("before_attempt")
 
@@ -106,7 +105,7 @@ class Reservations(LoopPart):
     ) -> None:
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
-        self._lines = OverdueLines(cluster, seconds, state.refused)
+        self._overdue = OverduePods(cluster, seconds, state.refused)
         self._jobs = {one.job: one for one in state.jobs}
         self._staying = frozenset(state.staying)
         """The UIDs of the pods that a reservation has awaited for too long."""
@@ -121,9 +120,9 @@ class Reservations(LoopPart):
         cluster.jobs.time_watchers.append(self._retimed)
 
     def saved(self) -> Mapping[str, object]:
-        """Return the lines, and what is known of the reservations beside their holds."""
+        """Return the refused pods, and what is known of the reservations beside their holds."""
         state = ReserveState(
-            refused=tuple(one for _, one in sorted(self._lines.pods.items())),
+            refused=tuple(one for _, one in sorted(self._overdue.pods.items())),
             jobs=tuple(one for _, one in sorted(self._jobs.items())),
             staying=tuple(sorted(self._staying)),
             called=dict(self._called),
@@ -136,9 +135,9 @@ class Reservations(LoopPart):
         """Let the rules know the time, from which they tell whether a pod ends in time."""
         self._reserved.now = now
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Take the reservations from the book again after another replica may have changed them."""
-        if isinstance(event, LeadershipChanged) and not event.is_leading:
+        if not is_leading:
             self._jobs.clear()
 
     def before_change(self, change: ObservedChange) -> None:
@@ -157,7 +156,7 @@ class Reservations(LoopPart):
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Note whether a review is due."""
-        if not self._lines.pods:
+        if not self._overdue.pods:
             return
         if isinstance(pod := change.value, Pod) and (change.is_removed or not self._cluster.is_pending(pod)):
             self._drop(pod.metadata.uid)
@@ -167,23 +166,23 @@ class Reservations(LoopPart):
             self._due = 0.0
 
     def note(self, outcome: Outcome | Nominated, now: float) -> None:
-        """Follow what a pod is told. Only a pod that gets neither a place, nor victims, nor a new node may reserve."""
+        """Follow a pod's outcome. Only a pod that gets neither a place, nor victims, nor a new node may reserve."""
         uid = outcome.pod.metadata.uid
         if isinstance(outcome, Unschedulable) and self._is_on:
-            if self._lines.refused(outcome.pod, now) or self._called.get(uid) is False:
+            if self._overdue.refused(outcome.pod, now) or self._called.get(uid) is False:
                 self._due = 0.0
             if uid in self._called:
                 self._called[uid] = True
-        elif self._lines.pods and not isinstance(outcome, OutOfBudget):
+        elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
 
     def before_attempt(self, pod: Pod, now: float) -> None:
-        """Let the next in line reserve as soon as a job has started, before later jobs take the room that is free."""
-        if not self._lines.pods and not self._reserved.terms:
+        """Let the next job reserve as soon as one has started, before later jobs take the room that is free."""
+        if not self._overdue.pods and not self._reserved.terms:
             return
         if self._due <= now:
-            own = self._lines.pods.get(pod.metadata.uid)
-            if own is None or own.turn is None or self._lines.first(own.line) is not own:
+            own = self._overdue.pods.get(pod.metadata.uid)
+            if own is None or own.turn is None or self._overdue.first(own.line) is not own:
                 self.update(now)
         if self._reserved.terms and self._cluster.queues:
             # The shares are not to be read during a trial.
@@ -192,29 +191,29 @@ class Reservations(LoopPart):
     def next_time(self) -> float | None:
         """Return when a pod has waited long enough, or a review is due."""
         due = 0.0 if self._reserved.terms.keys() - self._jobs.keys() else self._due
-        joins = self._lines.next_time()
+        joins = self._overdue.next_time()
         first = min(max(due, self._busy_until), inf if joins is None else joins)
         return None if first == inf else first
 
     @property
     def has_work(self) -> bool:
         """Whether a job has a reservation or may get one."""
-        return bool(self._lines.pods or self._reserved.terms) or self._due != inf
+        return bool(self._overdue.pods or self._reserved.terms) or self._due != inf
 
     def update(self, now: float) -> None:
-        """Review the first job of each line, if anything has changed and reviews have not taken too much time."""
+        """Review the first job of each class, if anything has changed and reviews have not taken too much time."""
         if not self.has_work:
             return
         self._adopt(now)
-        if self._lines.advance(now):
+        if self._overdue.advance(now):
             self._due = 0.0
         if now < max(self._due, self._busy_until):
             return
         self._due, current = inf, _Round(now)
         self._staying = frozenset(filter(self._cluster.placements.takes_room, self._staying))
-        self._called = {uid: was_refused for uid, was_refused in self._called.items() if uid in self._lines.pods}
+        self._called = {uid: was_refused for uid, was_refused in self._called.items() if uid in self._overdue.pods}
         with self._reserved.waived():
-            is_complete = self._review_lines(current)
+            is_complete = self._review_firsts(current)
         if not is_complete or self._jobs.keys() - current.kept:
             self._due = 0.0
         if is_complete:
@@ -228,18 +227,18 @@ class Reservations(LoopPart):
             members = self._cluster.jobs.members(group) if group else [lone] if lone else []
             pods = list(filter(self._cluster.is_pending, members)) if self._is_on else []
             for pod in pods:
-                self._lines.drop(pod.metadata.uid)
-                self._lines.refused(pod, now, is_due=True)
+                self._overdue.drop(pod.metadata.uid)
+                self._overdue.refused(pod, now, is_due=True)
             self._jobs[key], self._due = ReservingJob(job=key, pod="", progress=now), 0.0
 
     def _drop(self, uid: str) -> None:
         self._called.pop(uid, None)
-        if self._lines.drop(uid):
+        if self._overdue.drop(uid):
             self._due = 0.0
             self._end([key for key, one in self._jobs.items() if one.pod == uid])
 
     def _regrouped(self, pods: Iterable[Pod]) -> None:
-        if self._lines.pods and any(pod.metadata.uid in self._lines.pods for pod in pods):
+        if self._overdue.pods and any(pod.metadata.uid in self._overdue.pods for pod in pods):
             self._invalidate()
 
     def _retimed(self, pods: Iterable[Pod]) -> None:
@@ -251,9 +250,9 @@ class Reservations(LoopPart):
         self._jobs = {key: replace(one, counted={}) for key, one in self._jobs.items()}
         self._due = 0.0
 
-    def _review_lines(self, current: _Round) -> bool:
+    def _review_firsts(self, current: _Round) -> bool:
         """Review the first jobs in the order in which they are served; return whether the steps sufficed."""
-        heap = sorted(map(self._ordered, self._lines.firsts()))
+        heap = sorted(map(self._ordered, self._overdue.firsts()))
         current.steps += len(heap)
         failed_steps = 0
         while heap and len(current.kept) < MOST_RESERVATIONS:
@@ -269,9 +268,9 @@ class Reservations(LoopPart):
                 review = _Review.CANNOT
             if review is _Review.CANNOT:
                 failed_steps += current.steps - before
-                self._lines.pause((one.metadata.uid for one in pods), current.now)
+                self._overdue.pause((one.metadata.uid for one in pods), current.now)
                 self._called.pop(first.uid, None)
-                if following := self._lines.first(first.line):
+                if following := self._overdue.first(first.line):
                     heapq.heappush(heap, self._ordered(following))
         return True
 
@@ -317,7 +316,8 @@ class Reservations(LoopPart):
             self._called.pop(first.uid, None)
         elif not self._called.get(first.uid):
             # Its attempt costs less than a trial, and usually ends the matter.
-            self._call(first.uid, pod, current.now)
+            self._called[first.uid] = False
+            self._queue.retry((pod,), current.now)
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
         if known and known.counted == best.pods and has_quota and not is_free:
             found: FreeRoom | None = best
@@ -326,15 +326,11 @@ class Reservations(LoopPart):
             found = times.soonest(counted, may_search=has_quota)
         return _Review.CANNOT if found is None else self._reserve(first, preemptor, found, current)
 
-    def _call(self, uid: str, pod: Pod, now: float) -> None:
-        self._called[uid] = False
-        self._queue.retry((pod,), now)
-
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
         """Return the nodes of the reservations that the job does not displace."""
         closed = set(current.taken)
         for key, other in self._jobs.items():
-            terms, holder = self._reserved.terms.get(key), self._lines.pods.get(other.pod)
+            terms, holder = self._reserved.terms.get(key), self._overdue.pods.get(other.pod)
             is_behind = holder is not None and holder.line == first.line
             if terms is None or key == preemptor.job.key or is_behind:
                 continue
@@ -366,9 +362,8 @@ class Reservations(LoopPart):
 
     def _keep(self, key: JobKey, current: _Round, until: float) -> _Review:
         current.kept.add(key)
-        current.taken |= {
-            one.node: one.reservation.terms.queue for one in self._reserved.holds_of(key) if one.reservation
-        }
+        holds = self._reserved.holds_of(key)
+        current.taken |= {one.node: one.reservation.terms.queue for one in holds if one.reservation}
         self._due = min(self._due, until)
         return _Review.RESERVED
 
@@ -420,6 +415,7 @@ def holds_for(key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapp
     placed: dict[str, list[Assignment]] = {}
     for one in room.assignments:
         placed.setdefault(one.node, []).append(one)
+    job = Beneficiary(*key)
     for node, ends in room.awaited.items():
         awaited = tuple(sorted(one.occupant.uid for one in ends))
         old = before[node].reservation if node in before else None
@@ -428,14 +424,7 @@ def holds_for(key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapp
             awaited = old.awaited
         taken = _taken_by(placed[node], terms) if node in placed or old is None else old
         reserved = replace(taken, terms=terms, awaited=awaited)
-        yield Hold(
-            kind=RESERVATION,
-            id=node,
-            node=node,
-            reason=f"for {key}",
-            beneficiary=Beneficiary(*key),
-            reservation=reserved,
-        )
+        yield Hold(kind=RESERVATION, id=node, node=node, reason=f"for {key}", beneficiary=job, reservation=reserved)
 
 
 def _taken_by(assignments: Sequence[Assignment], terms: ReservationTerms) -> ReservedRoom:

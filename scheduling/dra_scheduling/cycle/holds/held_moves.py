@@ -81,14 +81,8 @@ class HeldMoves:
     def _hold_of(self, move: HeldMove) -> Hold:
         """Return the hold for the victim's group, whose controllers may be made anew, else for its controller."""
         cluster, jobs, pod = self._cluster, self._cluster.jobs, move.place.pod
-        hold = place_hold(
-            MOVE,
-            move.victim,
-            move.place,
-            beneficiary=controller_of(pod),
-            reason=f"for the replacement of pod {pod.key}",
-            until=move.until,
-        )
+        owner, reason = controller_of(pod), f"for the replacement of pod {pod.key}"
+        hold = place_hold(MOVE, move.victim, move.place, beneficiary=owner, reason=reason, until=move.until)
         victim = cluster.placements.pod_with(move.victim)
         if victim is None:
             return hold

@@ -5,7 +5,6 @@ from collections.abc import Iterable, Mapping
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
-from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.holds.held_moves import needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.crds.holds import Hold, upgraded
@@ -13,7 +12,7 @@ from dra_scheduling.model.pods import Node
 
 
 class HoldEnds(LoopPart):
-    """Ends holds, and wakes pods for them. It comes last among the parts, since the others end holds too."""
+    """The part that ends holds, and wakes pods for them. It comes after the others, since they end holds too."""
 
     def __init__(self, cluster: Cluster, state: Iterable[Hold] | None = None, *, is_writing: bool = False) -> None:
         """With a `state`, the holds are these rather than those of the HoldSets, which may be behind."""
@@ -29,9 +28,9 @@ class HoldEnds(LoopPart):
             self._end_unusable(self._book.on(change.value.name))
         return self._book.take_freed()
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Follow the objects again when another replica may be writing them."""
-        if isinstance(event, LeadershipChanged) and not event.is_leading:
+        if not is_leading:
             self._stored.set_writing(is_writing=False)
 
     def begin(self) -> None:

@@ -1,4 +1,4 @@
-"""The pods that have waited long enough to reserve, in one line for each queue and kind of hardware."""
+"""The pods that have waited long enough to reserve, in queue order within each `reservation_class`."""
 
 import heapq
 from collections.abc import Iterable
@@ -22,7 +22,7 @@ SPARE_ENTRIES = 100
 
 
 class RefusedPod(Value, frozen=True, kw_only=True):
-    """A pod that no node has taken `since` then. It joins a line at `due`, and has a sort key (`turn`) there."""
+    """A pod that no node has taken `since` then. From `due` on it has a class (`line`) and a sort key (`turn`)."""
 
     pod: ObjectKey
     uid: str
@@ -33,25 +33,24 @@ class RefusedPod(Value, frozen=True, kw_only=True):
     turn: JobSortKey | None = None
 
 
-class OverdueLines:
-    """The refused pods, in a heap for each line. All work is in proportion to the pods that change."""
+class OverduePods:
+    """The refused pods, the overdue ones in a heap for each class. All work is in proportion to those that change."""
 
     def __init__(self, cluster: Cluster, seconds: float, state: Iterable[RefusedPod] = ()) -> None:
         self._cluster, self._seconds = cluster, seconds
         self.pods: dict[str, RefusedPod] = {}
         self._timers: list[tuple[float, str]] = []
-        self._lines: dict[str, list[tuple[JobSortKey, str]]] = {}
+        self._heaps: dict[str, list[tuple[JobSortKey, str]]] = {}
         for one in state:
             self._set(one)
 
     def refused(self, pod: Pod, now: float, *, is_due: bool = False) -> bool:
-        """Note a refusal; return whether the pod has left its line, to join one again."""
+        """Note a refusal; return whether the pod has left the order, to be sorted in again."""
         known = self.pods.get(uid := pod.metadata.uid)
         if known is None:
             # An earlier scheduler has refused it, and the time that it has waited is not to be lost.
-            was_refused = is_due or any(
-                one.type == "PodScheduled" and one.status == "False" for one in pod.status.conditions
-            )
+            conditions = pod.status.conditions
+            was_refused = is_due or any(one.type == "PodScheduled" and one.status == "False" for one in conditions)
             since = min(seconds_of(pod.metadata.creation_timestamp) or now, now) if was_refused else now
             self._set(RefusedPod(pod=pod.key, uid=uid, since=since, due=now if is_due else since + self._seconds))
             return False
@@ -64,25 +63,25 @@ class OverdueLines:
         return True
 
     def drop(self, uid: str) -> bool:
-        """Forget a pod; return whether it was in a line."""
+        """Forget a pod; return whether it was overdue."""
         known = self.pods.pop(uid, None)
         return known is not None and known.turn is not None
 
     def pause(self, uids: Iterable[str], now: float) -> None:
-        """Take pods that cannot reserve out of their lines for a while, so that they hold up no others."""
+        """Take pods that cannot reserve out of the order for a while, so that they hold up no others."""
         for one in filter(None, map(self.pods.get, uids)):
             due = now + doubling_pause(one.pauses + 1, FIRST_PAUSE, LONGEST_PAUSE)
             self._set(replace(one, turn=None, due=due, pauses=one.pauses + 1))
 
     def next_time(self) -> float | None:
-        """Return when the next pod joins a line."""
+        """Return when the next pod is overdue."""
         timers = self._timers
         while timers and ((one := self.pods.get(timers[0][1])) is None or one.turn or one.due != timers[0][0]):
             heapq.heappop(timers)
         return timers[0][0] if timers else None
 
     def advance(self, now: float) -> bool:
-        """Let the pods join that are due; return whether the first of a line has changed."""
+        """Sort in the pods that are due; return whether the first of a class has changed."""
         positions, is_changed = None, False
         while (due := self.next_time()) is not None and due <= now:
             one = self.pods[heapq.heappop(self._timers)[1]]
@@ -90,7 +89,7 @@ class OverdueLines:
                 del self.pods[one.uid]
                 continue
             positions = positions or JobPositions(self._cluster)
-            one = replace(one, line=reserving_line(self._cluster, pod), turn=positions.sort_key(pod, one.since))
+            one = replace(one, line=reservation_class(self._cluster, pod), turn=positions.sort_key(pod, one.since))
             self._set(one)
             is_changed |= self.first(one.line) is one
         return is_changed
@@ -101,8 +100,8 @@ class OverdueLines:
         return pod if pod is not None and pod.metadata.uid == one.uid and self._cluster.is_pending(pod) else None
 
     def first(self, line: str) -> RefusedPod | None:
-        """Return the first pod of a line."""
-        heap = self._lines.get(line, [])
+        """Return the pod of a class that is first in queue order."""
+        heap = self._heaps.get(line, [])
         while heap:
             turn, uid = heap[0]
             one = self.pods.get(uid)
@@ -111,12 +110,12 @@ class OverdueLines:
                     return one
                 del self.pods[uid]
             heapq.heappop(heap)
-        self._lines.pop(line, None)
+        self._heaps.pop(line, None)
         return None
 
     def firsts(self) -> list[RefusedPod]:
-        """Return the first pod of each line."""
-        return list(filter(None, map(self.first, list(self._lines))))
+        """Return the first pod of each class."""
+        return list(filter(None, map(self.first, list(self._heaps))))
 
     def _set(self, one: RefusedPod) -> None:
         self.pods[one.uid] = one
@@ -126,18 +125,18 @@ class OverdueLines:
             if len(self._timers) > most:
                 self._timers = sorted((each.due, uid) for uid, each in self.pods.items() if each.turn is None)
             return
-        heap = self._lines.setdefault(one.line, [])
+        heap = self._heaps.setdefault(one.line, [])
         heapq.heappush(heap, (one.turn, one.uid))
         if len(heap) > most:
             heap[:] = sorted({each for each in heap if each[1] in self.pods})
 
 
-def reserving_line(cluster: Cluster, pod: Pod) -> str:
+def reservation_class(cluster: Cluster, pod: Pod) -> str:
     """Return a name that is equal for the pods of one queue which select the same nodes and devices, however many."""
     claims, spec = filter(None, map(cluster.claims.get, claim_keys(pod).values())), pod.spec
     requests = (request for claim in claims for request in claim.spec.devices.requests)
     devices = {(one.device_class_name, repr(one.selectors)) for each in requests for _, one in alternatives_of(each)}
     extended = sorted(filter(is_extended_name, pod_requests(pod).amounts))
     queue = cluster.jobs.job_of(pod).queue if cluster.queues else ""
-    wishes = queue, spec.node_selector, spec.affinity.node_affinity, spec.tolerations, sorted(devices), extended
-    return sha256(json.encode(wishes, order="sorted")).hexdigest()[:16]
+    criteria = queue, spec.node_selector, spec.affinity.node_affinity, spec.tolerations, sorted(devices), extended
+    return sha256(json.encode(criteria, order="sorted")).hexdigest()[:16]

@@ -4,13 +4,13 @@ The binder's write may be under way, or the watch of claims behind. Nothing says
 devices get a cool-down. It ends early when the claim takes them over or is removed.
 """
 
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Container, Mapping
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, WriteResult
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.scheduler_state import SchedulerState
-from dra_scheduling.devices.ledger import Holder, held_by, holder_of, special_holder
+from dra_scheduling.devices.ledger import held_by, holder_of, special_holder
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold, bind_hold_id, hold_key
@@ -81,7 +81,7 @@ class UnseenAllocations(LoopPart):
         if uid in self._dropped and not is_unanswered:
             return
         for intent in self._intents_of(pod):
-            holder = _holder(uid, intent)
+            holder = special_holder(uid) if intent.claim is None else str(intent.claim)
             if holder in self._over.get(uid, ()) or not self._is_unseen(pod, intent):
                 continue
             if devices := held_by(holder, intent.allocation).everything:
@@ -111,23 +111,16 @@ class UnseenAllocations(LoopPart):
     def _claim_changed(self, before: object, claim: ResourceClaim, *, is_removed: bool) -> None:
         if isinstance(before, ResourceClaim) and before.status.reserved_for:
             staying = () if is_removed else {user.uid for user in claim.status.reserved_for}
-            self._note_released(before, (user.uid for user in before.status.reserved_for if user.uid not in staying))
+            for uid in (user.uid for user in before.status.reserved_for if user.uid not in staying):
+                pod = self._cluster.placements.pod_with(uid)
+                if pod is not None and any(_shows(before, one.allocation, uid) for one in self._intents_of(pod)):
+                    self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(before))))
         if not self._book.count_of(COOLDOWN):
             return
         holder = holder_of(claim)
         for hold in self._book.of_holder(COOLDOWN, holder):
-            if (uid := hold.abandoned_bind) and (is_removed or _shows(claim, hold.allocations[holder], uid)):
+            if (user := hold.abandoned_bind) and (is_removed or _shows(claim, hold.allocations[holder], user)):
                 self._book.end(hold)
-
-    def _note_released(self, claim: ResourceClaim, users: Iterable[str]) -> None:
-        for uid in users:
-            pod = self._cluster.placements.pod_with(uid)
-            if pod is not None and any(_shows(claim, one.allocation, uid) for one in self._intents_of(pod)):
-                self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(claim))))
-
-
-def _holder(pod_uid: str, intent: Intent) -> Holder:
-    return special_holder(pod_uid) if intent.claim is None else str(intent.claim)
 
 
 def _shows(claim: ResourceClaim, allocation: AllocationResult, pod_uid: str) -> bool:

@@ -9,6 +9,7 @@ from typing import TypeGuard
 
 import msgspec
 
+from dra_scheduling import disruption
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
@@ -16,23 +17,7 @@ from dra_scheduling.cycle.events import DecideDuration, DisruptionWrites, Event
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
-from dra_scheduling.disruption import (
-    AbandonDecision,
-    Create,
-    DisruptionView,
-    Ineligible,
-    NodeActivity,
-    Remove,
-    Stay,
-    Step,
-    Successors,
-    WhatIfOptions,
-    first_steps,
-    is_under_way,
-    next_decision,
-    next_steps,
-    still_replaced,
-)
+from dra_scheduling.disruption import DisruptionView, Ineligible, Stay, Step, WhatIfOptions
 from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.model.base import Value
@@ -112,7 +97,7 @@ class Disruptor(LoopPart):
         self._changed = dict(known.changed)
         self._since = known.since
         self._notices = StayNotices(known.told)
-        self._successors = Successors(known.successors)
+        self._successors = disruption.Successors(known.successors)
         self._unconfirmed = dict(known.doubted)
         self._first_node = known.turn
         self._assumed = known.assumed
@@ -164,8 +149,7 @@ class Disruptor(LoopPart):
         Nodes that depend on an `awaited` pool are left alone.
         """
         self._searched_at = None
-        when = self.next_time()
-        if when is None or now < when:
+        if not self.is_due(now):
             return ()
         with self._reporter.timed(Phase.DISRUPT):
             try:
@@ -190,7 +174,7 @@ class Disruptor(LoopPart):
             self._decides_at = self._searched_at + max(self._interval, LEAST_REST * seconds)
 
     def _steps(self, now: float, awaited: Iterable[VanishedPool], *, is_quiet: bool) -> tuple[Step, ...]:
-        is_carrying = is_under_way(self._cluster)
+        is_carrying = disruption.is_under_way(self._cluster)
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         is_due = now >= self._decides_at
         is_deciding = is_due and is_quiet
@@ -201,7 +185,7 @@ class Disruptor(LoopPart):
         view = DisruptionView(self._cluster, awaited)
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
-        steps = next_steps(view, WhatIfOptions(now=time_of(now // 1)))
+        steps = disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1)))
         if steps and is_deciding:
             self._decides_at = now + CARRY_SECONDS
         confirmed = self._confirmed(steps, now)
@@ -220,11 +204,8 @@ class Disruptor(LoopPart):
         """
         taken_back = {step.claim.metadata.uid for step in steps if is_taken_back(step)}
         self._unconfirmed = {uid: self._unconfirmed.get(uid, now) for uid in taken_back}
-        return tuple(
-            step
-            for step in steps
-            if not is_taken_back(step) or now >= self._unconfirmed[step.claim.metadata.uid] + CARRY_SECONDS
-        )
+        confirmed = {uid for uid, since in self._unconfirmed.items() if now >= since + CARRY_SECONDS}
+        return tuple(step for step in steps if not is_taken_back(step) or step.claim.metadata.uid in confirmed)
 
     def _decided(self, view: DisruptionView, now: float) -> tuple[Step, ...]:
         if self._since is None:
@@ -232,30 +213,26 @@ class Disruptor(LoopPart):
         self._note_changes(view, now)
         budget = SearchBudget(is_late=self._deadlines.start(MOST_SECONDS))
         options = WhatIfOptions(now=time_of(now // 1), budget=budget)
-        activity = NodeActivity(changed=self._changed, since=self._since)
+        activity = disruption.NodeActivity(changed=self._changed, since=self._since)
         kept: list[Ineligible] = []
-        decision = next_decision(
+        decision = disruption.next_decision(
             view, options, activity=activity, first=self._first_node, most=MOST_NODES, tell=kept.append
         )
         if decision is None:
             self._first_node += MOST_NODES
             self._decides_at = now + self._interval
             self._searched_at = now
-            return self._explained(kept, now)
+            self._notices.keep_only(frozenset(one.metadata.uid for one in self._cluster.inventory.claims.values()))
+            return self._notices.news(kept, now)
         self._reporter.disrupting(decision)
-        steps = first_steps(decision, options.now)
-        made = tuple(step.claim for step in steps if isinstance(step, Create))
+        steps = disruption.first_steps(decision, options.now)
+        made = tuple(step.claim for step in steps if isinstance(step, disruption.Create))
         for claim in made:
             self._cluster.inventory.assume(claim)
         self._assumed = tuple(claim.name for claim in made)
         # One decision may open the way for the next.
         self._decides_at = now + CARRY_SECONDS
         return steps
-
-    def _explained(self, kept: Iterable[Ineligible], now: float) -> tuple[Step, ...]:
-        claims = self._cluster.inventory.claims.values()
-        self._notices.keep_only(frozenset(claim.metadata.uid for claim in claims))
-        return self._notices.news(kept, now)
 
     def _note_changes(self, view: DisruptionView, now: float) -> None:
         """Remember when pods came or went, or what a node replaces, node by node, as far as searches have seen it."""
@@ -265,13 +242,15 @@ class Disruptor(LoopPart):
             if node in self._cluster.nodes:
                 pods = frozenset(pod.metadata.uid for pod in view.moving_from(node))
                 # Once what it replaces is gone, the pods from there are on their way.
-                seen[node] = pods | still_replaced(self._cluster, claim)
+                seen[node] = pods | disruption.still_replaced(self._cluster, claim)
                 if self._seen.get(node, seen[node]) != seen[node]:
                     self._changed[node] = now
         self._seen = seen
         self._changed = {node: when for node, when in self._changed.items() if node in seen}
 
 
-def is_taken_back(step: Step) -> TypeGuard[AbandonDecision | Remove]:
+def is_taken_back(step: Step) -> TypeGuard[disruption.AbandonDecision | disruption.Remove]:
     """Whether the step is one of those that end a decision because it was no good."""
-    return isinstance(step, AbandonDecision) or (isinstance(step, Remove) and step.reason == GIVEN_UP)
+    return isinstance(step, disruption.AbandonDecision) or (
+        isinstance(step, disruption.Remove) and step.reason == GIVEN_UP
+    )

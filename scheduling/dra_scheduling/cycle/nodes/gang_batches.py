@@ -19,11 +19,7 @@ NO_NODE_NEEDED = Refusal(reason="NoNodeNeeded", message="the existing nodes have
 
 
 def with_whole_gangs(
-    cluster: Cluster,
-    batch: PlanBatch,
-    taken: Mapping[str, Refused | None],
-    not_before: Mapping[str, float],
-    now: float,
+    cluster: Cluster, batch: PlanBatch, taken: Mapping[str, Refused | None], not_before: Mapping[str, float], now: float
 ) -> tuple[str, ...]:
     """Return the UIDs of the taken pods and of all pending members of their gangs.
 
@@ -79,7 +75,6 @@ def node_holds(
             continue
         for claim, state in (one for pod in members for one in cluster.nodes_made_for(pod)):
             if state.node.name not in holds and not state.node.is_being_set_up:
-                holds[state.node.name] = NodeHold(
-                    job.key, job.priority, frozenset(one.uid for one in nominees_of(claim))
-                )
+                nominees = frozenset(one.uid for one in nominees_of(claim))
+                holds[state.node.name] = NodeHold(job.key, job.priority, nominees)
     return holds

@@ -44,7 +44,8 @@ class NodesAndVictims:
 
     def orders(self, now: float) -> tuple[NodeClaimOrder, ...]:
         """Return the NodeClaims of one of the jobs, if any: like every plan, it is written before the next is made."""
-        jobs, self._jobs, pauses = self._jobs, [], self._provisioner.victim_pauses
+        jobs, self._jobs = self._jobs, []
+        provisioner, pauses = self._provisioner, self._provisioner.victim_pauses
         if jobs:
             for uid in [uid for uid, until in pauses.items() if until <= now]:
                 del pauses[uid]
@@ -52,10 +53,7 @@ class NodesAndVictims:
         hopeless: set[Hashable] = set()
         for refused in jobs:
             uid = min(one.pod.metadata.uid for one in refused)
-            is_busy = self._provisioner.is_writing or any(
-                self._provisioner.awaits_node(one.pod, now) for one in refused
-            )
-            if is_busy or uid in pauses:
+            if provisioner.is_writing or uid in pauses or any(provisioner.awaits_node(one.pod, now) for one in refused):
                 self._retry(uid, pauses.get(uid, now + BUSY_SECONDS))
                 continue
             try:

@@ -3,7 +3,7 @@
 from enum import Enum
 from typing import TypeVar
 
-import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, without_repeated_hints
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
@@ -38,14 +38,9 @@ def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     message = f"{WaitFor.NODE_CLAIM.value} {claim.name} ({_pool_and_types(claim)})"
     if answer := launch_answer(claim):
         message += f", which is not launched yet: {answer}"
-    return Nominated(
-        pod=pod,
-        message=message,
-        reasons=(_reason(message),),
-        wake=_events_for(pod),
-        node_claim=claim.name,
-        place=place_in(claim, pod),
-    )
+    wake, place = _events_for(pod), place_in(claim, pod)
+    reasons = (_reason(message),)
+    return Nominated(pod=pod, message=message, reasons=reasons, wake=wake, node_claim=claim.name, place=place)
 
 
 def nominated_to_node(pod: Pod, node: str) -> Nominated:
@@ -57,9 +52,8 @@ def nominated_to_node(pod: Pod, node: str) -> Nominated:
 
 def nominated_behind_others(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that a node takes once other pods have come or gone."""
-    message = (
-        f"{WaitFor.OTHER_PODS.value} {node}, which takes it once planned pods are bound and terminating pods are gone"
-    )
+    when = "once planned pods are bound and terminating pods are gone"
+    message = f"{WaitFor.OTHER_PODS.value} {node}, which takes it {when}"
     wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
     return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
 
@@ -67,7 +61,7 @@ def nominated_behind_others(pod: Pod, node: str) -> Nominated:
 def nominated_with_gang(pod: Pod, node: str, gang: JobKey) -> Nominated:
     """Return the message for a member that has room on a node, while others of its gang wait for theirs."""
     message = f"{WaitFor.NODES_OF_GANG.value} {gang} are ready"
-    return msgspec.structs.replace(nominated_behind_others(pod, node), message=message, reasons=(_reason(message),))
+    return replace(nominated_behind_others(pod, node), message=message, reasons=(_reason(message),))
 
 
 def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:
@@ -104,12 +98,8 @@ def plan_failed(pod: Pod) -> Unschedulable:
 def combine(outcome: R, refused: Refused) -> R:
     """Return the refusal of the nodes followed by the refusal of the plan for a new one."""
     reasons = (*outcome.reasons, *refused.reasons)
-    return msgspec.structs.replace(
-        outcome,
-        message=without_repeated_hints(f"{outcome.message}; {refused.message}", reasons),
-        reasons=reasons,
-        wake=outcome.wake | refused.wake,
-    )
+    message = without_repeated_hints(f"{outcome.message}; {refused.message}", reasons)
+    return replace(outcome, message=message, reasons=reasons, wake=outcome.wake | refused.wake)
 
 
 def _reason(message: str, reason: str = NOMINATED) -> FoldedReason:

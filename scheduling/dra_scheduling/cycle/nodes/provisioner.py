@@ -18,23 +18,20 @@ from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.background.searches import BackgroundSearches, TooLongError
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.events import Event, LeadershipChanged, NodeClaimWrite, WriteResult
+from dra_scheduling.cycle.nodes import nomination_messages as messages
 from dra_scheduling.cycle.nodes.batch_window import BatchState, PlanBatch, PlanSettings, is_for_nodes, is_over_limit
 from dra_scheduling.cycle.nodes.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
 from dra_scheduling.cycle.nodes.left_to_karpenter import LEFT, LeftPods
 from dra_scheduling.cycle.nodes.nodeclaim_tracker import NodeClaimTracker, TrackerState
-from dra_scheduling.cycle.nodes.nomination_messages import (
-    combine,
-    is_tied_to_plan,
-    nominated_behind_others,
-    nominated_to_node,
-    nominated_to_nodeclaim,
-    nominated_with_gang,
-    plan_failed,
-    plan_only,
+from dra_scheduling.cycle.nodes.nomination_messages import combine, is_tied_to_plan
+from dra_scheduling.cycle.nodes.plan_refusals import (
+    KeptRefusal,
+    PlanRefusals,
+    TerminatingPods,
+    TerminatingState,
+    begins_to_terminate,
 )
-from dra_scheduling.cycle.nodes.plan_refusals import KeptRefusal, PlanRefusals
 from dra_scheduling.cycle.nodes.planned_pods import PlannedPods
-from dra_scheduling.cycle.nodes.terminating_pods import TerminatingPods, TerminatingState, begins_to_terminate
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
@@ -208,7 +205,7 @@ class Provisioner:
         # A pod over its limit has a NodeClaim if victims are to make room in its queue once the node is there.
         if (is_planned or is_over_limit(outcome)) and (nominated := nominated_nodeclaim(self._cluster, outcome.pod)):
             self._drop(uid)
-            return nominated_to_nodeclaim(outcome.pod, nominated)
+            return messages.nominated_to_nodeclaim(outcome.pod, nominated)
         if not isinstance(outcome, Refused) or not is_planned:
             self.forget(uid)
             return outcome
@@ -217,7 +214,7 @@ class Provisioner:
             return msgspec.structs.replace(outcome, wake=outcome.wake | ClusterEvent.SUPPLY)
         if node := self.planned.only_node(outcome.pod):
             self._batch.postpone(uid, now + TIED_SECONDS, outcome)
-            return nominated_behind_others(outcome.pod, node)
+            return messages.nominated_behind_others(outcome.pod, node)
         return self._gather(outcome, now)
 
     def has_given_up(self, outcome: Refused, now: float) -> bool:
@@ -234,12 +231,8 @@ class Provisioner:
         """Add the pod to a batch unless its last refusal still holds; return that refusal."""
         uid = outcome.pod.metadata.uid
         known = self._refusals.get(uid)
-        if (
-            known
-            and known.holds_for(outcome.pod)
-            and now < known.since + REMEMBERED_SECONDS
-            and not is_tied_to_plan(outcome)
-        ):
+        is_recent = known and now < known.since + REMEMBERED_SECONDS
+        if known and is_recent and known.holds_for(outcome.pod) and not is_tied_to_plan(outcome):
             return combine(outcome, known.refused)
         replan = known.since + REPLAN_SECONDS if known is not None else 0.0
         until = max(self.tracker.arriving.get(uid, 0.0), replan)
@@ -277,8 +270,7 @@ class Provisioner:
 
     def outdate(self, change: ClusterEvent) -> None:
         """Take note of what has changed while the last plan was made in the background."""
-        if change:
-            self._refusals.changed(change)
+        self._refusals.changed(change)
 
     def gather_again(self, refused: Iterable[Refused], now: float) -> None:
         """Put the pods back of a plan that was not made."""
@@ -331,11 +323,10 @@ class Provisioner:
                 self._refusals.drop(nomination.pod.metadata.uid)
             claim = claims.get(nomination.node_claim)
             if claim is not None and not self._settings.is_trial:
-                waiting[claim.name].append(nominated_to_nodeclaim(nomination.pod, claim))
+                waiting[claim.name].append(messages.nominated_to_nodeclaim(nomination.pod, claim))
             else:
-                conditions.append(
-                    self._condition(nomination, claim, of_nodes[nomination.pod.metadata.uid], expected, now)
-                )
+                outcome = of_nodes[nomination.pod.metadata.uid]
+                conditions.append(self._condition(nomination, claim, outcome, expected, now))
         refusals = (one for result in results for one in result.refused)
         conditions += [self._keep(of_nodes[one.pod.metadata.uid], one, now) for one in refusals]
         if not self._settings.is_trial:
@@ -374,7 +365,7 @@ class Provisioner:
             pods = [one.pod for one in result.nominations if one.node_claim == claim.name]
             for pod in pods:
                 self._drop(pod.metadata.uid)
-            nominated = tuple(nominated_to_nodeclaim(pod, claim) for pod in pods)
+            nominated = tuple(messages.nominated_to_nodeclaim(pod, claim) for pod in pods)
             self._orders[claim.name] = NodeClaimOrder(claim=claim, is_new=claim.name in created, nominated=nominated)
         return tuple(self._orders.values())
 
@@ -412,13 +403,16 @@ class Provisioner:
         options = msgspec.structs.replace(self.options(now, existing), expected=expected)
         self._reporter.planning(pods, options.now)
         try:
-            result = yield from self._plan_once(pods, options, find)
+            result = yield from find(self._cluster, pods, options)
+            if not self._settings.is_trial:
+                for claim in (*result.created, *result.extended):
+                    self._cluster.inventory.assume(claim)
         except TooLongError:
             raise
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns these pods alone
             self._reporter.failed(Phase.PLAN, error, pods)
             if len(pods) == 1:
-                return (ProvisioningResult(refused=(plan_failed(pods[0]),)),)
+                return (ProvisioningResult(refused=(messages.plan_failed(pods[0]),)),)
             half = len(pods) // 2
             first = yield from self._plans(pods[:half], expected, now)
             second = yield from self._plans(pods[half:], expected, now)
@@ -426,29 +420,15 @@ class Provisioner:
         self._reporter.planned(result)
         return (result,)
 
-    def _plan_once(
-        self, pods: Sequence[Pod], options: PlanOptions, find: FindPlan
-    ) -> Generator[int, None, ProvisioningResult]:
-        result = yield from find(self._cluster, pods, options)
-        if not self._settings.is_trial:
-            for claim in (*result.created, *result.extended):
-                self._cluster.inventory.assume(claim)
-        return result
-
     def _condition(
-        self,
-        nomination: Nomination,
-        planned: NodeClaim | None,
-        refused: Refused,
-        expected: ExpectedDevices,
-        now: float,
+        self, nomination: Nomination, planned: NodeClaim | None, refused: Refused, expected: ExpectedDevices, now: float
     ) -> PodCondition:
         """Return the condition of a pod that needs no write: its host is there, or planned as a trial."""
         if planned is not None:
-            return self._keep(refused, plan_only(nomination.pod, planned), now)
+            return self._keep(refused, messages.plan_only(nomination.pod, planned), now)
         claim = self._cluster.inventory.claims.get(nomination.node_claim)
         if claim is not None:
-            return nominated_to_nodeclaim(nomination.pod, claim)
+            return messages.nominated_to_nodeclaim(nomination.pod, claim)
         uid = nomination.pod.metadata.uid
         self._waiting_for_node[uid] = None
         if gang := gang_of(self._cluster, nomination.pod):
@@ -456,12 +436,12 @@ class Provisioner:
         if gang or refused.wake & ClusterEvent.DOMAINS:
             self._batch.postpone(uid, now + TIED_SECONDS, refused)
             if gang and self._cluster.inventory.claims:
-                return nominated_with_gang(nomination.pod, nomination.node, gang.key)
-            return nominated_behind_others(nomination.pod, nomination.node)
+                return messages.nominated_with_gang(nomination.pod, nomination.node, gang.key)
+            return messages.nominated_behind_others(nomination.pod, nomination.node)
         self._batch.postpone(uid, now + OVERDUE_SECONDS, refused)
         if refused.wake & OF_DEVICES and (waiting := expected.refusal(nomination.node)):
             return combine(refused, unplaced(nomination.pod, (waiting,)))
-        return nominated_to_node(nomination.pod, nomination.node)
+        return messages.nominated_to_node(nomination.pod, nomination.node)
 
     def _leave(self, outcome: Refused, now: float) -> Refused:
         """Return the condition of a pod that is not planned for yet, because Karpenter may still act."""

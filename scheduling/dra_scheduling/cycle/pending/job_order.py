@@ -80,9 +80,8 @@ class JobOrder:
                 yield batch.pop()
                 if queue.ready > ready:
                     # The next of a set of equal jobs may rank before the rest.
-                    batch = sorted_pods(self._cluster, (*batch, *queue.take(now, queue.ready - ready)), queue.arrival)[
-                        ::-1
-                    ]
+                    batch += queue.take(now, queue.ready - ready)
+                    batch = sorted_pods(self._cluster, batch, queue.arrival)[::-1]
         finally:
             queue.put_back(reversed(batch), now)
 

@@ -83,13 +83,11 @@ class PendingPods(LoopPart):
 
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""
-        match event:
-            case BindRequestWrite(_, uid, WriteResult.DONE | WriteResult.UNSETTLED):
-                self.written(uid)
-            case BindRequestWrite(pod, uid):
-                self.not_written(pod, uid, now)
-            case _:
-                pass
+        if isinstance(event, BindRequestWrite):
+            if event.result is WriteResult.DONE or event.result is WriteResult.UNSETTLED:
+                self.written(event.uid)
+            else:
+                self.not_written(event.pod, event.uid, now)
 
     def restore(self, requests: Iterable[BindRequest]) -> None:
         """Take note of the BindRequests that were there when the state was kept."""
@@ -111,17 +109,17 @@ class PendingPods(LoopPart):
                 self._cluster.refused_evictions.note(victim.metadata.uid, refused[1], now)
             self._remember(value)
             self._note_failure(value.pod_key, now)
-            self._look_at(value.pod_key, now)
+            self._reconcile(value.pod_key, now)
         elif isinstance(value, Pod):
             self._note_failure(value.key, now)
-            self._look_at(value.key, now)
+            self._reconcile(value.key, now)
 
     def removed(self, value: KubernetesObject, now: float) -> None:
         """Take note of an object that the cluster has removed."""
         self._retry_regrouped(now)
         if isinstance(value, BindRequest):
             self._failed.pop(value.pod_key, None)
-            self._look_at(value.pod_key, now)
+            self._reconcile(value.pod_key, now)
 
     def forget(self, uid: str) -> None:
         """Forget a pod that is bound, or gone."""
@@ -146,7 +144,7 @@ class PendingPods(LoopPart):
         self.in_flight.discard(uid)
         self.pause(key, uid, now)
         wake = self._cluster.forget(uid)
-        self._look_at(key, now)
+        self._reconcile(key, now)
         self.queue.wake(wake, now)
 
     def pause(self, key: ObjectKey, uid: str, now: float) -> None:
@@ -187,7 +185,9 @@ class PendingPods(LoopPart):
         if request is not None and self._is_there(key, request.pod_uid):
             # The victim backs off instead of the job, which may have many such victims to get past.
             most = 1 if request.refused_victim else MOST_FAILURES
-            self.queue.failed(request.pod_uid, request.status.failed_attempts, _last_attempt(request, now), most)
+            # Not later than now, whatever the binder's clock says.
+            when = min(now, seconds_of(request.status.last_attempt_time) or now)
+            self.queue.failed(request.pod_uid, request.status.failed_attempts, when, most)
             if request.spec.volume_bindings:
                 before = self.failed_nodes.get(request.pod_uid, ())
                 self.failed_nodes[request.pod_uid] = with_failure(before, request.spec.selected_node)
@@ -196,7 +196,7 @@ class PendingPods(LoopPart):
         pod = self._cluster.pod(key)
         return pod is not None and pod.metadata.uid == uid and not pod.spec.node_name
 
-    def _look_at(self, key: ObjectKey, now: float) -> None:
+    def _reconcile(self, key: ObjectKey, now: float) -> None:
         """Make the queue hold the pod of this name exactly if it is pending."""
         pod = self._cluster.pod(key)
         if pod is None:
@@ -207,9 +207,3 @@ class PendingPods(LoopPart):
             self.forget(pod.metadata.uid)
         else:
             self.queue.withdraw(pod.metadata.uid)
-
-
-def _last_attempt(request: BindRequest, now: float) -> float:
-    """Return when the last attempt was; not later than now, whatever the binder's clock says."""
-    when = seconds_of(request.status.last_attempt_time)
-    return min(now, when) if when else now

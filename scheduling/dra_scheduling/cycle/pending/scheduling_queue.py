@@ -43,8 +43,6 @@ RETRY_INTERVAL = 1.0
 NOMINATED_INTERVAL = 5.0
 FREES_ROOM = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.NODE
 _DUE = EntryState.READY, EntryState.PACED
-
-
 K = TypeVar("K")
 Claim = ResourceClaim | PersistentVolumeClaim
 
@@ -99,11 +97,8 @@ class SchedulingQueue:
     def depth(self) -> Depth:
         """How many pods are ready, wait for a change, or are held back after a failure."""
         counts = self._counts
-        return Depth(
-            ready=counts[EntryState.READY] + counts[EntryState.PACED],
-            waiting=counts[EntryState.WAITING],
-            held=counts[EntryState.HELD],
-        )
+        ready = counts[EntryState.READY] + counts[EntryState.PACED]
+        return Depth(ready=ready, waiting=counts[EntryState.WAITING], held=counts[EntryState.HELD])
 
     @property
     def ready(self) -> int:
@@ -207,8 +202,7 @@ class SchedulingQueue:
 
     def withdraw(self, uid: str) -> None:
         """Take a pod out that is not pending at present; its failures are remembered."""
-        entry = self._entries.pop(uid, None)
-        if entry is not None:
+        if (entry := self._entries.pop(uid, None)) is not None:
             self._single_out(entry)
             self._leave(uid, entry)
             self._counts[entry.state] -= 1
@@ -255,11 +249,10 @@ class SchedulingQueue:
     def retry(self, pods: Iterable[Pod], now: float) -> None:
         """Make those of the pods ready that wait for a change."""
         for pod in pods:
-            entry = self._entries.get(pod.metadata.uid)
-            if entry is not None:
+            if (entry := self._entries.get(pod.metadata.uid)) is not None:
                 self._single_out(entry)
-            if entry is not None and entry.state is EntryState.WAITING:
-                self._let_try(pod.metadata.uid, entry, now)
+                if entry.state is EntryState.WAITING:
+                    self._let_try(pod.metadata.uid, entry, now)
 
     def rouse(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
         """Give the first pod of a set an attempt, if it waits. It keeps its seat."""
@@ -302,7 +295,7 @@ class SchedulingQueue:
     def failed(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES) -> None:
         """Record that a bind of the pod failed for the `attempts`-th time at that moment; `most` failures count.
 
-        The same failure told twice counts once. Attempts start again at 1 with a new BindRequest; the pause does not.
+        A failure reported twice counts once. Attempts start again at 1 with a new BindRequest; the pause does not.
         """
         before = self._failures.get(uid, NO_FAILURES)
         if at <= before.last and attempts <= before.count:
@@ -346,7 +339,15 @@ class SchedulingQueue:
     def take(self, now: float, limit: int) -> tuple[Pod, ...]:
         """Return at most `limit` ready pods in the order in which they are to be decided; each must be settled."""
         self._ring(now)
-        return tuple(self._pop(limit))
+        taken: list[Pod] = []
+        while limit and self._ready:
+            _, ticket, uid = heapq.heappop(self._ready)
+            if self.is_current(ticket, uid):
+                entry = self._entries[uid]
+                self._enter(uid, entry, EntryState.TAKEN)
+                limit -= 1
+                taken.append(entry.pod)
+        return tuple(taken)
 
     def hand_over(self, now: float) -> list[QueueEntry]:
         """Return the entries that have become ready since the last call, or whose next try is only delayed.
@@ -442,15 +443,6 @@ class SchedulingQueue:
             self._by_claim.setdefault(key, {})[uid] = None
         if entry.node_claim:
             self._by_node_claim.setdefault(entry.node_claim, {})[uid] = None
-
-    def _pop(self, limit: int) -> Iterator[Pod]:
-        while limit and self._ready:
-            _, ticket, uid = heapq.heappop(self._ready)
-            if self.is_current(ticket, uid):
-                entry = self._entries[uid]
-                self._enter(uid, entry, EntryState.TAKEN)
-                limit -= 1
-                yield entry.pod
 
     def _ring(self, now: float) -> None:
         while self._timers and self._timers[0][0] <= now:

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.gangs.lost_places import has_grown
+from dra_scheduling.gangs.lost_places import has_grown, is_alive
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, Job, JobKey
 from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
@@ -83,12 +83,8 @@ class JobPositions:
         queue = job.queue if has_queues and place is None else NO_QUEUE
         # Without Queues, pods that merely have the same owner keep the order that kube-scheduler gives them.
         if not job.is_gang and (not has_queues or cluster.jobs.group_of(pod) is None):
-            fullness, age, rank, task = (
-                Fullness.BELOW_MINIMUM,
-                (pod.metadata.creation_timestamp, arrived),
-                own,
-                LAST_TASK,
-            )
+            fullness, rank, task = Fullness.BELOW_MINIMUM, own, LAST_TASK
+            age = (pod.metadata.creation_timestamp, arrived)
         else:
             missing, rank, task = self._missing_of(job), job.rank, task_order(pod)
             fullness = (
@@ -124,9 +120,8 @@ class JobPositions:
         jobs = self._cluster.jobs
         if job.key not in self._repaired:
             self._repaired[job.key] = self._cluster.repairs.is_under_repair(job) and not has_grown(self._cluster, job)
-        return self._repaired[job.key] and not job.root.is_satisfied_above(
-            (jobs.leaf_of(job, pod),), jobs.tally(job).counts
-        )
+        is_repaired = self._repaired[job.key]
+        return is_repaired and not job.root.is_satisfied_above((jobs.leaf_of(job, pod),), jobs.tally(job).counts)
 
     def _age_of(self, gang: Job) -> Age:
         """Return the age of a gang by its first pod, so that it does not depend on which members are ready.
@@ -134,12 +129,9 @@ class JobPositions:
         As in kube-scheduler, the creation of a group of Kubernetes does not count. As in KAI, that of the others does.
         """
         if gang.key not in self._ages:
-            alive = (
-                pod for pod in self._cluster.jobs.members(gang) if not (pod.is_finished or pod.metadata.is_deleting)
-            )
-            created, arrived = min(
-                ((pod.metadata.creation_timestamp, self._arrival(pod)) for pod in alive), default=("", 0.0)
-            )
+            alive = filter(is_alive, self._cluster.jobs.members(gang))
+            ages = ((pod.metadata.creation_timestamp, self._arrival(pod)) for pod in alive)
+            created, arrived = min(ages, default=("", 0.0))
             is_of_kubernetes = gang.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP}
             self._ages[gang.key] = (created if is_of_kubernetes else gang.created, arrived)
         return self._ages[gang.key]

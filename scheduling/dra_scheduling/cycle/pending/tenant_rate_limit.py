@@ -23,7 +23,7 @@ class _Flood(msgspec.Struct):
 
     terms: FloodTerms
     paced: dict[str, QueueEntry] = {}
-    line: list[tuple[int, SortKey, int, str]] = []
+    heap: list[tuple[int, SortKey, int, str]] = []
 
 
 class TenantRateLimiter:
@@ -95,9 +95,9 @@ class TenantRateLimiter:
         """Take in a pod that has entered the state `PACED`."""
         crowd = self._crowds[entry.tenant]
         crowd.paced[entry.uid] = entry
-        heapq.heappush(crowd.line, (-entry.priority, entry.turn, entry.ticket, entry.uid))
-        if len(crowd.line) > policy.BATCH + 2 * len(crowd.paced):
-            crowd.line = sorted(one for one in crowd.line if _is_current(crowd, one[2], one[3]))
+        heapq.heappush(crowd.heap, (-entry.priority, entry.turn, entry.ticket, entry.uid))
+        if len(crowd.heap) > policy.BATCH + 2 * len(crowd.paced):
+            crowd.heap = sorted(one for one in crowd.heap if _is_current(crowd, one[2], one[3]))
 
     def remove(self, entry: QueueEntry) -> None:
         """Forget a pod that leaves that state."""
@@ -110,10 +110,10 @@ class TenantRateLimiter:
     def first(self, tenant: str) -> QueueEntry | None:
         """Return the tenant's rate-limited pod that ranks first."""
         crowd = self._crowds.get(tenant)
-        while crowd is not None and crowd.line:
-            if _is_current(crowd, *crowd.line[0][2:]):
-                return crowd.paced[crowd.line[0][3]]
-            heapq.heappop(crowd.line)
+        while crowd is not None and crowd.heap:
+            if _is_current(crowd, *crowd.heap[0][2:]):
+                return crowd.paced[crowd.heap[0][3]]
+            heapq.heappop(crowd.heap)
         return None
 
     def paced(self, tenant: str) -> list[QueueEntry]:
@@ -141,10 +141,9 @@ class TenantRateLimiter:
             for number in range(min(size, len(crowd.paced))):
                 self._began, self._due = now, now + policy.LONGEST_PAUSE * (1 + policy.PAUSE_FACTOR)
                 first = self.first(tenant) if number < size // 2 else None
-                entry, least = first or next(iter(crowd.paced.values())), crowd.terms.least_priority
-                crowd.terms.least_priority = (
-                    min(entry.priority, least) if number and least is not None else entry.priority
-                )
+                entry = first or next(iter(crowd.paced.values()))
+                least = crowd.terms.least_priority if number else None
+                crowd.terms.least_priority = entry.priority if least is None else min(entry.priority, least)
                 yield entry
 
 

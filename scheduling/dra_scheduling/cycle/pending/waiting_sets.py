@@ -112,8 +112,7 @@ class WaitingSets:
 
     def join(self, seat: SetSeat, entries: Sequence[QueueEntry]) -> WaitingSet:
         """Let the pods of a job, which are in no set, wait with equal jobs; return their set."""
-        found = self._sets.get(seat.likeness)
-        if found is None:
+        if (found := self._sets.get(seat.likeness)) is None:
             found = self._sets[seat.likeness] = WaitingSet(seat.likeness, SetTerms())
         for entry in entries:
             entry.seat = seat

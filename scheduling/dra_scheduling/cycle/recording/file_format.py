@@ -11,21 +11,12 @@ from typing import Any
 
 import msgspec
 
+from dra_scheduling import wire
+from dra_scheduling.cycle import events
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.background.search_results import BackgroundResult
-from dra_scheduling.cycle.decisions import BindGroup, Decisions, PodCondition
-from dra_scheduling.cycle.events import (
-    BindRequestWrite,
-    DecideDuration,
-    DisruptionWrites,
-    Event,
-    LeadershipChanged,
-    NodeClaimWrite,
-    ObjectChanged,
-    ObjectRemoved,
-    SearchEnded,
-    WriteResult,
-)
+from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder, PodCondition
+from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved, WriteResult
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.disruption import Create, Step
@@ -34,15 +25,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Nominated
-from dra_scheduling.wire import (
-    InvalidObjectError,
-    KubernetesObject,
-    UnknownKindError,
-    read,
-    read_as,
-    write,
-    write_value,
-)
+from dra_scheduling.wire import KubernetesObject, read, read_as, write, write_value
 from dra_scheduling.wire.faults import fault_of, missing_field
 
 FORMAT = "dra-scheduler/recording/v1"
@@ -121,9 +104,7 @@ def read_line(line: bytes) -> KubernetesObject | RecordedMoment:
     try:
         if "object" in found and "event" not in found:
             return read(found["object"])
-        if "decide" in found:
-            return RecordedMoment(at=float(found["at"]), content=_call(line))
-        return RecordedMoment(at=float(found["at"]), content=_event(found))
+        return RecordedMoment(at=float(found["at"]), content=_call(line) if "decide" in found else _event(found))
     except (KeyError, ValueError, TypeError) as error:
         raise InvalidRecordingError(_with_problem("expected an object, an event or a decision", error)) from error
 
@@ -163,14 +144,7 @@ def decisions_in_bytes(decisions: Decisions, gpu: DeviceResource) -> bytes:
         {
             "bindRequests": _requests(decisions.bind_groups, gpu),
             "conditions": list(map(_condition, decisions.conditions)),
-            "nodeClaims": [
-                {
-                    "create": order.is_new,
-                    "nodeClaim": written(order.claim),
-                    "nominated": list(map(_condition, order.nominated)),
-                }
-                for order in decisions.node_claims
-            ],
+            "nodeClaims": list(map(_order, decisions.node_claims)),
             "withdrawn": list(map(_named, decisions.withdrawn)),
             "disruption": list(map(_step, decisions.disruption)),
             **{name: some for name, some in evictions.items() if some},
@@ -196,49 +170,45 @@ def _condition(one: PodCondition) -> Json:
     return plain
 
 
+def _order(one: NodeClaimOrder) -> Json:
+    return {"create": one.is_new, "nodeClaim": written(one.claim), "nominated": list(map(_condition, one.nominated))}
+
+
 def _named(claim: NodeClaim) -> Json:
     return {"name": claim.name, "uid": claim.metadata.uid}
 
 
 def _step(step: Step) -> Json:
-    fields = {name: getattr(step, name) for name in step.__struct_fields__}
-    plain = {
-        name: value if isinstance(value, str) else msgspec.to_builtins(value)
-        for name, value in fields.items()
-        if not isinstance(value, NodeClaim)
-    }
-    claims = {name: value for name, value in fields.items() if isinstance(value, NodeClaim)}
-    of_claims = {name: written(one) if isinstance(step, Create) else _named(one) for name, one in claims.items()}
-    return {"step": type(step).__name__, **plain, **of_claims}
+    plain: Json = {"step": type(step).__name__}
+    for name, value in msgspec.structs.asdict(step).items():
+        if isinstance(value, NodeClaim):
+            plain[name] = written(value) if isinstance(step, Create) else _named(value)
+        else:
+            plain[name] = value if isinstance(value, str) else msgspec.to_builtins(value)
+    return plain
 
 
-def _plain_event(event: Event) -> Json:  # noqa: PLR0911 - one for each kind of event
+def _plain_event(event: Event) -> Json:
     match event:
         case ObjectChanged(value) | ObjectRemoved(value):
             return {"object": written(value)}
-        case BindRequestWrite(pod, uid, result):
-            return {"pod": list(pod), "uid": uid, "result": result.value}
-        case NodeClaimWrite(name, result):
-            return {"name": name, "result": result.value}
-        case DisruptionWrites(created, result):
-            return {"created": sorted(created), "result": result.value}
-        case LeadershipChanged(is_leading):
+        case events.BindRequestWrite() | events.NodeClaimWrite() | events.DisruptionWrites() | events.DecideDuration():
+            return msgspec.structs.asdict(event)
+        case events.LeadershipChanged(is_leading):
             return {"isLeading": is_leading}
-        case DecideDuration(seconds):
-            return {"seconds": seconds}
-        case SearchEnded(number, finding):
+        case events.SearchEnded(number, finding):
             return {"number": number, "finding": finding and _without_copies(write_value(finding))}
 
 
 READERS: Mapping[str, Callable[[Json], Event]] = {
     "ObjectChanged": lambda found: ObjectChanged(read(found["object"])),
     "ObjectRemoved": lambda found: ObjectRemoved(read(found["object"])),
-    "BindRequestWrite": lambda found: BindRequestWrite(ObjectKey(*found["pod"]), found["uid"], _result(found)),
-    "NodeClaimWrite": lambda found: NodeClaimWrite(found["name"], _result(found)),
-    "DisruptionWrites": lambda found: DisruptionWrites(frozenset(found["created"]), _result(found)),
-    "LeadershipChanged": lambda found: LeadershipChanged(is_leading=bool(found["isLeading"])),
-    "DecideDuration": lambda found: DecideDuration(float(found["seconds"])),
-    "SearchEnded": lambda found: SearchEnded(
+    "BindRequestWrite": lambda found: events.BindRequestWrite(ObjectKey(*found["pod"]), found["uid"], _result(found)),
+    "NodeClaimWrite": lambda found: events.NodeClaimWrite(found["name"], _result(found)),
+    "DisruptionWrites": lambda found: events.DisruptionWrites(frozenset(found["created"]), _result(found)),
+    "LeadershipChanged": lambda found: events.LeadershipChanged(is_leading=bool(found["isLeading"])),
+    "DecideDuration": lambda found: events.DecideDuration(float(found["seconds"])),
+    "SearchEnded": lambda found: events.SearchEnded(
         found["number"], found["finding"] and read_as(BackgroundResult, found["finding"])
     ),
 }
@@ -284,7 +254,7 @@ def _with_problem(expected: str, error: Exception) -> str:
             return f"{expected}: {missing_field(error.args[0])}"
         case msgspec.ValidationError():
             return f"{expected}: {': '.join(fault_of(error))}"
-        case InvalidObjectError() | InvalidRecordingError() | UnknownKindError():
+        case wire.InvalidObjectError() | InvalidRecordingError() | wire.UnknownKindError():
             return f"{expected}: {error}"
         case _:
             return expected

@@ -1,20 +1,14 @@
 """A scheduling loop that is recorded: everything it observes and decides goes to a sink, too."""
 
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Protocol
 
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
-from dra_scheduling.cycle.recording.file_format import (
-    DecideCall,
-    LateCall,
-    decide_line,
-    decisions_in_bytes,
-    event_line,
-    header_line,
-    lines_of,
-)
+from dra_scheduling.cycle.recording import file_format
+from dra_scheduling.cycle.recording.file_format import DecideCall, LateCall, decide_line, decisions_in_bytes
 from dra_scheduling.cycle.scheduler import UNLIMITED, Backlog, Scheduler
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.model.ids import ObjectKey
@@ -69,8 +63,7 @@ class RecordedDeadlines:
 
     def take(self) -> tuple[LateCall, ...]:
         """Return those that have become late since the last call."""
-        taken = tuple(self._late)
-        self._late.clear()
+        taken, self._late = tuple(self._late), []
         return taken
 
 
@@ -95,10 +88,8 @@ class RecordedScheduler:
     def decide(self, now: float, steps: int = UNLIMITED) -> Decisions:
         """Decide and write it down."""
         decisions = self._scheduler.decide(now, steps)
-        late, gpu = self._deadlines.take(), self._scheduler.settings.gpu
-        self._write(
-            lambda: decide_line(DecideCall(steps=steps, late=late, decisions=decisions_in_bytes(decisions, gpu)), now)
-        )
+        call, gpu = partial(DecideCall, steps=steps, late=self._deadlines.take()), self._scheduler.settings.gpu
+        self._write(lambda: decide_line(call(decisions=decisions_in_bytes(decisions, gpu)), now))
         return decisions
 
     def next_time(self) -> float | None:
@@ -119,8 +110,8 @@ class RecordedScheduler:
         self._deadlines.restart()
         # Whoever replays the file starts without any, and how far a search comes depends on them.
         self._scheduler.cluster.forget_answers()
-        header = header_line(self._scheduler.settings, self._scheduler.state)
-        self._sink.begin(lines_of(header, self._objects.values()))
+        header = file_format.header_line(self._scheduler.settings, self._scheduler.state)
+        self._sink.begin(file_format.lines_of(header, self._objects.values()))
 
     def _noted(self, event: Event, now: float) -> bytes:
         """Return the line of an event; what objects there are is known from now on."""
@@ -128,7 +119,7 @@ class RecordedScheduler:
             self._objects[type(event.value), key_of(event.value)] = event.value
         elif isinstance(event, ObjectRemoved):
             self._objects.pop((type(event.value), key_of(event.value)), None)
-        return event_line(event, now)
+        return file_format.event_line(event, now)
 
     def _write(self, line: Callable[[], bytes]) -> None:
         try:

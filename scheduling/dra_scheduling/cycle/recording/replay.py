@@ -1,20 +1,13 @@
 """Plays a recording again: the same loop, the same events at the same times, and the decisions side by side."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, starmap
 
 import msgspec
 
 from dra_scheduling.allocation.search_budget import IsLate
-from dra_scheduling.cycle.recording.file_format import (
-    DecideCall,
-    InvalidRecordingError,
-    LateCall,
-    RecordedMoment,
-    decide_line,
-    decisions_in_bytes,
-    read_header,
-    read_line,
-)
+from dra_scheduling.cycle.recording import file_format
+from dra_scheduling.cycle.recording.file_format import DecideCall, InvalidRecordingError, LateCall, RecordedMoment
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.metadata.format_versions import NOMINATED_PODS_VERSION, VERSION_KEY
 from dra_scheduling.wire import KubernetesObject
@@ -40,7 +33,7 @@ class Replayed(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ReplayedDeadlines:
-    """SearchDeadlines that end where those of a recording have ended, whatever time it is."""
+    """Deadlines that end where those of a recording have ended, whatever time it is."""
 
     def __init__(self) -> None:
         self._started = 0
@@ -95,7 +88,9 @@ def with_decisions_of_now(lines: Sequence[bytes]) -> list[bytes]:
     changed = list(lines)
     for number, moment, made in _Replay(lines).played():
         if isinstance(moment.content, DecideCall):
-            changed[number - 1] = decide_line(msgspec.structs.replace(moment.content, decisions=made), moment.at)
+            changed[number - 1] = file_format.decide_line(
+                msgspec.structs.replace(moment.content, decisions=made), moment.at
+            )
     return changed
 
 
@@ -107,51 +102,34 @@ class _Replay:
         first = next(numbered, None)
         if first is None:
             raise InvalidRecordingError("expected at least a header")
-        header = read_header(first[1])
-        objects, self._moments = _parts(numbered)
+        header = file_format.read_header(first[1])
+        self._rest: Iterator[tuple[int, KubernetesObject | RecordedMoment]] = starmap(_read, numbered)
+        objects: list[KubernetesObject] = []
+        for number, found in self._rest:
+            if isinstance(found, RecordedMoment):
+                self._rest = chain([(number, found)], self._rest)
+                break
+            objects.append(found)
         self.objects = len(objects)
         self._deadlines = ReplayedDeadlines()
         self._scheduler = Scheduler(header.settings, deadlines=self._deadlines, objects=objects, state=header.state)
 
     def played(self) -> Iterator[tuple[int, RecordedMoment, bytes]]:
         """Yield each line after the objects with what is decided then, empty where it is an event."""
-        for number, moment in self._moments:
-            content = moment.content
-            if isinstance(content, DecideCall):
+        for number, moment in self._rest:
+            if not isinstance(moment, RecordedMoment):
+                raise InvalidRecordingError(f"line {number}: expected an event or a decision, got an object")
+            if isinstance(content := moment.content, DecideCall):
                 self._deadlines.expect(content.late)
                 decisions = self._scheduler.decide(moment.at, content.steps)
-                yield number, moment, decisions_in_bytes(decisions, self._scheduler.settings.gpu)
+                yield number, moment, file_format.decisions_in_bytes(decisions, self._scheduler.settings.gpu)
             else:
                 self._scheduler.observe(content, moment.at)
                 yield number, moment, b""
 
 
-def _parts(
-    lines: Iterator[tuple[int, bytes]],
-) -> tuple[tuple[KubernetesObject, ...], Iterator[tuple[int, RecordedMoment]]]:
-    """Return the objects of the start, and what follows them."""
-    objects: list[KubernetesObject] = []
-    for number, line in lines:
-        found = _read(number, line)
-        if isinstance(found, RecordedMoment):
-            return tuple(objects), _moments((number, found), lines)
-        objects.append(found)
-    return tuple(objects), iter(())
-
-
-def _moments(
-    first: tuple[int, RecordedMoment], lines: Iterator[tuple[int, bytes]]
-) -> Iterator[tuple[int, RecordedMoment]]:
-    yield first
-    for number, line in lines:
-        found = _read(number, line)
-        if not isinstance(found, RecordedMoment):
-            raise InvalidRecordingError(f"line {number}: expected an event or a decision, got an object")
-        yield number, found
-
-
-def _read(number: int, line: bytes) -> KubernetesObject | RecordedMoment:
+def _read(number: int, line: bytes) -> tuple[int, KubernetesObject | RecordedMoment]:
     try:
-        return read_line(line)
+        return number, file_format.read_line(line)
     except InvalidRecordingError as error:
         raise InvalidRecordingError(f"line {number}: {error}") from error

@@ -23,7 +23,7 @@ from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.backfill_reservations import MOST_RESERVATIONS
 from dra_scheduling.cycle.holds.lent_holds import places_for
-from dra_scheduling.cycle.holds.overdue_jobs import reserving_line
+from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
 from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
 from dra_scheduling.fit.pod_class import PodClass
@@ -48,7 +48,7 @@ _Nodes = frozenset[str]
 
 @dataclass(slots=True, eq=False)
 class ForecastAttempt:
-    """Pods that start together. Those of one `kind` fit in the same places; of one `line`, only the first reserves."""
+    """Pods that start together. Those of one `kind` fit in the same places; `line` is their `reservation_class`."""
 
     job: Job
     pods: Sequence[Pod]
@@ -100,9 +100,7 @@ def forecast(
     cluster.forget_answers()
     try:
         with cluster.reservations.waived(), cluster.statement() as trial:
-            return _Forecaster(cluster, trial, now, inf if reserve_after < 0 else reserve_after, steps).run(
-                waiting, ends
-            )
+            return _Forecaster(cluster, trial, now, reserve_after, steps).run(waiting, ends)
     finally:
         cluster.pod_classes, cluster.node_signatures = kept
 
@@ -119,7 +117,7 @@ class _Forecaster:
 
     def __init__(self, cluster: Cluster, trial: Statement, now: float, reserve_after: float, steps: int) -> None:
         self._cluster, self._trial, self._time = cluster, trial, now
-        self._reserve_after, self._steps = reserve_after, steps
+        self._reserve_after, self._steps = inf if reserve_after < 0 else reserve_after, steps
         self._shares = cluster.shares.current() if cluster.queues else None
         self._attempts = ForecastAttempts(cluster)
         self._ends: list[tuple[float, Pod | Hold]] = []
@@ -191,9 +189,7 @@ class _Forecaster:
                 self._reserve(attempt)
             if following := next(candidates[queue], None):
                 firsts[queue] = following
-        left = {
-            queue: [attempt for attempt in attempts if not attempt.is_over] for queue, attempts in self._queues.items()
-        }
+        left = {queue: [one for one in attempts if not one.is_over] for queue, attempts in self._queues.items()}
         self._queues = {queue: attempts for queue, attempts in left.items() if attempts}
 
     def _candidates(self, attempts: Sequence[ForecastAttempt]) -> Iterator[ForecastAttempt]:
@@ -306,7 +302,7 @@ class _Forecaster:
             self._cannot_reserve.clear()
 
     def _reserve(self, attempt: ForecastAttempt) -> None:
-        """Let a job that has waited long enough have the nodes on which it fits first, if its line has none."""
+        """Let a job that has waited long enough have the nodes on which it fits first, if its class has none."""
         is_due = attempt.since + self._reserve_after <= self._time and attempt.kind not in self._cannot_reserve
         if not is_due or attempt.line in self._reserved or len(self._reserved) >= MOST_RESERVATIONS:
             return
@@ -366,13 +362,13 @@ class ForecastAttempts:
         equivalence = (pod.key if is_unique else None, job.queue, job.is_preemptible, job.root, *classes)
         if equivalence not in self._kinds:
             demand = cluster.reservations.demand_of(job, pod)
-            self._kinds[equivalence] = len(self._kinds), reserving_line(cluster, pod), demand
-        kind, line, demand = self._kinds[equivalence]
+            self._kinds[equivalence] = len(self._kinds), reservation_class(cluster, pod), demand
+        kind, reserves_as, demand = self._kinds[equivalence]
         return ForecastAttempt(
             job=job,
             pods=pods,
             kind=kind,
-            line=line,
+            line=reserves_as,
             pod_class=first if is_stable and classes.count(first) == len(pods) else None,
             has_devices=any(one.has_devices for one in classes),
             demand=demand,

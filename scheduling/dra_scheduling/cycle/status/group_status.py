@@ -25,15 +25,8 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.ready_backoff import NEVER_READY
 from dra_scheduling.jobs.sources.kubernetes_podgroups import object_of
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
-from dra_scheduling.model.crds.podgroups import (
-    GroupResources,
-    PodGroupStatus,
-    QueueDetails,
-    QueuePosition,
-    ReasonDetails,
-    SchedulingCondition,
-    SchedulingReason,
-)
+from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.crds.podgroups import GroupResources, PodGroupStatus, ReasonDetails, SchedulingCondition
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
@@ -65,7 +58,7 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     reached: Condition | None = None
     fault: Condition | None = None
     never_ready: Condition | None = None
-    line: QueuePosition | None = None
+    line: podgroups.QueuePosition | None = None
     """Of a waiting group; None as long as its position has not been worked out."""
 
     @property
@@ -138,9 +131,8 @@ def _progress(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequen
     if not placed and not pending:
         return Condition(SCHEDULED, "False", NO_PODS, f"no active pod in namespace {job.key.namespace} belongs to it")
     if not reach_minimum(alive := [*placed, *pending]):
-        return Condition(
-            SCHEDULED, "False", INCOMPLETE, f"only {staleness.progress(cluster.jobs, job, '', alive)} exist"
-        )
+        existing = staleness.progress(cluster.jobs, job, "", alive)
+        return Condition(SCHEDULED, "False", INCOMPLETE, f"only {existing} exist")
     return None
 
 
@@ -215,8 +207,7 @@ def kubernetes_conditions(
     known = condition_of(conditions, kind)
     if (known is None or not known.is_true) and (report.is_waiting or report.scheduled.is_true):
         reason = {SCHEDULED: SCHEDULED, "PodGroupInvalid": invalid}.get(report.scheduled.reason, UNSCHEDULABLE)
-        new = replace(report.scheduled, type=kind, reason=reason, last_transition_time=now)
-        conditions = with_condition(conditions, new)
+        conditions = _with(conditions, kind, replace(report.scheduled, type=kind, reason=reason), now)
     conditions = _with_common(conditions, report, now)
     if report.disruption is not None:
         return with_condition(conditions, replace(report.disruption, last_transition_time=now))
@@ -232,7 +223,7 @@ def reason_details(cluster: Cluster, job: Job, why: PodCondition, pending: Seque
     figures = figures_of(cluster.shares.current(), name, (), {})
     asked = quantities(cluster.charges.demand(pending[: job.root.lacking(cluster.jobs.counts(job)) or 1]))
     return ReasonDetails(
-        QueueDetails(
+        podgroups.QueueDetails(
             name=name,
             queue_requested_resources=quantities(figures.requested),
             queue_deserved_resources=quantities(figures.deserved),
@@ -255,11 +246,11 @@ def scheduling_condition(
     # The figures stay with their message. Or each new pod of a queue would rewrite all groups that wait in it.
     written = (one.details for old in before for one in old.reasons if one.details and one.message == why.message)
     reason = why.reason if why.reason in KAI_REASONS else "PodSchedulingErrors"
-    delayed = () if delay is None else (SchedulingReason("PreemptionDelayNotElapsed", str(delay)),)
+    delayed = () if delay is None else (podgroups.SchedulingReason("PreemptionDelayNotElapsed", str(delay)),)
     return SchedulingCondition(
         type="UnschedulableOnNodePool",
         status="True",
         node_pool="default",
-        reasons=(SchedulingReason(reason, why.message, next(written, details)), *delayed),
+        reasons=(podgroups.SchedulingReason(reason, why.message, next(written, details)), *delayed),
         last_transition_time=why.last_transition_time,
     )

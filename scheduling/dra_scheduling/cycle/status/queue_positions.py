@@ -78,10 +78,9 @@ def position_condition(place: QueuePosition) -> Condition:
 
 def read_position(stored: Condition) -> QueuePosition | None:
     """Return the position in such a condition, with the first few of its nodes; None if it cannot be read."""
-    found = _MESSAGE.fullmatch(stored.message)
-    return (
-        QueuePosition(int(found[1]), found[2] or "", tuple(found[3].split(", ")) if found[3] else ()) if found else None
-    )
+    if (found := _MESSAGE.fullmatch(stored.message)) is None:
+        return None
+    return QueuePosition(int(found[1]), found[2] or "", tuple(found[3].split(", ")) if found[3] else ())
 
 
 def stored_position(cluster: Cluster, key: JobKey) -> QueuePosition | None:

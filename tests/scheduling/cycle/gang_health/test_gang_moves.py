@@ -8,6 +8,8 @@ from dra_builders.shorthand import merged
 from dra_builders.worlds import claim_template
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, OWNER, RESTARTS, RestartedWorld
+from dra_loop.ports import Raising
+from dra_scheduling.cycle.gang_health import repair
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Node
@@ -166,3 +168,16 @@ def test_only_the_subgroup_with_the_loss_moves():
     gang.ends("m0")
     gang.adds("new0", **gang.member)
     assert (gang.step(2), sorted(gang.placed.values())) == ([], ["n2", "n3"])
+
+
+def test_a_defect_in_the_search_for_a_move_does_not_delay_the_search_for_victims(monkeypatch):
+    gang = Broken(pods={"peer": {"gpus": 1, "runs": "n3", "priority": 50}})
+    gang.terminates("m1")
+    gang.step(3)
+    due, defects = gang.scheduler.state.spares.due, []
+    monkeypatch.setattr(Raising, "failed", lambda _, phase, error, pods: defects.append(error))
+    monkeypatch.setattr(repair, "find_move", lambda *_: 1 / 0)
+    gang.ends("peer")
+    assert gang.step() == []
+    assert len(defects) == 1
+    assert gang.scheduler.state.spares.due == due != ()

@@ -20,7 +20,7 @@ from dra_builders.values import (
 )
 from dra_operating.planning import World, said
 from dra_operating.supply import cpu_pod, instance_type, node_pool
-from dra_scheduling.cycle.nodes.terminating_pods import CHECK_SECONDS
+from dra_scheduling.cycle.nodes.plan_refusals import CHECK_SECONDS
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
