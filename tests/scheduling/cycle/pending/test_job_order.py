@@ -173,7 +173,7 @@ def test_the_name_of_an_unknown_queue_is_forgotten_with_its_pods() -> None:
         loop.drop(Pod, "p")
 
     assert not loop.scheduler.cluster.charges.touched_since(0)[1]
-    assert len(loop.scheduler._pods.queue.touched_queues) < 5  # noqa: SLF001  memory shows nowhere else
+    assert len(loop.scheduler._loop.pods.queue.touched_queues) < 5  # noqa: SLF001  memory shows nowhere else
 
 
 def test_an_absurd_request_gains_no_more_than_a_backlog_and_leaves_the_status_readable() -> None:
