@@ -9,7 +9,6 @@ from contextlib import redirect_stderr
 from functools import cache
 from importlib import import_module
 from pathlib import Path
-from typing import TextIO
 
 from dra_cli import shell_completion
 from dra_cli.arguments import ALL_COMMANDS, parser
@@ -27,7 +26,9 @@ _parser = cache(parser)
 def main(argv: Sequence[str] | None = None) -> int:
     """Run one command and return its exit code."""
     for stream in (sys.stdout, sys.stderr):
-        _accept_any_text(stream)
+        # Names that the stream's encoding cannot express come out escaped.
+        if hasattr(stream, "reconfigure"):
+            stream.reconfigure(errors="backslashreplace")
     # A run ends before garbage matters, and looking for it among a whole cluster's objects takes half of the time.
     gc.disable()
     try:
@@ -52,7 +53,8 @@ def main(argv: Sequence[str] | None = None) -> int:
 def _run(argv: Sequence[str]) -> int:
     if argv and argv[0] == COMPLETE:
         return shell_completion.main(argv[1:])
-    arguments = _parser(_program()).parse_args(argv)
+    program = "kubectl dra" if Path(sys.argv[0]).name == PLUGIN else "dra"
+    arguments = _parser(program).parse_args(argv)
     # Help and mistyped words need not wait for what the commands import.
     module, function = COMMANDS[arguments.command].split(":")
     run: Callable[[argparse.Namespace], int] = getattr(import_module(module), function)
@@ -76,17 +78,6 @@ def _run(argv: Sequence[str]) -> int:
 def _write_no_more() -> None:
     """Let what Python still wants to flush go nowhere."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-
-
-def _program() -> str:
-    return "kubectl dra" if Path(sys.argv[0]).name == PLUGIN else "dra"
-
-
-def _accept_any_text(stream: TextIO) -> None:
-    """Let names that the stream's encoding cannot express come out escaped."""
-    reconfigure = getattr(stream, "reconfigure", None)
-    if reconfigure is not None:
-        reconfigure(errors="backslashreplace")
 
 
 if __name__ == "__main__":

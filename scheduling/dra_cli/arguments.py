@@ -25,25 +25,10 @@ from dra_cli.commands.uninstall.flags import UNINSTALL
 from dra_cli.commands.version import VERSION, version_text
 from dra_cli.ui.flags import UI
 
-ALL_COMMANDS = (
-    SIMULATE,
-    CHECK,
-    REPLAY,
-    EXPLAIN,
-    DEVICES,
-    CLAIMS,
-    QUEUES,
-    GANGS,
-    NODECLAIMS,
-    UI,
-    INSTANCETYPE,
-    DUMP,
-    INSTALL,
-    UNINSTALL,
-    DOCTOR,
-    COMPLETION,
-    VERSION,
-)
+_ON_FILES = (SIMULATE, CHECK, REPLAY)
+_ON_A_CLUSTER = (EXPLAIN, DEVICES, CLAIMS, QUEUES, GANGS, NODECLAIMS, UI, INSTANCETYPE, DUMP)
+_FOR_SETUP = (INSTALL, UNINSTALL, DOCTOR)
+ALL_COMMANDS = (*_ON_FILES, *_ON_A_CLUSTER, *_FOR_SETUP, COMPLETION, VERSION)
 LATER_FLAGS = (
     {"--example", "--filename", "--kubeconfig", "--now", "--selector", "--watch", "--all-namespaces"},
     {"--compare", "--checkpoint", "--annotate-checkpoints", "--date-order", "--decimal", "--device-class"}
@@ -135,11 +120,12 @@ def parser(program: str) -> _ProgramParser:
     top.commands = {}
     commands = top.add_subparsers(dest="command", required=True, metavar="COMMAND", parser_class=_CommandParser)
     for command in ALL_COMMANDS:
+        examples = "\n".join(f"  # {comment}\n  {line}" for comment, line in command.examples)
         top.commands[command.name] = own = commands.add_parser(
             command.name,
             help=command.summary,
             description=command.description,
-            epilog=_epilog(command),
+            epilog=f"examples:\n{examples}\n\n{command.notes}",
             formatter_class=argparse.RawDescriptionHelpFormatter,
         )
         own.command = command
@@ -150,8 +136,3 @@ def parser(program: str) -> _ProgramParser:
             # An alias may hold -n, too.
             own.add_argument("-n", "--namespace", help=argparse.SUPPRESS)
     return top
-
-
-def _epilog(command: Command) -> str:
-    examples = "\n".join(f"  # {comment}\n  {line}" for comment, line in command.examples)
-    return f"examples:\n{examples}\n\n{command.notes}"

@@ -12,7 +12,6 @@ from kube_cel.device import AttributeValue, DeviceView
 from kube_cel.errors import CelErrorKind, CompileError, EvaluationError
 from kube_cel.evaluation import CostBudget, attribute_value, verdict
 from kube_cel.literal_checks import check_literals
-from kube_cel.parser import parse
 from kube_cel.reads import Read, reads
 from kube_cel.tree import Call, Comprehension, Macro, SourceError, SyntaxNode, walk
 from kube_cel.typecheck import Typed, check
@@ -132,6 +131,8 @@ def compile_derivation(expression: str) -> Derivation:
 
 
 def _checked(expression: str, is_wanted: Callable[[Kind], bool], wanted: str) -> tuple[SyntaxNode, Typed]:
+    from kube_cel.parser import parse  # noqa: PLC0415  who needs only quantities does not wait for lark
+
     root = parse(expression)
     typed = check(root)
     if not is_wanted(typed.kinds[root]):

@@ -63,6 +63,13 @@ def test_the_command_line_starts_by_its_former_package():
     assert __version__.encode() in ended.stdout
 
 
+def test_an_installed_script_for_the_completion_in_kubectl_still_answers():
+    script = "import sys; from dra_simulator.completion import main; sys.exit(main())"
+    ended = subprocess.run([sys.executable, "-c", script, "ga"], capture_output=True, text=True, check=True)
+
+    assert ended.stdout.split() == ["gangs", ":4"]
+
+
 def test_every_old_name_leads_to_what_the_table_says():
     for module, names in moved().items():
         for name, (new_module, new_name) in names.items():

@@ -21,6 +21,6 @@ class Command(NamedTuple):
     description: str
     examples: Sequence[tuple[str, str]]
     run: str
-    add_arguments: Callable[[argparse.ArgumentParser], None] | None = None
+    add_arguments: Callable[[argparse.ArgumentParser], object] | None = None
     settle: Callable[[argparse.Namespace], None] | None = None
     notes: str = ""

@@ -61,10 +61,6 @@ def run_completion(arguments: argparse.Namespace) -> int:
     return 0
 
 
-def _add_completion(completion: argparse.ArgumentParser) -> None:
-    completion.add_argument("shell", choices=list(SCRIPTS), help="the shell")
-
-
 COMPLETION = Command(
     name="completion",
     summary="print the script that completes dra's words in bash, zsh or fish",
@@ -75,5 +71,5 @@ COMPLETION = Command(
         ("fish, in ~/.config/fish/config.fish", "dra completion fish | source"),
     ),
     run="dra_cli.commands.completion:run_completion",
-    add_arguments=_add_completion,
+    add_arguments=lambda command: command.add_argument("shell", choices=list(SCRIPTS), help="the shell"),
 )

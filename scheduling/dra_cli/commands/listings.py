@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TextIO
 from dra_cli.commands.command import DONE
 from dra_cli.sources.snapshots import Kinds, ReadScope, Snapshot, snapshots
 from dra_cli.terminal.output import Block, RunningOutput, emit
-from dra_cli.terminal.problems import UnusableInputError
+from dra_cli.terminal.problems import UnusableInputError, raise_if_any
 
 LONGEST_PAUSE_SECONDS = 2.0
 Item = Mapping[str, Any]
@@ -70,8 +70,7 @@ def run_listing(
         raise UnusableInputError(*dict.fromkeys((*snapshot.problems, *error.problems))) from error
     items = list(listing.items.values())
     emit(items[0] if listing.is_single else items, listing.blocks, arguments.output, sys.stdout)
-    if snapshot.problems:
-        raise UnusableInputError(*snapshot.problems)
+    raise_if_any(snapshot.problems)
     return DONE
 
 

@@ -2,12 +2,27 @@
 
 import argparse
 from collections.abc import Sequence
+from typing import Any
 
 from dra_cli.sources.scheduler_flags import add_setting_flags
-from dra_cli.sources.time_flags import add_now
 from dra_cli.terminal.label_selectors import Selector, parse_selector
+from dra_scheduling.basics.times import seconds_named
 
 FORMATS = ("table", "wide", "json", "yaml")
+
+
+def add_repeated(command: argparse._ActionsContainer, *names: str, **how: Any) -> None:  # noqa: ANN401  as argparse
+    """Add a flag that may be repeated; its values are gathered in a list."""
+    command.add_argument(*names, action="append", default=[], **how)
+
+
+def duration_up_to(most: int, text: str) -> float:
+    """Return the seconds of a flag's value, which may be `most` at the highest."""
+    seconds = seconds_named(text)
+    if seconds is None or not 0 <= seconds <= most:
+        expected = f"expected a duration of up to {most // 3_600}h, such as 90s or 10m"
+        raise argparse.ArgumentTypeError(f"{expected}, got {text!r}")
+    return seconds
 
 
 def add_connection(command: argparse.ArgumentParser) -> None:
@@ -19,9 +34,8 @@ def add_connection(command: argparse.ArgumentParser) -> None:
 
 def add_output(command: argparse.ArgumentParser, formats: Sequence[str] = FORMATS) -> None:
     """Add `-o`, whose value `output.emit` takes."""
-    command.add_argument(
-        "-o", "--output", choices=formats, help="the format (default: table on a terminal, otherwise json)"
-    )
+    meaning = "the format (default: table on a terminal, otherwise json)"
+    command.add_argument("-o", "--output", choices=formats, help=meaning)
 
 
 def add_namespace(command: argparse.ArgumentParser, meaning: str, default: str | None = None) -> None:
@@ -31,16 +45,8 @@ def add_namespace(command: argparse.ArgumentParser, meaning: str, default: str |
 
 def add_files(command: argparse.ArgumentParser) -> None:
     """Add `-f`, for files in place of a cluster."""
-    command.add_argument(
-        "-f",
-        "--filename",
-        "--file",
-        dest="paths",
-        metavar="PATH",
-        action="append",
-        default=[],
-        help="read files, folders or standard input (-) in place of a cluster (may be repeated)",
-    )
+    meaning = "read files, folders or standard input (-) in place of a cluster (may be repeated)"
+    add_repeated(command, "-f", "--filename", "--file", dest="paths", metavar="PATH", help=meaning)
 
 
 def add_source(command: argparse.ArgumentParser, namespace: str) -> None:
@@ -52,13 +58,8 @@ def add_source(command: argparse.ArgumentParser, namespace: str) -> None:
 
 def add_selector(command: argparse.ArgumentParser, labelled: str) -> None:
     """Add `-l`, which selects among the `labelled` objects."""
-    command.add_argument(
-        "-l",
-        "--selector",
-        type=_selector,
-        default=Selector(),
-        help=f"only {labelled} with these labels, such as 'team=a,tier in (x,y),!spot'",
-    )
+    meaning = f"only {labelled} with these labels, such as 'team=a,tier in (x,y),!spot'"
+    command.add_argument("-l", "--selector", type=_selector, default=Selector(), help=meaning)
 
 
 def _selector(text: str) -> Selector:
@@ -68,9 +69,22 @@ def _selector(text: str) -> Selector:
         raise argparse.ArgumentTypeError(str(error)) from error
 
 
-def add_view(
-    command: argparse.ArgumentParser, namespace: str, labelled: str, formats: tuple[str, ...] = FORMATS
-) -> None:
+def add_now(command: argparse.ArgumentParser, default: str) -> None:
+    """Add `--now`; `default` says in words which time is taken without it."""
+    meaning = f"the time, for instance types that rest and for ages, as RFC 3339 has it (default: {default})"
+    command.add_argument("--now", metavar="TIME", type=_moment, help=meaning)
+
+
+def _moment(text: str) -> str:
+    # Where no time is given nobody waits for what reads files.
+    from dra_cli.manifests.load import EXPECTED_TIME, moment_of  # noqa: PLC0415
+
+    if not (found := moment_of(text)):
+        raise argparse.ArgumentTypeError(f"{EXPECTED_TIME}, got {text!r}")
+    return found
+
+
+def add_view(command: argparse.ArgumentParser, namespace: str, labelled: str, formats: Sequence[str] = FORMATS) -> None:
     """Add the flags of a command that lists objects of a cluster or of files."""
     add_source(command, namespace)
     add_selector(command, labelled)
@@ -104,15 +118,7 @@ def add_input(command: argparse.ArgumentParser) -> None:
 def add_paths(command: argparse.ArgumentParser, word: str, meaning: str) -> None:
     """Add the files to read, as positional words and as `-f`."""
     command.add_argument("words", metavar=word, nargs="*", help=meaning)
-    command.add_argument(
-        "-f",
-        "--filename",
-        dest="paths",
-        metavar=word,
-        action="append",
-        default=[],
-        help=f"the same as {word} (may be repeated)",
-    )
+    add_repeated(command, "-f", "--filename", dest="paths", metavar=word, help=f"the same as {word} (may be repeated)")
 
 
 def settle_paths(arguments: argparse.Namespace) -> None:

@@ -10,7 +10,7 @@ from yaml.resolver import Resolver
 from dra_cli.manifests.json_documents import json_documents
 from dra_cli.manifests.syntax_errors import TOO_DEEP, BrokenTextError, Warn, broken_at, in_our_words
 from dra_cli.manifests.yaml_documents import yaml_documents
-from dra_cli.terminal.yaml_scalars import TAG, Scalar, plain_value
+from dra_cli.terminal.kubectl_yaml import TAG, Scalar, plain_value
 
 __all__ = ["DUMPED_AT", "BrokenTextError", "documents", "in_our_words"]
 

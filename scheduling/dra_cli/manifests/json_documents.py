@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 from dra_cli.manifests.input_limits import MOST_DEPTH, MOST_DIGITS
 from dra_cli.manifests.syntax_errors import TOO_DEEP, BrokenTextError, Warn, given_twice
-from dra_cli.terminal.yaml_scalars import number
+from dra_cli.terminal.kubectl_yaml import number
 
 # The escape of a surrogate: JSON lets one stand without its partner, and nothing can write that down again.
 HALF_A_CHARACTER = re.compile(r"\\u[dD][89a-fA-F]")

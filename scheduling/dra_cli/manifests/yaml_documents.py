@@ -30,7 +30,7 @@ from dra_cli.manifests.syntax_errors import (
     in_our_words,
     odd_space,
 )
-from dra_cli.terminal.yaml_scalars import Scalar, key_text, tagged_value
+from dra_cli.terminal.kubectl_yaml import Scalar, key_text, tagged_value
 
 try:
     from yaml import CSafeLoader as FastestLoader

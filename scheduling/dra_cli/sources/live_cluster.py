@@ -35,6 +35,8 @@ MOST_FAILURES = 30
 """After so many failures in a row a watch is given up."""
 
 Change = tuple[type[KubernetesObject], ObjectKey, KubernetesObject | None]
+Arrivals = queue.SimpleQueue[Change | Exception]
+"""What the threads of the watches hand to the one that reads."""
 
 
 @dataclass(slots=True)
@@ -62,8 +64,6 @@ class LiveCluster:
     `skipped` has what could not be read. `unseen` has the kinds that the user may not list, and `narrowed` those that
     were listed in `namespace` only, for want of the right to more; each with the server's refusal.
     """
-
-    __slots__ = ("_client", "_connection", "_route", "namespace", "narrowed", "server", "skipped", "unseen")
 
     def __init__(self, context: str | None, kubeconfig: str | None = None, namespace: str | None = None) -> None:
         """Raises `UnusableInputError` where there is no such configuration, or its login fails."""
@@ -107,7 +107,7 @@ class LiveCluster:
         """
         lists = list(self._lists(only, namespace, partial=partial))
         yield [change for _, changes in lists for change in changes]
-        arrived: queue.SimpleQueue[Change | Exception] = queue.SimpleQueue()
+        arrived = Arrivals()
         ended = threading.Event()
         for listed, _ in lists:
             threading.Thread(target=self._follow, args=(listed, arrived, ended), daemon=True).start()
@@ -228,9 +228,7 @@ class LiveCluster:
             self.skipped.append(InputProblem("cluster", error.subject, error.path, error.problem))
             return None
 
-    def _follow(
-        self, listed: ListedCollection, arrived: "queue.SimpleQueue[Change | Exception]", ended: threading.Event
-    ) -> None:
+    def _follow(self, listed: ListedCollection, arrived: Arrivals, ended: threading.Event) -> None:
         failures = 0
         while not ended.is_set():
             began = time.monotonic()

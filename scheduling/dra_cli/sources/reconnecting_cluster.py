@@ -1,6 +1,5 @@
 """A live cluster for a program that runs for days: its watches never give up, and it reports what is wrong."""
 
-import queue
 import threading
 import time
 from collections.abc import Callable, Mapping
@@ -9,6 +8,7 @@ from typing import Any
 
 from dra_cli.sources.live_cluster import (
     PAUSE_SECONDS,
+    Arrivals,
     Change,
     ListedCollection,
     ListRefusedError,
@@ -92,9 +92,7 @@ class ReconnectingCluster(LiveCluster):
         if was_down:
             self.note(None, None)
 
-    def _follow(
-        self, listed: ListedCollection, arrived: "queue.SimpleQueue[Change | Exception]", ended: threading.Event
-    ) -> None:
+    def _follow(self, listed: ListedCollection, arrived: Arrivals, ended: threading.Event) -> None:
         failures = 0
         while not (ended.is_set() or self.closed.is_set()):
             began, pause = time.monotonic(), PAUSE_SECONDS
@@ -106,9 +104,8 @@ class ReconnectingCluster(LiveCluster):
                 failures = 0
             except UnusableInputError as error:
                 # One broken watch is everyday life: a proxy or a balancer has ended it.
-                failures = (
-                    failures + 1 if listed.kind in self.troubles or time.monotonic() < began + PROBE_SECONDS else 1
-                )
+                is_repeated = listed.kind in self.troubles or time.monotonic() < began + PROBE_SECONDS
+                failures = failures + 1 if is_repeated else 1
                 is_busy = isinstance(error, ListRefusedError) and error.status == HTTPStatus.TOO_MANY_REQUESTS
                 if not is_busy or failures > BUSY_TRIES:
                     pause = self._failed(listed, error, arrived) if failures > 1 else 0.0
@@ -117,7 +114,7 @@ class ReconnectingCluster(LiveCluster):
                 return
             ended.wait(began + pause - time.monotonic())
 
-    def _pass_on(self, listed: ListedCollection, arrived: "queue.SimpleQueue[Change | Exception]") -> None:
+    def _pass_on(self, listed: ListedCollection, arrived: Arrivals) -> None:
         is_watch = bool(listed.version)
         for change in self._watch(listed) if is_watch else self._list(listed):
             if change[1] not in listed.versions:
@@ -126,9 +123,7 @@ class ReconnectingCluster(LiveCluster):
         if not is_watch:
             self._watching(listed)
 
-    def _once_defined(
-        self, listed: ListedCollection, arrived: "queue.SimpleQueue[Change | Exception]"
-    ) -> ListedCollection:
+    def _once_defined(self, listed: ListedCollection, arrived: Arrivals) -> ListedCollection:
         """Wait a while, and return the collection of an absent kind if the server has it by then."""
         kind = listed.kind
         if self.closed.wait(PROBE_SECONDS) or self._is_down or not self._is_defined(kind):
@@ -151,9 +146,7 @@ class ReconnectingCluster(LiveCluster):
         resources = (one for answer in answers if isinstance(answer, dict) for one in answer.get("resources") or ())
         return any(one.get("name") == kind.plural for one in resources)
 
-    def _failed(
-        self, listed: ListedCollection, error: UnusableInputError, arrived: "queue.SimpleQueue[Change | Exception]"
-    ) -> float:
+    def _failed(self, listed: ListedCollection, error: UnusableInputError, arrived: Arrivals) -> float:
         """Take note of a failure, and return how long to pause after it."""
         status = error.status if isinstance(error, ListRefusedError) else None
         if status == HTTPStatus.NOT_FOUND and may_be_missing(listed.kind):

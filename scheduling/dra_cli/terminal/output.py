@@ -1,13 +1,18 @@
-"""Results as JSON, YAML or tables; tables have colours on a terminal only."""
+"""Results as JSON, YAML, CSV or tables; tables have colours on a terminal only."""
 
+import csv
+import re
 from collections.abc import Iterable, Sequence
 from typing import TextIO
 
 import msgspec
 
 from dra_cli.terminal.escaping import escaped, escaped_json
-from dra_cli.terminal.yaml_writing import write_yaml
+from dra_cli.terminal.kubectl_yaml import write_yaml
+from dra_scheduling.basics.reasons import in_short
 
+# Not only at the start: a spreadsheet may split cells at semicolons or spaces. Some read the full-width signs too.
+_FORMULA = re.compile(r"(?<![A-Za-z0-9._-])(?=[-=+@\uff0d\uff1d\uff0b\uff20])")
 GAP = "   "
 SHOWN = 3
 
@@ -172,5 +177,13 @@ def _draw(blocks: Sequence[Block], stream: TextIO) -> None:
 
 def some_of(names: Sequence[str]) -> str:
     """Return the first few of a list, and how many more there are."""
-    more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
-    return ", ".join(names[:SHOWN]) + more
+    return in_short(names, SHOWN)
+
+
+def write_csv(headers: Sequence[str], rows: Iterable[Sequence[str | float]], stream: TextIO) -> None:
+    """Write the rows under the headers. A sign that could begin a spreadsheet's formula gets an apostrophe first."""
+    csv.writer(stream, lineterminator="\n").writerows(map(_cell, row) for row in (headers, *rows))
+
+
+def _cell(value: str | float) -> str:
+    return _FORMULA.sub("'", escaped(value)) if isinstance(value, str) else f"{value:f}".rstrip("0").rstrip(".")

@@ -1,6 +1,6 @@
 """What is wrong with the input: one line a problem, naming file, object, path and what was expected."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -38,3 +38,9 @@ class UnusableInputError(Exception):
     def __init__(self, *problems: InputProblem) -> None:
         super().__init__("; ".join(str(problem) for problem in problems))
         self.problems = problems
+
+
+def raise_if_any(problems: Sequence[InputProblem]) -> None:
+    """Raise `UnusableInputError` if there are problems."""
+    if problems:
+        raise UnusableInputError(*problems)

@@ -29,9 +29,8 @@ class DeviceFilter:
 
     def has_holder(self, one: DeviceHolder | DeviceUser) -> bool:
         """Whether the devices of this holder pass."""
-        return self._namespace in {"", one.namespace} and (
-            not self._queue or self._queue in self._above.get(one.queue, (one.queue,))
-        )
+        is_in_queue = not self._queue or self._queue in self._above.get(one.queue, (one.queue,))
+        return self._namespace in {"", one.namespace} and is_in_queue
 
     def has_node(self, node: DevicesOfNode) -> bool:
         """Whether the node has a device that passes."""
@@ -48,9 +47,8 @@ class DeviceFilter:
         if self.is_by_holder and not (part.holder and self.has_holder(part.holder)):
             return False
         is_in_state = state not in STATES or state == part.state or (state, part.state) == ("free", STRANDED)
-        return (is_in_state or (state == "faulty" and part.has_fault)) and (
-            not self._model or self.has_model(DeviceModel(entry.model, entry.driver))
-        )
+        is_of_model = not self._model or self.has_model(DeviceModel(entry.model, entry.driver))
+        return (is_in_state or (state == "faulty" and part.has_fault)) and is_of_model
 
 
 class ModelRow(NamedTuple):

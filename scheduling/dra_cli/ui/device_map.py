@@ -87,9 +87,8 @@ def _passes(wanted: DeviceFilter, request: PageRequest, racks: Mapping[str, Node
         return wanted.has_part(part)
     names = (holder.queue, *(f"{holder.namespace}/{one}" for one in (holder.claim, *holder.pods))) if holder else ()
     rack = racks.get(entry.node, NO_RACK) if entry.node else NETWORK_RACK
-    return wanted.has_part(part) and request.finds(
-        rack.name, entry.node or entry.pool, entry.model or entry.driver, *names
-    )
+    texts = (rack.name, entry.node or entry.pool, entry.model or entry.driver, *names)
+    return wanted.has_part(part) and request.finds(*texts)
 
 
 def map_values(
@@ -123,12 +122,8 @@ def _placed(snapshot: Snapshot) -> Iterator[Placed]:
     nodes, racks = device_report(snapshot).nodes, node_racks(snapshot)
     yield from ((rack if rack.name else NO_RACK, nodes[name]) for name, rack in racks.items() if name in nodes)
     yield from ((NO_RACK, nodes[name]) for name in sorted(nodes.keys() - racks.keys() - {NETWORK}, key=natural_order))
-    yield from ((NETWORK_RACK, one) for one in _network_pools(nodes))
-
-
-def _network_pools(nodes: Mapping[str, DevicesOfNode]) -> Iterator[DevicesOfNode]:
-    entries = nodes[NETWORK].entries if NETWORK in nodes else ()
-    return (node_devices(pool, members) for (_, pool), members in groupby(entries, key=lambda one: one[:2]))
+    pools = groupby(nodes[NETWORK].entries if NETWORK in nodes else (), key=lambda one: one[:2])
+    yield from ((NETWORK_RACK, node_devices(pool, members)) for (_, pool), members in pools)
 
 
 def _paged(placed: Sequence[Placed], request: PageRequest) -> Paged[Placed]:

@@ -20,7 +20,6 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import MEMORY
 
 CELLS, COLUMNS = 256, 12
@@ -138,14 +137,10 @@ def _devices(snapshot: Snapshot, request: PageRequest, entries: Sequence[DeviceE
 
 
 def _pod_line(snapshot: Snapshot, key: ObjectKey) -> PodLine:
-    pod = snapshot.cluster.pod(key)
-    return PodLine(key, None, "gone") if pod is None else PodLine(key, snapshot.cluster.jobs.job_of(pod), _phase(pod))
-
-
-def _phase(pod: Pod) -> str:
-    if pod.metadata.is_deleting:
-        return "Terminating"
-    return "Starting" if pod.spec.node_name and pod.status.phase == "Pending" else pod.status.phase
+    if (pod := snapshot.cluster.pod(key)) is None:
+        return PodLine(key, None, "gone")
+    phase = "Starting" if pod.spec.node_name and pod.status.phase == "Pending" else pod.status.phase
+    return PodLine(key, snapshot.cluster.jobs.job_of(pod), "Terminating" if pod.metadata.is_deleting else phase)
 
 
 def _names(hold: Hold, device: DeviceID) -> bool:

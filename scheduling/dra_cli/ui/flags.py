@@ -4,10 +4,9 @@ import argparse
 import re
 
 from dra_cli.commands.command import READ_ONLY, Command
-from dra_cli.commands.shared_flags import add_files, add_namespace
+from dra_cli.commands.shared_flags import add_files, add_namespace, add_now
 from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.sources.scheduler_flags import SIMULATED_SETTINGS, add_setting_flags, add_shard
-from dra_cli.sources.time_flags import add_now
 from dra_cli.terminal.label_selectors import Selector
 from dra_scheduling.basics.times import seconds_named
 

@@ -5,6 +5,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from dra_cli.reports.device_census import FREE, HELD, TAINTED, USED, DeviceEntry, DeviceHolder
+from dra_scheduling.basics.mappings import grouped_by
 
 STRANDED, UNUSABLE, UNKNOWN = "stranded", "unusable", "unknown"
 SIDE, GAP, COLUMNS = 24, 3, 8
@@ -67,9 +68,7 @@ def most_parts(entries: Iterable[DeviceEntry], most_cells: int) -> int:
 
 def cell_grid(entries: Sequence[DeviceEntry], most: int, *, is_partial: bool, columns: int = COLUMNS) -> CellGrid:
     """Return the first cells of these devices, row by row."""
-    units: dict[tuple[str, ...], list[DeviceEntry]] = {}
-    for one in entries:
-        units.setdefault((one.driver, one.pool, one.card, "" if one.card else one.device), []).append(one)
+    units = grouped_by(entries, lambda one: (one.driver, one.pool, one.card, "" if one.card else one.device))
     drawings = (one for unit in units.values() for one in _drawn(unit, is_partial=is_partial))
     cells, column, row, widest = [], 0, 0, 0
     for span, parts in islice(drawings, most):

@@ -6,23 +6,17 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import NamedTuple
 
+from dra_cli.reports import queue_states
 from dra_cli.reports.device_report import device_report
 from dra_cli.reports.device_usage import recorded_usage, summed_hours
 from dra_cli.reports.job_summaries import PHASES, CauseTotal, JobSummaries, JobSummary, cause_totals, job_summaries
 from dra_cli.reports.jobs_of_model import jobs_of_model
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import bounded_positions
-from dra_cli.reports.queue_states import (
-    AS_WRITTEN,
-    UNSEEN_QUEUES,
-    QueueAmounts,
-    QueueSummary,
-    queue_loans,
-    seen_queue_states,
-    tree_lines,
-)
+from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
@@ -132,8 +126,8 @@ def _models(snapshot: Snapshot) -> list[str]:
 
 def _states(snapshot: Snapshot) -> dict[str, QueueSummary]:
     tree = snapshot.cluster.queues
-    names = tree_lines(tree, job_summaries(snapshot).queues) if tree else {}
-    return {one.name: one for one in seen_queue_states(snapshot, names)}
+    names = queue_states.tree_lines(tree, job_summaries(snapshot).queues) if tree else {}
+    return {one.name: one for one in queue_states.seen_queue_states(snapshot, names)}
 
 
 def _filtered(snapshot: Snapshot, request: PageRequest, every: Iterable[JobSummary]) -> list[JobSummary]:
@@ -154,7 +148,7 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
     top, is_wanted = request.queue, queue_test(snapshot, request.queue)
     loans = [
         one
-        for one in queue_loans(list(snapshot.kept(_states, object).values()))
+        for one in queue_states.queue_loans(list(snapshot.kept(_states, object).values()))
         if not top or any(is_wanted(name) for name, _ in (*one.borrowers, *one.lenders))
     ]
     usage = recorded_usage(snapshot)
@@ -183,9 +177,7 @@ def _tree(snapshot: Snapshot, request: PageRequest, waiting: Iterable[JobSummary
     for name, count in Counter(one.queue for one in waiting).items():
         counts.update(dict.fromkeys(tree.path(name), count))
     shown = {one.name: _in_the_tree(one) for one in states}
-    by_resource: dict[str, list[QueueAmounts]] = {}
-    for one in (each for some in shown.values() for each in some):
-        by_resource.setdefault(one.name, []).append(one)
+    by_resource = grouped_by((each for some in shown.values() for each in some), attrgetter("name"))
     scales = {name: _scale(some, snapshot) for name, some in by_resource.items()}
     first = len(tree.path(top)) if top else 1
     return [

@@ -34,8 +34,6 @@ ROUTES = {
     "search": PageRoute("search", "search", "search_page:search_page"),
     "whatif": PageRoute("what-if", "whatif", "whatif_page:whatif_page", takes_form=True),
 }
-
-
 FILTERS = ("namespace", "queue", "model")
 MARK = "~"
 """Stands before a name that a browser would take for a step in the path."""

@@ -38,7 +38,8 @@ def run_ui(arguments: argparse.Namespace) -> int:
     """Serve the view, and print its address. Raises `UnusableInputError`."""
     with ExitStack() as stack:
         listener = stack.enter_context(_listener(arguments.address or LOOPBACK, arguments.port))
-        name = _name_of(listener, arguments.address)
+        is_everywhere = ipaddress.ip_address(listener.getsockname()[0]).is_unspecified
+        name = socket.gethostname() if is_everywhere else arguments.address or LOOPBACK
         guard = RequestGuard(name if arguments.address else None)
         if arguments.paths:
             thread = _of_files(arguments, guard.root)
@@ -63,12 +64,6 @@ def _listener(address: str, port: int) -> socket.socket:
         reason = (isinstance(error, OSError) and error.strerror) or str(error)
         message = f"expected an address of this machine and a free port: {reason.partition(' (while')[0]}"
         raise UnusableInputError(InputProblem("ui", f"{address} port {port}", "", message)) from None
-
-
-def _name_of(listener: socket.socket, address: str | None) -> str:
-    """Return what others call the place that is listened on."""
-    is_everywhere = ipaddress.ip_address(listener.getsockname()[0]).is_unspecified
-    return socket.gethostname() if is_everywhere else address or LOOPBACK
 
 
 def _of_files(arguments: argparse.Namespace, root: str) -> SiteThread:

@@ -103,9 +103,8 @@ def _device(one: DeviceEntry) -> SearchHit:
 
 
 def _claim(claim: ResourceClaim) -> SearchHit:
-    return SearchHit(
-        claim.key, claim.key.name, claim.key.namespace, "allocated" if claim.status.allocation else "pending"
-    )
+    state = "allocated" if claim.status.allocation else "pending"
+    return SearchHit(claim.key, claim.key.name, claim.key.namespace, state)
 
 
 def _nodeclaim(claim: NodeClaim) -> SearchHit:

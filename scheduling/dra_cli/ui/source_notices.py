@@ -27,14 +27,12 @@ def cluster_notices(live: ReconnectingCluster, *, is_loaded: bool) -> list[PageN
 def file_notices(snapshot: Snapshot) -> list[PageNotice]:
     """Return the notices for files. They say only where problems are: a message may quote an environment value."""
     places = [one._replace(message="") for one in snapshot.problems]
-    return [*_passed_over(places, " The terminal says what is wrong."), *_of_other_schedulers(snapshot)]
-
-
-def _of_other_schedulers(snapshot: Snapshot) -> Iterator[PageNotice]:
+    notices = _passed_over(places, " The terminal says what is wrong.")
     names = {pod.spec.scheduler_name for pod in snapshot.by_key(Pod).values()}
     if names and names.isdisjoint(snapshot.arguments.scheduler_names):
         text = f"To see them as its jobs, start dra ui with --scheduler-name {','.join(sorted(names)[:MOST_DETAILS])}"
-        yield PageNotice("foreign", "info", "No pod of these files names this scheduler.", text)
+        notices.append(PageNotice("foreign", "info", "No pod of these files names this scheduler.", text))
+    return notices
 
 
 def _passed_over(problems: Sequence[InputProblem], hint: str = "") -> list[PageNotice]:
@@ -58,9 +56,8 @@ def _troubles(troubles: dict[ApiKind | None, UnusableInputError], *, is_loaded: 
         text = f"{state}, and dra ui keeps trying."
         if any(isinstance(one, ListRefusedError) and one.status == HTTPStatus.NOT_FOUND for one in troubles.values()):
             text += " dra doctor says what the cluster lacks."
-        yield PageNotice(
-            "refused", "error", "The cluster refuses a list or a watch.", text, _messages(troubles.values())
-        )
+        title = "The cluster refuses a list or a watch."
+        yield PageNotice("refused", "error", title, text, _messages(troubles.values()))
 
 
 def _is_of_login(error: UnusableInputError) -> bool:

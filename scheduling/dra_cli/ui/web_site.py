@@ -89,9 +89,8 @@ class WebSite:
             "queue_mark": self._queue_marks,
             "namespaces": self._namespaces,
         }
-        return HtmlPage(
-            rendering.status, _templates().get_template(rendering.template).render(common | {**rendering.values})
-        )
+        template = _templates().get_template(rendering.template)
+        return HtmlPage(rendering.status, template.render(common | {**rendering.values}))
 
 
 def _namespaces(snapshot: Snapshot) -> list[str]:

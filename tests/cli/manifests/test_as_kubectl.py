@@ -10,7 +10,7 @@ import yaml
 
 from dra_cases.command import dra
 from dra_cli.manifests.load import load
-from dra_cli.terminal.yaml_writing import write_yaml
+from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_controlplane.server import ControlPlane
 from dra_tools.programs import program
 

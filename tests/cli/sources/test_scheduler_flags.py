@@ -103,6 +103,7 @@ def test_help_does_not_load_the_search():
     loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
 
     assert not {"dra_scheduling.allocation", "dra_scheduling.cluster", "dra_scheduling.cycle"} & set(loaded)
+    assert not {"aiohttp", "lark", "requests", "rich", "yaml"} & set(loaded)
 
 
 def simulated(objects, *flags):

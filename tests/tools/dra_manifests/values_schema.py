@@ -3,7 +3,7 @@
 from enum import StrEnum
 from typing import get_args
 
-from dra_cli.commands.install.run import RESERVED_SHARDS
+from dra_cli.commands.install.flags import RESERVED_SHARDS
 from dra_controlplane.client import Json
 from dra_operator.settings import SETTINGS, Role
 from dra_scheduling.model.shards import SHARD_NAME

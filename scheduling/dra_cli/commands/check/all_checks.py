@@ -23,6 +23,7 @@ from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.api_validation.claim_fields import claim_faults
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -44,27 +45,18 @@ from dra_scheduling.wire import KubernetesObject
 @old_arguments(world="manifests")
 def check(manifests: LoadedManifests, features: Features = DEFAULT_FEATURES) -> tuple[Finding, ...]:
     """Return what is wrong or suspicious, by file; what no file holds (a claim made from a template) is left out."""
-    found = {
-        Finding(
-            file=manifests.files[subject],
-            object=str(subject),
-            path=remark.path,
-            severity=remark.severity,
-            message=" ".join(remark.message.split()),
-        )
-        for subject, remark in _Checks(manifests, features).remarks()
-    }
-    unknown = {
-        Finding(
-            file=manifests.files[one.subject],
-            object=str(one.subject),
-            path=one.path,
-            # Karpenter's and KAI's kinds may be those of another release.
-            severity=Severity.ERROR if one.subject.kind == InstanceType.__name__ else Severity.WARNING,
-            message=one.problem,
-        )
-        for one in manifests.unknown
-    }
+
+    def finding(subject: ManifestSubject, path: str, severity: Severity, message: str) -> Finding:
+        file = manifests.files[subject]
+        return Finding(file=file, object=str(subject), path=path, severity=severity, message=message)
+
+    remarks = _Checks(manifests, features).remarks()
+    found = {finding(subject, one.path, one.severity, " ".join(one.message.split())) for subject, one in remarks}
+    unknown = set()
+    for one in manifests.unknown:
+        # Karpenter's and KAI's kinds may be those of another release.
+        severity = Severity.ERROR if one.subject.kind == InstanceType.__name__ else Severity.WARNING
+        unknown.add(finding(one.subject, one.path, severity, one.problem))
     problems = set(map(Finding.of_problem, (*manifests.problems, *manifests.stored_anyway)))
     warnings = (Finding.of_problem(one, Severity.WARNING) for one in manifests.warnings)
     return tuple(sorted({*_besides(found, problems), *unknown, *problems, *warnings}))
@@ -72,16 +64,14 @@ def check(manifests: LoadedManifests, features: Features = DEFAULT_FEATURES) -> 
 
 def _besides(found: Iterable[Finding], problems: Iterable[Finding]) -> Iterator[Finding]:
     """Yield the findings about what a server would store: of the rest it is enough that it would not."""
-    refused: dict[tuple[str, str], list[str]] = {}
-    for one in problems:
-        refused.setdefault((one.file, one.object), []).append(one.path)
+    refused = grouped_by(problems, lambda one: (one.file, one.object))
     for one in found:
-        if not one.path.startswith(tuple(refused.get((one.file, one.object), ()))):
+        if not any(one.path.startswith(problem.path) for problem in refused.get((one.file, one.object), ())):
             yield one
 
 
 class _Checks:
-    """What objects of each kind are held against."""
+    """The checks of one input, with all that they share."""
 
     def __init__(self, manifests: LoadedManifests, features: Features) -> None:
         self._manifests = manifests
@@ -126,9 +116,8 @@ class _Checks:
         match value:
             case DeviceClass():
                 yield from class_remarks(value, self._index, self._given.offer)
-                yield from uncharged_remarks(
-                    value, self._empty.cluster, frozenset().union(*self._around.offers), self._unlisted
-                )
+                offered = frozenset().union(*self._around.offers)
+                yield from uncharged_remarks(value, self._empty.cluster, offered, self._unlisted)
             case ResourceClaim():
                 wanting = value.metadata.name if value.status.allocation is None else ""
                 yield from self._of_claim(wanting, value.spec, "$.spec")

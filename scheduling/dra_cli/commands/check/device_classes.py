@@ -13,7 +13,6 @@ from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.queues.amounts import GPU
 from dra_scheduling.queues.queue_warnings import listing_advice
 
-PATH = "$.spec.extendedResourceName"
 SELECTORS = "$.spec.selectors"
 
 
@@ -21,10 +20,6 @@ def class_remarks(device_class: DeviceClass, index: ClassIndex, offer: OfferedDe
     """Yield what is suspicious in a class."""
     selectors = device_class.spec.selectors
     yield from match_remarks(selectors, SELECTORS, offer, NamedSelection(offer.everything, "of the input"))
-    yield from _name_remarks(device_class, index)
-
-
-def _name_remarks(device_class: DeviceClass, index: ClassIndex) -> Remarks:
     name, own = device_class.spec.extended_resource_name, device_class.metadata.name
     if not name or extended_name_problem(name):
         return
@@ -47,9 +42,10 @@ def uncharged_remarks(
         has_class, has_name = device_class.metadata.name in one.device_classes, counts_for(one, name)
         listing = listing_advice(one.name)
         if has_name and not has_class:
-            yield warning(PATH, f"{name} counts as {one.name}, but claims for this class are free: {listing}")
+            yield warning(EXTENDED_NAME, f"{name} counts as {one.name}, but claims for this class are free: {listing}")
         elif device_class.metadata.name in unlisted.get(one.name, ()):
-            yield warning("$.spec.selectors", f"this class gets {one.name} devices for free: {listing}")
+            yield warning(SELECTORS, f"this class gets {one.name} devices for free: {listing}")
         elif has_class and not has_name and name in offered:
             advice = "add it to DRA_GPU (--gpu)" if one.name == GPU else "give the device resource that name"
-            yield warning(PATH, f"this class counts as {one.name}, but {name} from a device plugin is free: {advice}")
+            message = f"this class counts as {one.name}, but {name} from a device plugin is free: {advice}"
+            yield warning(EXTENDED_NAME, message)

@@ -50,8 +50,6 @@ BETWEEN_REPLICAS = {
 class EmptyCluster:
     """The nodes, NodePools, devices and storage of an input, with no pod placed and no device allocated."""
 
-    __slots__ = ("_fitting", "_options", "cluster")
-
     @old_arguments(world="manifests")
     def __init__(self, manifests: LoadedManifests, features: Features) -> None:
         self.cluster = Cluster(manifests.settings.scheduler_names, features=features, gpu=manifests.settings.gpu)
@@ -126,9 +124,8 @@ class EmptyCluster:
                 for group in (VOLUME_PLUGINS, DEVICE_PLUGINS)
             )
             if volumes and devices and volumes.isdisjoint(devices):
-                where = (
-                    f"its volumes are in {self._places(volumes)}, the devices that it needs in {self._places(devices)}"
-                )
+                where = f"its volumes are in {self._places(volumes)}, "
+                where += f"the devices that it needs in {self._places(devices)}"
                 return warning(VOLUMES, f"no node has all that {pod.metadata.name} needs: {where}")
         message = f"{pod.metadata.name} fits no node of the input, even with no other pods: {refused.message}"
         return warning("$.spec", message)

@@ -4,15 +4,8 @@ from collections.abc import Iterator, Mapping
 
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.emulation.loaded_manifests import LoadedManifests
-from dra_cli.reports.running_machines import (
-    MEMORY,
-    DriverItem,
-    RunningMachine,
-    attribute_text,
-    field_differences,
-    is_near,
-    name_differences,
-)
+from dra_cli.reports import running_machines
+from dra_cli.reports.running_machines import MEMORY, DriverItem, RunningMachine, attribute_text, is_near
 from dra_cli.terminal.output import counted
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
@@ -42,12 +35,12 @@ class ProducedNodes:
     def __init__(self, manifests: LoadedManifests, features: Features) -> None:
         self._slices = NodeSlices(features)
         self._nodes: dict[str, list[tuple[Node, NodeClaim | None]]] = {}
-        self._has_slices = False
+        slices = manifests.of(ResourceSlice)
+        self._has_slices = bool(slices)
         if not manifests.of(InstanceType):
             return
-        for value in manifests.of(ResourceSlice):
+        for value in slices:
             self._slices.apply(value)
-            self._has_slices = True
         claims = {one.status.node_name: one for one in manifests.of(NodeClaim)}
         for node in manifests.of(Node):
             claim = claims.get(node.name)
@@ -99,19 +92,17 @@ def _of_resources(expanded: Expanded, machine: RunningMachine) -> Mismatches:
 def _of_devices(value: InstanceType, expanded: Expanded, machine: RunningMachine) -> Mismatches:
     promised: dict[DriverItem, Device] = {}
     for number, group in enumerate(value.spec.devices.groups):
-        path, own = (
-            f"$.spec.devices.groups[{number}]",
-            {DriverItem(group.driver, it.name): it for it in devices_of(group)},
-        )
+        path = f"$.spec.devices.groups[{number}]"
+        own = {DriverItem(group.driver, it.name): it for it in devices_of(group)}
         promised |= own
         there = {key: machine.devices[key] for key in own if key in machine.devices}
         if group.driver not in machine.unsettled:
-            yield from ((path, text) for text in name_differences(own, there, "devices"))
+            yield from ((path, text) for text in running_machines.name_differences(own, there, "devices"))
         for key, device in there.items():
             by_index = group.attributes_by_index
             yield from ((f"{path}.{field}", text) for field, text in _of_device(key, own[key], device, by_index))
     others = {key: one for key, one in machine.devices.items() if key not in promised}
-    yield from (("$.spec.devices", text) for text in name_differences({}, others, "devices"))
+    yield from (("$.spec.devices", text) for text in running_machines.name_differences({}, others, "devices"))
     yield from _of_counters(value, machine)
     yield from _of_bindings(expanded, machine)
 
@@ -122,16 +113,14 @@ def _of_device(key: DriverItem, promised: Device, there: Device, by_index: Mappi
         has = attributes.get(qualified(name, key.driver))
         if has != wanted:
             field = "attributesByIndex" if name in by_index else "attributes"
-            difference = (
-                "without it" if has is None else f"with {attribute_text(has)} instead of {attribute_text(wanted)}"
-            )
-            yield f'{field}["{name}"]', f"has {key} {difference}"
+            text = "without it" if has is None else f"with {attribute_text(has)} instead of {attribute_text(wanted)}"
+            yield f'{field}["{name}"]', f"has {key} {text}"
     capacity = {qualified(name, key.driver): one.value for name, one in there.capacity.items()}
     for name, one in promised.capacity.items():
         amount = capacity.get(qualified(name, key.driver), NOTHING)
         if amount < one.value or not is_near(amount, one.value):
             yield f'capacity["{name}"]', f"has {key} with {amount} instead of {one.value}"
-    for name in field_differences(promised, there):
+    for name in running_machines.field_differences(promised, there):
         yield "capacity" if name == "requestPolicy" else name, f"has {key} with other {name}"
 
 

@@ -14,13 +14,8 @@ from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELD
 from dra_scheduling.jobs.run_time_annotations import TIME_ANNOTATIONS, time_problems
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.podgroups import (
-    NON_PREEMPTIBLE,
-    POD_GROUP_ANNOTATION,
-    PREEMPTIBLE,
-    QUEUE_LABEL,
-    SUBGROUP_LABEL,
-)
+from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL, SUBGROUP_LABEL
 
 SHOWN = 5
 SIMILARITY = 0.9
@@ -69,8 +64,10 @@ def priority_class_remarks(name: str, path: str, classes: Collection[str]) -> Re
 
 def _value_remarks(field: str, value: str, path: str, classes: Collection[str]) -> Remarks:
     match field:
-        case "preemptibility" if value not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
-            yield warning(path, f'"{value}" is ignored: expected {PREEMPTIBLE} or {NON_PREEMPTIBLE}')
+        case "preemptibility" if value not in {podgroups.PREEMPTIBLE, podgroups.NON_PREEMPTIBLE}:
+            yield warning(
+                path, f'"{value}" is ignored: expected {podgroups.PREEMPTIBLE} or {podgroups.NON_PREEMPTIBLE}'
+            )
         case "preemption_delay" | "staleness_grace" if duration_of(value) is None:
             yield warning(path, f'"{value}" is ignored: expected a duration with a unit, such as 5m')
         case "priority_class":

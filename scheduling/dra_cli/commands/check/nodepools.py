@@ -36,8 +36,6 @@ class PoolTypes(NamedTuple):
 class NodeSupply:
     """The NodePools, InstanceTypes and DaemonSets of an input, with its classes and no NodeClaim."""
 
-    __slots__ = ("cluster", "expanded")
-
     @old_arguments(world="manifests")
     def __init__(self, manifests: LoadedManifests, features: Features) -> None:
         self.cluster = Cluster(features=features)
@@ -49,10 +47,7 @@ class NodeSupply:
 
     def templates(self) -> Iterator[PoolTemplate]:
         """Yield all NodePools, those included that make no nodes for pods, by name."""
-        for name in sorted(self.cluster.inventory.pools):
-            template = self.cluster.inventory.template(name)
-            if template is not None:
-                yield template
+        yield from filter(None, map(self.cluster.inventory.template, sorted(self.cluster.inventory.pools)))
 
     def tables(self) -> Iterator[PoolTypes]:
         """Yield the types that nodes may have, by NodePool; without any NodePool those of the input are one table."""
@@ -65,11 +60,9 @@ class NodeSupply:
 
     def type_remarks(self, value: InstanceType) -> Remarks:
         """Yield what is wrong or suspicious in an InstanceType."""
-        yield from (
-            error("$.spec.capacity", f"expected cpu and memory, there is no {name}")
-            for name in ("cpu", "memory")
-            if name not in value.spec.capacity
-        )
+        for name in ("cpu", "memory"):
+            if name not in value.spec.capacity:
+                yield error("$.spec.capacity", f"expected cpu and memory, there is no {name}")
         found = expand(value, self.cluster.features)
         if not isinstance(found, Expanded):
             yield from (error(f"$.{fault.path}", fault.message) for fault in found)
@@ -89,10 +82,8 @@ class NodeSupply:
         yield from (error(f"$.{fault.path}", fault.message) for fault in faults)
         group = value.spec.template.spec.node_class_ref.group
         if group != OWN_GROUP:
-            yield warning(
-                f"{TEMPLATE}.nodeClassRef.group",
-                f"others make the nodes of {group}; the operator orders some only with DRA_NODECLAIMS=karpenter",
-            )
+            message = f"others make the nodes of {group}; the operator orders some only with DRA_NODECLAIMS=karpenter"
+            yield warning(f"{TEMPLATE}.nodeClassRef.group", message)
         template = self.cluster.inventory.template(value.name)
         if faults or template is None or not self.expanded:
             return

@@ -1,6 +1,6 @@
 """The devices of an input, asked by selectors."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from functools import lru_cache, reduce
 from typing import NamedTuple
 
@@ -48,8 +48,6 @@ class OfferedDevices:
     Answers are kept: many claims of a cluster ask for the same.
     """
 
-    __slots__ = ("_failures", "_narrowed", "_slices", "everything")
-
     def __init__(self, slices: Iterable[ResourceSlice], features: Features = DEFAULT_FEATURES) -> None:
         indexed = [IndexedSlice(value, features) for value in slices]
         newest: dict[PoolKey, int] = {}
@@ -73,19 +71,16 @@ class OfferedDevices:
         """Return how the program fails on some of these devices."""
         found = self._failures.get((choice, program))
         if found is None:
-            texts = list(self._failing(choice, program))
+            pairs = zip(self._slices, choice.masks, strict=True)
+            failing = ((one, number) for one, mask in pairs for number in members(one.evaluate(program, mask)[1]))
+            texts = [one.error_text(program, number) for one, number in failing]
             found = self._failures[choice, program] = Failures(len(texts), texts[0] if texts else "")
         return found
-
-    def _failing(self, choice: DeviceSelection, program: Program) -> Iterator[str]:
-        for indexed_slice, mask in zip(self._slices, choice.masks, strict=True):
-            for number in members(indexed_slice.evaluate(program, mask)[1]):
-                yield indexed_slice.error_text(program, number)
 
 
 def programs_of(selectors: Sequence[DeviceSelector]) -> tuple[Program, ...] | None:
     """Return the compiled selectors, None if one of them does not compile."""
-    compiled = tuple(_compiled(_expression(selector)) for selector in selectors)
+    compiled = tuple(_compiled(one.cel.expression if one.cel is not None else "") for one in selectors)
     programs = tuple(program for program in compiled if isinstance(program, Program))
     return programs if len(programs) == len(compiled) else None
 
@@ -103,9 +98,8 @@ def match_remarks(
         if not narrowed.count:
             failures = offer.failures(left, program)
             failed = f"; it fails on {failures.devices} of them: {failures.first}" if failures.devices else ""
-            yield warning(
-                f"{path}[{number}].cel.expression", f"selects none of the {left.count} devices {whose}{failed}"
-            )
+            message = f"selects none of the {left.count} devices {whose}{failed}"
+            yield warning(f"{path}[{number}].cel.expression", message)
             return
         left, whose = narrowed, "that the selectors before it leave"
 
@@ -116,10 +110,6 @@ def selected(
     """Return the devices that all selectors select; None if one of them does not compile."""
     programs = programs_of(selectors)
     return None if programs is None else reduce(offer.narrowed, programs, among)
-
-
-def _expression(selector: DeviceSelector) -> str:
-    return selector.cel.expression if selector.cel is not None else ""
 
 
 @lru_cache(maxsize=4096)

@@ -84,11 +84,8 @@ class GroupChecks:
         if key.kind == POD_GROUP and pod.spec.scheduling_group.pod_group_name:
             yield warning("$.spec.schedulingGroup", f"this is ignored, because the pod also belongs to {key}")
         if job is None and member.source is GroupSource.USER:
-            path = (
-                f'$.metadata.annotations["{POD_GROUP_ANNOTATION}"]'
-                if key.kind == POD_GROUP
-                else "$.spec.schedulingGroup"
-            )
+            annotation = f'$.metadata.annotations["{POD_GROUP_ANNOTATION}"]'
+            path = annotation if key.kind == POD_GROUP else "$.spec.schedulingGroup"
             other = next((one for one in self.jobs.groups if one[1:] == key[1:]), None)
             hint = f"; {other} is in another namespace, which a pod cannot join" if other else ""
             yield warning(path, f"{key} is not in the input, and the pod waits until it exists{hint}")

@@ -34,9 +34,8 @@ class PodContext(NamedTuple):
         """Return what the pods of the input find there; `to_be` is what nodes offer that could be made."""
         claims: tuple[KubernetesObject, ...] = (*manifests.of(ResourceClaim), *manifests.of(ResourceClaimTemplate))
         fractions = FractionAdmission(manifests.objects, manifests.settings.gpu, manifests.settings.scheduler_names)
-        return cls(
-            frozenset(map(subject_of, claims)), frozenset(map(_offered, manifests.of(Node))) | to_be, classes, fractions
-        )
+        offers = frozenset(map(_offered, manifests.of(Node))) | to_be
+        return cls(frozenset(map(subject_of, claims)), offers, classes, fractions)
 
 
 def pod_remarks(pod: Pod, around: PodContext) -> Remarks:

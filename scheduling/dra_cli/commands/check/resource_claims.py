@@ -6,13 +6,7 @@ from typing import NamedTuple
 from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.offered_devices import NamedSelection, OfferedDevices, match_remarks, selected
 from dra_cli.manifests.api_validation.claim_fields import RequestOrAlternative, requests_with_paths
-from dra_scheduling.model.claims import (
-    ALL_DEVICES,
-    MAX_DEVICES_PER_CLAIM,
-    DeviceClaim,
-    DeviceRequest,
-    ResourceClaimSpec,
-)
+from dra_scheduling.model.claims import ALL_DEVICES, MAX_DEVICES_PER_CLAIM, DeviceRequest, ResourceClaimSpec
 from dra_scheduling.model.slices import DeviceClass
 
 
@@ -28,7 +22,12 @@ def claim_remarks(spec: ResourceClaimSpec, path: str, given: ClaimContext) -> Re
     asked, here = spec.devices, f"{path}.devices"
     for request, place in requests_with_paths(asked, here):
         yield from _request_remarks(request, place, given)
-    yield from _count_remarks(asked, here)
+    if not asked.requests:
+        message = "expected at least one request: without any, the claim is allocated no device"
+        yield warning(f"{here}.requests", message)
+    wanted = sum(_at_least(request) for request in asked.requests)
+    if wanted > MAX_DEVICES_PER_CLAIM:
+        yield error(f"{here}.requests", f"expected at most {MAX_DEVICES_PER_CLAIM} devices in a claim, got {wanted}")
 
 
 def _request_remarks(request: RequestOrAlternative, path: str, given: ClaimContext) -> Remarks:
@@ -41,21 +40,11 @@ def _request_remarks(request: RequestOrAlternative, path: str, given: ClaimConte
     of_class = selected(device_class.spec.selectors, given.offer, given.offer.everything)
     if of_class is None:
         return
-    yield from match_remarks(
-        request.selectors, f"{path}.selectors", given.offer, NamedSelection(of_class, "of its class")
-    )
+    among = NamedSelection(of_class, "of its class")
+    yield from match_remarks(request.selectors, f"{path}.selectors", given.offer, among)
     left = selected(request.selectors, given.offer, of_class)
     if left is not None and 0 < left.count < request.count <= MAX_DEVICES_PER_CLAIM:
         yield warning(f"{path}.count", f"wants {request.count} devices, and the input has {left.count} that match")
-
-
-def _count_remarks(asked: DeviceClaim, path: str) -> Remarks:
-    if not asked.requests:
-        message = "expected at least one request: without any, the claim is allocated no device"
-        yield warning(f"{path}.requests", message)
-    wanted = sum(_at_least(request) for request in asked.requests)
-    if wanted > MAX_DEVICES_PER_CLAIM:
-        yield error(f"{path}.requests", f"expected at most {MAX_DEVICES_PER_CLAIM} devices in a claim, got {wanted}")
 
 
 def _at_least(request: DeviceRequest) -> int:

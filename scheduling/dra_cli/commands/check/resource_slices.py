@@ -1,7 +1,7 @@
 """ResourceSlices: amounts that make no sense, and pools whose slices are missing, disagree or repeat names."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from dra_cli.commands.check.findings import Remark, Remarks, error, warning
@@ -63,10 +63,12 @@ def pool_remarks(slices: Iterable[ResourceSlice], features: Features) -> Found:
     found: defaultdict[str, list[Remark]] = defaultdict(list)
     for key, mates in newest.items():
         problem = problems.get(key)
-        shown = list(_emptiness(mates))
+        shown = []
+        if not any(mate.spec.devices for mate in mates):
+            message = f"pool {key.driver}/{key.pool} has no devices in its newest generation"
+            shown.append(SliceRemark(mates[0].metadata.name, warning("$.spec.devices", message)))
         if problem is not None:
-            grade = warning if problem.reason == INCOMPLETE else error
-            whole = SliceRemark(mates[0].metadata.name, grade("$.spec.pool", _closed(key, problem.text)))
+            whole = _closed(mates[0], "$.spec.pool", problem.text, warning if problem.reason == INCOMPLETE else error)
             shown = [*places, *shown] if (places := list(_places(mates, features))) else [whole]
         for at in shown:
             found[at.name].append(at.remark)
@@ -88,9 +90,7 @@ def _disagreements(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
         count = other.spec.pool.resource_slice_count
         if count != wanted:
             problem = f"its slices disagree, {count} here and {wanted} in ResourceSlice {first.metadata.name}"
-            yield SliceRemark(
-                other.metadata.name, error("$.spec.pool.resourceSliceCount", _closed(_key(other), problem))
-            )
+            yield _closed(other, "$.spec.pool.resourceSliceCount", problem)
 
 
 def _repetitions(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
@@ -106,7 +106,7 @@ def _repetitions(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
                 home = seen.setdefault(item, name)
                 if home != name or item in items[:number]:
                     problem = f"it has two {what} called {item}, the first in ResourceSlice {home}"
-                    yield SliceRemark(name, error(f"$.spec.{path}[{number}].name", _closed(_key(mate), problem)))
+                    yield _closed(mate, f"$.spec.{path}[{number}].name", problem)
 
 
 def _undefined_counters(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
@@ -116,32 +116,17 @@ def _undefined_counters(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
     defined = {each.name: frozenset(each.counters) for mate in mates for each in mate.spec.shared_counters}
     for mate in mates:
         for number, device in enumerate(mate.spec.devices):
-            for remark in _undefined_in(device, defined, f"$.spec.devices[{number}].consumesCounters", _key(mate)):
-                yield SliceRemark(mate.metadata.name, remark)
+            for index, consumption in enumerate(device.consumes_counters):
+                name, here = consumption.counter_set, f"$.spec.devices[{number}].consumesCounters[{index}]"
+                if name not in defined:
+                    yield _closed(mate, f"{here}.counterSet", f"it has no counter set {name}")
+                    continue
+                for counter in sorted(set(consumption.counters) - defined[name]):
+                    problem = f"its counter set {name} has no counter {counter}"
+                    yield _closed(mate, f'{here}.counters["{counter}"]', problem)
 
 
-def _undefined_in(device: Device, defined: Mapping[str, frozenset[str]], path: str, key: PoolKey) -> Remarks:
-    for number, consumption in enumerate(device.consumes_counters):
-        name, here = consumption.counter_set, f"{path}[{number}]"
-        counters = defined.get(name)
-        if counters is None:
-            yield error(f"{here}.counterSet", _closed(key, f"it has no counter set {name}"))
-            continue
-        for counter in sorted(set(consumption.counters) - counters):
-            problem = f"its counter set {name} has no counter {counter}"
-            yield error(f'{here}.counters["{counter}"]', _closed(key, problem))
-
-
-def _emptiness(mates: list[ResourceSlice]) -> Iterator[SliceRemark]:
-    spec = mates[0].spec
-    if not any(mate.spec.devices for mate in mates):
-        message = f"pool {spec.driver}/{spec.pool.name} has no devices in its newest generation"
-        yield SliceRemark(mates[0].metadata.name, warning("$.spec.devices", message))
-
-
-def _key(value: ResourceSlice) -> PoolKey:
-    return PoolKey(value.spec.driver, value.spec.pool.name)
-
-
-def _closed(key: PoolKey, problem: str) -> str:
-    return f"pool {key} hands out no devices: {problem}"
+def _closed(value: ResourceSlice, path: str, problem: str, grade: Callable[[str, str], Remark] = error) -> SliceRemark:
+    """Return the remark that a field of the slice keeps its whole pool from use."""
+    key = PoolKey(value.spec.driver, value.spec.pool.name)
+    return SliceRemark(value.metadata.name, grade(path, f"pool {key} hands out no devices: {problem}"))

@@ -15,7 +15,7 @@ from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.manifests.load import load
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.output import Block, emit
-from dra_cli.terminal.problems import InputProblem, UnusableInputError, each_once
+from dra_cli.terminal.problems import InputProblem, each_once, raise_if_any
 
 
 def run_check(arguments: argparse.Namespace) -> int:
@@ -49,5 +49,4 @@ def _print(
     # Problems are on standard error anyway, and nobody wants to read them twice.
     blocks = findings_blocks(findings, set(map(Finding.of_problem, problems)))
     emit([msgspec.to_builtins(finding) for finding in findings], [*blocks, *notes], wanted, sys.stdout)
-    if problems:
-        raise UnusableInputError(*problems)
+    raise_if_any(problems)

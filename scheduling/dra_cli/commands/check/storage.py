@@ -1,10 +1,9 @@
 """PersistentVolumeClaims, PersistentVolumes, StorageClasses and capacities that cannot work together as written."""
 
-from collections import defaultdict
-
 from dra_cli.commands.check.findings import Remark, Remarks, error, warning
 from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
 from dra_deprecated.old_members import old_arguments
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim, volume_claims
@@ -23,8 +22,6 @@ CLASS_NAME = "$.spec.storageClassName"
 class StorageChecks:
     """The checks of each storage object of an input against the others, which `book` has."""
 
-    __slots__ = ("_book", "_files", "_limited_drivers", "_namespaces", "_static_classes", "_types")
-
     @old_arguments(world="manifests")
     def __init__(self, manifests: LoadedManifests, book: VolumeBook) -> None:
         self._book = book
@@ -33,9 +30,7 @@ class StorageChecks:
         published = (pair for node in book.on_nodes.drivers.values() for pair in node.limits.items())
         self._limited_drivers = {*DRIVER_ZONE_KEYS, *(driver for driver, limit in published if limit is not None)}
         self._static_classes = {one.storage_class for one in book.volumes.values()}
-        self._namespaces: defaultdict[str, list[str]] = defaultdict(list)
-        for key in book.claims:
-            self._namespaces[key.name].append(key.namespace)
+        self._claims_by_name = grouped_by(book.claims, lambda key: key.name)
 
     def remarks(self, value: KubernetesObject) -> Remarks:
         """Yield what is wrong or suspicious in a storage object; nothing for other kinds."""
@@ -63,7 +58,7 @@ class StorageChecks:
             if claim is None and use.is_ephemeral:
                 yield warning(f"{path}.ephemeral", f"expected a volumeClaimTemplate, or the claim {use.key}")
             elif claim is None:
-                others = in_short(self._namespaces[use.key.name], SHOWN_NAMES)
+                others = in_short([key.namespace for key in self._claims_by_name.get(use.key.name, ())], SHOWN_NAMES)
                 hint = f"; a pod cannot use the one in namespace {others}" if others else ""
                 message = f"expected a PersistentVolumeClaim of the input, got {use.key}{hint}"
                 yield warning(f"{path}.persistentVolumeClaim.claimName", message)

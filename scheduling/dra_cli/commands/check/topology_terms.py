@@ -17,8 +17,6 @@ from dra_scheduling.topology.pod_terms import AffinityTerm, SpreadTerm, TermKind
 class TopologyChecks:
     """The checks of pods' terms against the node labels and the DaemonSets of an input."""
 
-    __slots__ = ("_daemons", "_empty_on", "_keys", "_namespaces")
-
     @old_arguments(world="manifests")
     def __init__(self, manifests: LoadedManifests, supply: NodeSupply, namespaces: NamespaceLabels) -> None:
         self._keys = {key for node in manifests.of(Node) for key in node.metadata.labels} | set(_planned_keys(supply))
@@ -90,9 +88,8 @@ def _selects_nothing(selector: PodSelector, path: str) -> Remarks:
         yield warning(f"{path}.labelSelector", "is missing, so it selects no pods")
     for one in merged(selector.labels or ()):
         if one.is_impossible:
-            yield error(
-                f"{path}.labelSelector", f"selects no pods: its requirements for {one.key} contradict each other"
-            )
+            message = f"selects no pods: its requirements for {one.key} contradict each other"
+            yield error(f"{path}.labelSelector", message)
 
 
 def _does_not_spread(pod: Pod, constraint: SpreadTerm, path: str) -> Remarks:

@@ -76,8 +76,6 @@ class _AnyOffering(InstanceTypesHost):
 class Fitting:
     """The nodes and instance types of an input, without pods. Claims that can be served are cached by their spec."""
 
-    __slots__ = ("_devices", "_features", "_knows_devices", "_nodes", "_served", "_supply")
-
     @old_arguments(world="manifests")
     def __init__(self, manifests: LoadedManifests, index: ClassIndex, features: Features, supply: NodeSupply) -> None:
         self._features = features
@@ -129,9 +127,8 @@ class Fitting:
 
     def _on_types(self, pod_class: PodClass, types: PoolTypes) -> Refusal | None:
         devices, cluster = self._devices, self._supply.cluster
-        allocator = TemplateAllocator(
-            Published(devices.pools, frozenset()), devices.ledger, cluster.inventory.bindings()
-        )
+        published = Published(devices.pools, frozenset())
+        allocator = TemplateAllocator(published, devices.ledger, cluster.inventory.bindings())
         spec = HostSpec(name=f"pool {types.pool}", origin=Origin.NEW, table=types.table, node_pool=types.pool)
         host = _AnyOffering(
             PlannedNode(spec, types.requirements, types.table.everything, {}),

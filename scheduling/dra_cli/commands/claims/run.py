@@ -1,7 +1,7 @@
 """`dra claims`: ResourceClaims with what they ask for, what they have and who uses them."""
 
 import argparse
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from dra_cli.commands.listings import Item, Listing, run_listing
@@ -23,9 +23,8 @@ SHOWN = 5
 def run_claims(arguments: argparse.Namespace) -> int:
     """List claims with what they have and who uses them. Raises `UnusableInputError`."""
     is_of_pod = means((arguments.name or "").rpartition("/")[0], "Pod")
-    return run_listing(
-        arguments, claim_listing, (ResourceClaim, Pod) if is_of_pod else (ResourceClaim,), scope=ReadScope.NAMESPACE
-    )
+    kinds = (ResourceClaim, Pod) if is_of_pod else (ResourceClaim,)
+    return run_listing(arguments, claim_listing, kinds, scope=ReadScope.NAMESPACE)
 
 
 def claim_listing(snapshot: Snapshot) -> Listing:
@@ -54,18 +53,15 @@ def _selected(snapshot: Snapshot) -> list[ResourceClaim]:
     named = Named(arguments.name)
     pods = [pod for pod in snapshot.of(Pod) if "/" in arguments.name and named.fits("Pod", "", pod.key.name)]
     pods = [pod for pod in pods if arguments.namespace in {None, pod.key.namespace}]
-    of_pods = {key for pod in pods for key in _claims_of(pod)}
+    of_pods = {key for pod in pods for key in claim_keys(pod).values()}
+    for pod in pods:
+        if (extended := pod.status.extended_resource_claim_status) is not None:
+            of_pods.add(ObjectKey(pod.key.namespace, extended.resource_claim_name))
     found = [claim for claim in claims if claim.key in of_pods or named.fits("ResourceClaim", *claim.key)]
     if not (found or pods):
         known = [str(claim.key) for claim in claims]
         raise not_found("claims", f"ResourceClaim {arguments.name}", "a claim that is there, or pod/NAME", known, SHOWN)
     return found
-
-
-def _claims_of(pod: Pod) -> Iterator[ObjectKey]:
-    yield from claim_keys(pod).values()
-    if (extended := pod.status.extended_resource_claim_status) is not None:
-        yield ObjectKey(pod.key.namespace, extended.resource_claim_name)
 
 
 def _item(claim: ClaimReport, *, is_detailed: bool) -> Item:

@@ -12,6 +12,7 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -110,9 +111,7 @@ def _group_of(entry: DeviceEntry, fields: Sequence[str]) -> str:
 
 
 def _sums(entries: Iterable[DeviceEntry], fields: Sequence[str]) -> _Sums:
-    groups: dict[str, list[DeviceEntry]] = {}
-    for one in entries:
-        groups.setdefault(_group_of(one, fields), []).append(one)
+    groups = grouped_by(entries, lambda one: _group_of(one, fields))
     items = {}
     for name, members in sorted(groups.items()):
         shared = {field: getattr(members[0], field) for field in (*fields, "source")}

@@ -16,13 +16,8 @@ from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.api.cluster_api_kinds import CORE_VERSION, ClonedKind, cloned_version, collection_in
 from dra_operator.api_resources import INSTANCE_TYPES
-from dra_operator.roles.cluster_api.machine_deployments import (
-    KUBEADM,
-    MachinePattern,
-    Templates,
-    UnusablePatternError,
-    pattern_of,
-)
+from dra_operator.roles.cluster_api import machine_deployments
+from dra_operator.roles.cluster_api.machine_deployments import MachinePattern, Templates, UnusablePatternError
 from dra_operator.settings import Role, Settings
 from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
 from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
@@ -45,14 +40,13 @@ async def check_cluster_api(cluster: ExaminedCluster, installation: Installation
     if not settings.cluster_api_cluster:
         # The check `operator` says why its settings are refused.
         return []
+    management = cluster
     if settings.is_managed_elsewhere:
         if not local.is_managed_elsewhere:
             remedy = "set DRA_CLUSTER_API_CONTEXT or DRA_CLUSTER_API_KUBECONFIG for `dra doctor`"
             return [Diagnosis(Health.UNKNOWN, "not checked: the management cluster is another one", remedy)]
         path = local.cluster_api_kubeconfig
         management = ExaminedCluster(LiveCluster(local.cluster_api_context or None, str(path) if path else None))
-    else:
-        management = cluster
     return await _examine(management, settings, offered, (await cluster.request("GET", "/version"))["gitVersion"])
 
 
@@ -92,7 +86,7 @@ async def _examine(
     for pattern_name, offerings in offered.items():
         users = some_of(list(dict.fromkeys(value.name for value, _ in offerings)))
         try:
-            pattern = pattern_of(pattern_name, deployments.get(pattern_name), templates, name)
+            pattern = machine_deployments.pattern_of(pattern_name, deployments.get(pattern_name), templates, name)
         except UnusablePatternError as error:
             found.append(Diagnosis(Health.ERROR, error.message, f"mend that, or the offerings of {users}"))
             continue
@@ -124,11 +118,8 @@ def _warnings(pattern: MachinePattern, server_version: str) -> Iterator[tuple[st
     if AUTOSCALED in (pattern.deployment["metadata"].get("annotations") or {}):
         yield "is scaled by cluster-autoscaler, so a pod may get two nodes", f"remove its annotation {AUTOSCALED}"
     bootstrap, taint = pattern.bootstrap, UNREGISTERED_TAINT
-    if (
-        bootstrap
-        and bootstrap.kind.kind != KUBEADM
-        and taint.key.encode() not in msgspec.json.encode(bootstrap.content)
-    ):
+    has_taint = bootstrap is not None and taint.key.encode() in msgspec.json.encode(bootstrap.content)
+    if bootstrap and bootstrap.kind.kind != machine_deployments.KUBEADM and not has_taint:
         remedy = f"let the template {bootstrap.name} register them with {taint.key}:{taint.effect}"
         yield "makes nodes that take pods before they have the taints of their NodePool", remedy
     version = pattern.machine_spec.get("version", "")

@@ -25,7 +25,7 @@ async def check_rivals(cluster: ExaminedCluster, installation: Installation) -> 
     listed = await cluster.items("/apis/apps/v1/deployments")
     running = [one for one in listed if one["spec"].get("replicas", 1) and not is_ours(one)]
     found: list[Diagnosis] = []
-    if kai := tuple(_name(one) for one in running if _is_kai(one)):
+    if kai := tuple("{namespace}/{name}".format_map(one["metadata"]) for one in running if _is_kai(one)):
         message = f"KAI Scheduler runs, and would place, bind and evict the same pods: Deployment {some_of(kai)}"
         remedy = "scale KAI's operator to 0, then the rest of it, and keep its CRDs (the manual: Migrating)"
         found.append(Diagnosis(Health.ERROR, message, remedy, kai))
@@ -35,10 +35,6 @@ async def check_rivals(cluster: ExaminedCluster, installation: Installation) -> 
         message = f"kube-scheduler runs, and DRA_SCHEDULER_NAME has {DEFAULT_SCHEDULER}: both take the same pods"
         found.append(Diagnosis(Health.WARNING, message, "stop kube-scheduler, or take that name out"))
     return found or [Diagnosis(Health.OK, "neither KAI Scheduler nor Karpenter runs")]
-
-
-def _name(value: Json) -> str:
-    return f"{value['metadata']['namespace']}/{value['metadata']['name']}"
 
 
 def _is_kai(deployment: Json) -> bool:

@@ -1,6 +1,5 @@
 """What DRA drivers publish, and whether pods can ask for it."""
 
-from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from dra_cli.commands.check.offered_devices import OfferedDevices, selected
@@ -10,6 +9,7 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.features import Features
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.devices import INCOMPLETE, PoolIndex
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 
@@ -19,10 +19,7 @@ async def check_devices(cluster: ExaminedCluster, installation: Installation) ->
     features = installation.settings_of(Role.SCHEDULER).feature_gates
     objects = list(cluster.live.objects(ResourceSlice, DeviceClass))
     classes = [one for one in objects if isinstance(one, DeviceClass)]
-    by_driver: defaultdict[str, list[ResourceSlice]] = defaultdict(list)
-    for one in objects:
-        if isinstance(one, ResourceSlice):
-            by_driver[one.spec.driver].append(one)
+    by_driver = grouped_by((one for one in objects if isinstance(one, ResourceSlice)), lambda one: one.spec.driver)
     found = [
         Diagnosis(Health.WARNING, f"cannot be read: {problem}", "correct the object, or upgrade dra-scheduler")
         for problem in cluster.live.skipped
@@ -62,10 +59,8 @@ def _of_pools(driver: str, slices: Sequence[ResourceSlice], features: Features) 
     index = PoolIndex(features)
     for one in slices:
         index.apply(one)
-    by_reason: defaultdict[str, list[str]] = defaultdict(list)
-    for key, problem in index.problems():
-        by_reason[problem.reason].append(f"pool {key} hands out no devices: {problem.text}")
-    for reason, lines in by_reason.items():
+    for reason, problems in grouped_by(index.problems(), lambda one: one[1].reason).items():
+        lines = [f"pool {key} hands out no devices: {problem.text}" for key, problem in problems]
         message = lines[0] + (f" (and {counted(len(lines) - 1, 'more pool')})" if lines[1:] else "")
         if reason == INCOMPLETE:
             remedy = f"if this lasts, restart the driver {driver} on that node"

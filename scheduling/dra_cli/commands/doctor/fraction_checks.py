@@ -2,7 +2,7 @@
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
-from dra_cli.commands.install.fraction_policies import POLICY_NAME, scheduler_names_of
+from dra_cli.commands.install.run import POLICY_NAME, scheduler_names_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_operator.settings import Role
 
@@ -32,9 +32,8 @@ async def check_fractions(cluster: ExaminedCluster, installation: Installation) 
     for kind, plural, effect in PARTS:
         part = await cluster.find(f"{ROOT}/{plural}/{POLICY_NAME}")
         if part is None:
-            by_effect.setdefault(
-                effect, Diagnosis(Health.WARNING, f"{kind} {POLICY_NAME} is missing: {effect}", INSTALL)
-            )
+            message = f"{kind} {POLICY_NAME} is missing: {effect}"
+            by_effect.setdefault(effect, Diagnosis(Health.WARNING, message, INSTALL))
         elif (names := scheduler_names_of(part)) is not None and names != ours:
             message = f"{kind} {POLICY_NAME} applies to pods of {_listed(names)}, but the scheduler is {_listed(ours)}"
             by_effect.setdefault(effect, Diagnosis(Health.WARNING, message, RENAME))

@@ -40,7 +40,7 @@ GATE = Taint(key=DRIVERS_TAINT, effect="NoSchedule")
 
 
 class RunningKarpenter(msgspec.Struct, frozen=True):
-    """`sign` shows that it runs, and `origin` says in words where `ignores_claims` comes from."""
+    """A Karpenter that was found. `sign` shows that it runs; `origin` says where `ignores_claims` comes from."""
 
     sign: str
     ignores_claims: bool = True
@@ -75,11 +75,9 @@ async def running_karpenter(cluster: ExaminedCluster) -> RunningKarpenter | None
 async def _of_deployment(cluster: ExaminedCluster, deployment: Json) -> RunningKarpenter:
     meta, containers = deployment["metadata"], deployment["spec"]["template"]["spec"]["containers"]
     container = next((one for one in containers if one["name"] == "controller"), containers[0])
-    return RunningKarpenter.of(
-        f"Deployment {meta['namespace']}/{meta['name']}",
-        await variables_of(cluster, meta["namespace"], container),
-        (*container.get("command", ()), *container.get("args", ())),
-    )
+    variables = await variables_of(cluster, meta["namespace"], container)
+    words = (*container.get("command", ()), *container.get("args", ()))
+    return RunningKarpenter.of(f"Deployment {meta['namespace']}/{meta['name']}", variables, words)
 
 
 async def check_karpenter(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -132,9 +130,7 @@ def of_pools(state: Cluster, mode: NodeClaimsMode) -> Iterator[Diagnosis]:
     for pool in pools:
         if not pool.is_ready:
             condition = pool.condition("Ready")
-            why = (
-                f": {condition.message or condition.reason}" if condition is not None and not condition.is_true else ""
-            )
+            why = "" if condition is None or condition.is_true else f": {condition.message or condition.reason}"
             remedy = f"see `kubectl describe nodepool {pool.name}`, and its node class"
             yield Diagnosis(Health.WARNING, f"NodePool {pool.name} is not Ready, and makes no nodes{why}", remedy)
         used = {name: amount.nano for name, amount in pool.status.resources.items()}

@@ -61,9 +61,8 @@ async def leading_shards(cluster: ExaminedCluster, namespace: str) -> set[str]:
         if error.code != HTTPStatus.FORBIDDEN:
             raise
         return set()
-    holders = await asyncio.gather(
-        *(live_holder(cluster, namespace, one["metadata"]["name"]) for one in leases.values())
-    )
+    names = (one["metadata"]["name"] for one in leases.values())
+    holders = await asyncio.gather(*(live_holder(cluster, namespace, name) for name in names))
     return {name for name, holder in zip(leases, holders, strict=True) if holder}
 
 

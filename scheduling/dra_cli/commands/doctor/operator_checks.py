@@ -30,9 +30,8 @@ async def check_operator(_: ExaminedCluster, installation: Installation) -> list
 
 
 def _of_deployment(one: OperatorDeployment) -> Iterator[Diagnosis]:
-    edit = (
-        f"correct it where the Deployment comes from, or by `kubectl -n {one.namespace} set env deployment/{one.name}`"
-    )
+    kubectl = f"kubectl -n {one.namespace}"
+    edit = f"correct it where the Deployment comes from, or by `{kubectl} set env deployment/{one.name}`"
     if one.refusal:
         yield Diagnosis(Health.ERROR, f"{one} cannot start: {one.refusal}", edit)
     yield from (Diagnosis(Health.WARNING, f"{one}: {line}", edit) for line in one.ignored)
@@ -41,9 +40,7 @@ def _of_deployment(one: OperatorDeployment) -> Iterator[Diagnosis]:
         # Whether anybody does its work is for the check of the leaders to say.
         yield Diagnosis(Health.WARNING, message, one.debug_hint)
     elif not one.wanted:
-        yield Diagnosis(
-            Health.WARNING, message, f"run `kubectl -n {one.namespace} scale deployment/{one.name} --replicas=2`"
-        )
+        yield Diagnosis(Health.WARNING, message, f"run `{kubectl} scale deployment/{one.name} --replicas=2`")
     elif (tag := one.image.partition("@")[0].rpartition("/")[2].partition(":")[2])[:1].isdigit() and tag != __version__:
         yield Diagnosis(Health.NOTE, message, f"these checks are for {__version__}: use the same release of both")
     else:

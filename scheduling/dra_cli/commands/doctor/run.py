@@ -4,7 +4,7 @@ import argparse
 import asyncio
 import sys
 from collections import Counter
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from http import HTTPStatus
 
 import msgspec
@@ -86,11 +86,9 @@ def _blocks(found: Found) -> list[Block]:
     counts = Counter(one.status for _, one in found)
     summary = f"{counted(counts[Health.ERROR], 'error')}, {counted(counts[Health.WARNING], 'warning')}"
     unknown = f", {counts[Health.UNKNOWN]} not checked" if counts[Health.UNKNOWN] else ""
-    return [Table(headers=("CHECK", "STATUS", "FINDING"), rows=tuple(_rows(found))), summary + unknown]
-
-
-def _rows(found: Found) -> Iterator[tuple[str, str, str]]:
+    rows = []
     for name, one in found:
-        yield name, one.status.value, one.message
+        rows.append((name, one.status.value, one.message))
         if one.remedy:
-            yield "", "", f"remedy: {one.remedy}"
+            rows.append(("", "", f"remedy: {one.remedy}"))
+    return [Table(headers=("CHECK", "STATUS", "FINDING"), rows=tuple(rows)), summary + unknown]

@@ -47,10 +47,8 @@ async def check_shards(cluster: ExaminedCluster, installation: Installation) -> 
     schedulers = installation.of_role(Role.SCHEDULER)
     deployed = {shard for one in schedulers if (shard := one.settings.own_shard)}
     settings = installation.settings_of(Role.SCHEDULER)
-    known = {one.name for one in deployed}
-    shards = deployed | {
-        Shard(name, settings.shard_label) for name in await leading_shards(cluster, settings.namespace) - known
-    }
+    undeployed = await leading_shards(cluster, settings.namespace) - {one.name for one in deployed}
+    shards = deployed | {Shard(name, settings.shard_label) for name in undeployed}
     if not shards:
         return []
     whole = [str(one) for one in schedulers if not one.settings.shard and not one.refusal and one.wanted]
@@ -134,11 +132,8 @@ def _moved_nodes(division: _Division) -> Iterator[Diagnosis]:
     remedy = "nothing: they run on and their room is counted, but nobody evicts them for other jobs"
     yield from _finding(Health.WARNING, strays, "pod", "on a node that has changed its shard", remedy)
     claims = division.shards(NodeClaim)
-    parted = (
-        one.name
-        for one in division.of(NodeClaim)
-        if nodes.get(one.status.node_name, claims[one.name]) != claims[one.name]
-    )
+    on_nodes = {one.name: one.status.node_name for one in division.of(NodeClaim)}
+    parted = (name for name, shard in claims.items() if nodes.get(on_nodes[name], shard) != shard)
     remedy = "give node and NodeClaim the same label; until then the node is not consolidated or replaced"
     yield from _finding(Health.WARNING, parted, "NodeClaim", "with a node in another shard", remedy)
 
@@ -157,8 +152,8 @@ def _torn_jobs(division: _Division) -> Iterator[Diagnosis]:
 
 def _foreign_queues(division: _Division) -> Iterator[Diagnosis]:
     queues: Mapping[str, str] = division.shards(Queue)
-    shard_of, groups = division.scope.shard_of, {one.key: one.spec.queue for one in division.of(PodGroup)}
-    of_groups = {f"{key.namespace}/{key.name}": queue for key, queue in groups.items()}
+    shard_of = division.scope.shard_of
+    of_groups = {f"{one.key.namespace}/{one.key.name}": one.spec.queue for one in division.of(PodGroup)}
     named = {
         pod.key: (queue, shard_of(pod))
         for pod in division.pods
@@ -174,9 +169,6 @@ def _foreign_queues(division: _Division) -> Iterator[Diagnosis]:
         "name a Queue with the pod's label. New pods wait for it, or run without limits if their shard has no Queue"
     )
     yield from _finding(Health.WARNING, pods, "pod", "in a Queue of another shard", remedy)
-    orphans = (
-        one.name
-        for one in division.of(Queue)
-        if queues.get(one.spec.parent_queue, queues[one.name]) != queues[one.name]
-    )
+    parents = {one.name: one.spec.parent_queue for one in division.of(Queue)}
+    orphans = (name for name, shard in queues.items() if queues.get(parents[name], shard) != shard)
     yield from _finding(Health.ERROR, orphans, "Queue", "with a parent in another shard", "give both the same label")

@@ -7,8 +7,8 @@ import sys
 from dra_cli.commands.command import DONE
 from dra_cli.manifests.load import DUMPED_AT
 from dra_cli.sources.snapshots import snapshots
-from dra_cli.terminal.problems import UnusableInputError
-from dra_cli.terminal.yaml_writing import write_yaml
+from dra_cli.terminal.kubectl_yaml import write_yaml
+from dra_cli.terminal.problems import raise_if_any
 from dra_scheduling import __version__
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.metadata.format_versions import DUMP_VERSION, FORMAT_VERSION
@@ -38,6 +38,5 @@ def run_dump(arguments: argparse.Namespace) -> int:
         sys.stdout.write("\n")
     else:
         write_yaml(dump, sys.stdout)
-    if snapshot.problems:
-        raise UnusableInputError(*snapshot.problems)
+    raise_if_any(snapshot.problems)
     return DONE

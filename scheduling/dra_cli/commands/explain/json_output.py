@@ -37,12 +37,7 @@ def explanation_as_json(explanation: Explanation) -> dict[str, object]:
 
 
 def _held(one: HeldDevice) -> dict[str, object]:
-    return {
-        "wanted": one.wanted,
-        "claim": one.claim,
-        "request": one.request or None,
-        "device": one.device or None,
-    }
+    return {"wanted": one.wanted, "claim": one.claim, "request": one.request or None, "device": one.device or None}
 
 
 def _miss(miss: NearestMiss) -> dict[str, object]:

@@ -20,7 +20,8 @@ from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_cli.terminal.kind_words import means
 from dra_cli.terminal.output import Block, Table, counted
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.shard_scope import ShardScope
@@ -39,8 +40,7 @@ def run_explain(arguments: argparse.Namespace) -> int:
 
 
 def _listing(snapshot: Snapshot) -> Listing:
-    if snapshot.problems:
-        raise UnusableInputError(*snapshot.problems)
+    raise_if_any(snapshot.problems)
     arguments, cluster = snapshot.arguments, snapshot.cluster
     own, _, name = arguments.name.rpartition("/")
     namespace = own or (None if arguments.all_namespaces else arguments.namespace or snapshot.namespace)
@@ -62,9 +62,7 @@ def _listing(snapshot: Snapshot) -> Listing:
 def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:
     """Return the pods by state, and the explanation of the one that says most about why they wait."""
     states = {pod.key: "pending" if cluster.is_pending(pod) else state_text(cluster, pod) for pod in pods}
-    by_state: dict[str, list[Pod]] = {}
-    for pod in pods:
-        by_state.setdefault(states[pod.key], []).append(pod)
+    by_state = grouped_by(pods, lambda pod: states[pod.key])
     pending = by_state.get("pending", [])
     summary = f"{len(pending)} of {counted(len(pods), 'pod')} pending" if pods else f"no pods{why_none}"
     item = {
@@ -127,9 +125,8 @@ def _as_written(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, l
     if written is not None:
         blocks.append(f"{written.reason}: {written.message}")
     if is_pending:
-        blocks.append(
-            f"{'This is the condition PodScheduled' if written else 'The scheduler has not decided yet'}. {UNSEEN}"
-        )
+        origin = "This is the condition PodScheduled" if written else "The scheduler has not decided yet"
+        blocks.append(f"{origin}. {UNSEEN}")
     return {**explanation_as_json(found), "partial": True, "condition": condition}, blocks
 
 

@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 
 from dra_cli.reports.explain.domain_rows import domains_table
-from dra_cli.reports.explain.explain_pod import Explanation, NearestMiss
+from dra_cli.reports.explain.explain_pod import Explanation
 from dra_cli.reports.explain.held_devices import held_table
 from dra_cli.reports.explain.hold_rows import holds_table
 from dra_cli.reports.explain.job_rows import job_blocks
-from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, Served, group_title
+from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, group_title
 from dra_cli.reports.explain.request_counts import COUNT_HEADERS, count_cells
 from dra_cli.reports.explain.score_rows import score_blocks
 from dra_cli.reports.instance_type_tables import reasons_text, supply_blocks
@@ -18,6 +18,11 @@ from dra_scheduling.basics.resources import amount_text
 
 MOST_SHOWN = 20
 """So many kinds of nodes fit on a screen; the others are in the JSON."""
+SERVERS = {
+    ResourceServer.NODE: "the node's device plugin",
+    ResourceServer.DRA: "DRA, class {}",
+    ResourceServer.NOBODY: "nobody",
+}
 
 
 def explanation_blocks(explanation: Explanation) -> list[Block]:
@@ -37,6 +42,8 @@ def _verdicts(explanation: Explanation) -> list[Block]:
     shown = explanation.nodes[:MOST_SHOWN]
     fits = "would take the pod without its gang" if explanation.job and explanation.job.gang else "takes the pod"
     verdicts = tuple((_called(group), reasons_text(group.reasons) or fits) for group in shown)
+    served = tuple(row for group in shown for row in _served_rows(group))
+    counts = tuple((_called(group), *count_cells(count)) for group in shown for count in group.view.requests)
     blocks: list[Block] = [
         title,
         *job,
@@ -45,14 +52,8 @@ def _verdicts(explanation: Explanation) -> list[Block]:
         Table(headers=("NODES", "REASON"), rows=verdicts),
         holds_table(explanation.holds),
         domains_table(explanation.domains),
-        Table(
-            headers=("NODES", "EXTENDED RESOURCE", "WANTED", "SERVED BY", "FREE"),
-            rows=tuple(row for group in shown for row in _served_rows(group)),
-        ),
-        Table(
-            headers=("NODES", *COUNT_HEADERS),
-            rows=tuple((_called(group), *count_cells(count)) for group in shown for count in group.view.requests),
-        ),
+        Table(headers=("NODES", "EXTENDED RESOURCE", "WANTED", "SERVED BY", "FREE"), rows=served),
+        Table(headers=("NODES", *COUNT_HEADERS), rows=counts),
     ]
     if explanation.lacks_nodes and explanation.supply is None:
         blocks.append(one_line((), nodes=0))
@@ -61,8 +62,10 @@ def _verdicts(explanation: Explanation) -> list[Block]:
         nodes = sum(len(group.names) for group in hidden)
         blocks.append(f"{nodes} more nodes in {len(hidden)} groups not shown (use -o json)")
     blocks += score_blocks(explanation.scores)
-    if explanation.nearest_miss is not None:
-        blocks.append(paragraph(_miss_lines(explanation.nearest_miss)))
+    if (miss := explanation.nearest_miss) is not None:
+        changes = [f"It would take the pod if {change}" for change in miss.changes]
+        changes = changes or ["No single change is known that would make it take the pod"]
+        blocks.append(paragraph([f"Nearest miss: {miss.node}, {reasons_text(miss.reasons)}", *changes]))
     return blocks if explanation.supply is None else [*blocks, *supply_blocks(explanation.supply)]
 
 
@@ -73,22 +76,5 @@ def _called(group: NodeGroup) -> str:
 def _served_rows(group: NodeGroup) -> Iterator[tuple[str, ...]]:
     for each in group.view.served:
         free = amount_text(each.resource, each.free) if each.server is ResourceServer.NODE else ""
-        yield _called(group), each.resource, amount_text(each.resource, each.wanted), _server(each), free
-
-
-def _server(each: Served) -> str:
-    match each.server:
-        case ResourceServer.NODE:
-            return "the node's device plugin"
-        case ResourceServer.DRA:
-            return f"DRA, class {each.device_class}"
-        case ResourceServer.NOBODY:
-            return "nobody"
-
-
-def _miss_lines(miss: NearestMiss) -> Iterator[str]:
-    yield f"Nearest miss: {miss.node}, {reasons_text(miss.reasons)}"
-    if not miss.changes:
-        yield "No single change is known that would make it take the pod"
-    for change in miss.changes:
-        yield f"It would take the pod if {change}"
+        server = SERVERS[each.server].format(each.device_class)
+        yield _called(group), each.resource, amount_text(each.resource, each.wanted), server, free

@@ -19,6 +19,7 @@ from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table, chosen_format
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
@@ -102,19 +103,15 @@ def _gang_tables(gangs: Sequence[_Listed], now: str) -> tuple[Table, Table]:
 def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]:
     """Return the table of waiting jobs without a PodGroup: the front of each queue, or with `-o wide` all."""
     most, now = None if snapshot.arguments.output == "wide" else SHOWN_PER_QUEUE, snapshot.now
-    by_queue: dict[str, list[_Listed]] = {}
-    for one in waiting:
-        by_queue.setdefault(one.state.queue if snapshot.cluster.queues else "", []).append(one)
+    by_queue = grouped_by(waiting, lambda one: one.state.queue if snapshot.cluster.queues else "")
     shown = [one for queue in sorted(by_queue) for one in by_queue[queue][:most]]
     headers, places = position_columns([position_fields(one.place) for one in shown], now)
     rows = (
         (pod, state.queue, str(state.priority), state.status, *place, *_more_cells(state, now)[:2])
         for place, (state, _, pod) in zip(places, shown, strict=True)
     )
-    table = Table(
-        headers=("WAITING POD", "QUEUE", "PRIORITY", "STATUS", *headers, "AGE", "OWNER"), rows=tuple(rows), wide=1
-    )
-    return [table, *not_shown(len(waiting) - len(shown))]
+    columns = ("WAITING POD", "QUEUE", "PRIORITY", "STATUS", *headers, "AGE", "OWNER")
+    return [Table(headers=columns, rows=tuple(rows), wide=1), *not_shown(len(waiting) - len(shown))]
 
 
 def _selection(snapshot: Snapshot) -> Callable[[JobKey], bool]:

@@ -4,54 +4,34 @@ import argparse
 import re
 
 from dra_cli.commands.command import Command
-from dra_cli.commands.shared_flags import add_namespace
+from dra_cli.commands.shared_flags import add_namespace, add_repeated
 from dra_cli.manifests.shipped_files import FRACTIONS, OTHER_OWNERS, samples
+from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_NAME
 
 IMAGE = re.compile(r"[\w][\w.:/@-]*", re.ASCII)
 NAMESPACE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+RESERVED_SHARDS = (DEFAULT_SHARD, "bootstrap")
+"""The installation has Deployments for these already."""
 
 
 def _add_install(install: argparse.ArgumentParser) -> None:
     part = install.add_mutually_exclusive_group()
     part.add_argument("--crds", action="store_true", help="only the CustomResourceDefinitions")
     part.add_argument("--no-crds", action="store_true", help="only the operator")
-    part.add_argument(
-        "--sample",
-        dest="samples",
-        metavar="NAME",
-        choices=samples(),
-        action="append",
-        default=[],
-        help="only this sample (may be repeated): %(choices)s",
-    )
-    install.add_argument(
+    meaning = "only this sample (may be repeated): %(choices)s"
+    add_repeated(part, "--sample", dest="samples", metavar="NAME", choices=samples(), help=meaning)
+    add_repeated(
+        install,
         "--without",
         choices=(*OTHER_OWNERS, FRACTIONS),
-        action="append",
-        default=[],
         help="leave out the CRDs that this program has installed, or the admission policies for fractions of GPUs, "
         "which need Kubernetes 1.36 (may be repeated)",
     )
     install.add_argument("--image", help="the operator's image; without a tag, this version is its tag")
-    install.add_argument(
-        "--set",
-        dest="settings",
-        metavar="DRA_NAME=VALUE",
-        type=_setting,
-        action="append",
-        default=[],
-        help="a setting for all roles, as in dra-operator --help (may be repeated)",
-    )
-    install.add_argument(
-        "--shard",
-        dest="shards",
-        metavar="NAME",
-        type=_shard,
-        action="append",
-        default=[],
-        help="add a scheduler for the nodes, queues and pods with this value of kai.scheduler/node-pool "
-        "(may be repeated)",
-    )
+    meaning = "a setting for all roles, as in dra-operator --help (may be repeated)"
+    add_repeated(install, "--set", dest="settings", metavar="DRA_NAME=VALUE", type=_setting, help=meaning)
+    meaning = "add a scheduler for the nodes, queues and pods with this value of kai.scheduler/node-pool"
+    add_repeated(install, "--shard", dest="shards", metavar="NAME", type=_shard, help=f"{meaning} (may be repeated)")
     add_namespace(install, "an existing namespace for the operator (default: dra-scheduler-system, which is included)")
 
 
@@ -63,9 +43,6 @@ def _setting(text: str) -> tuple[str, str]:
 
 
 def _shard(text: str) -> str:
-    from dra_cli.commands.install.run import RESERVED_SHARDS  # noqa: PLC0415
-    from dra_scheduling.model.shards import SHARD_NAME  # noqa: PLC0415  help and completion do not wait for the model
-
     if not re.fullmatch(SHARD_NAME, text) or text in RESERVED_SHARDS:
         expected = f"at most 40 small letters, digits and dashes, other than {' and '.join(RESERVED_SHARDS)}"
         raise argparse.ArgumentTypeError(f"expected {expected}, got {text!r}")

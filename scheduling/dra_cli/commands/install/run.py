@@ -1,15 +1,18 @@
 """Prints the shipped manifests, with the image, namespace, settings and shards that the user has chosen."""
 
 import argparse
+import json
 import re
 import sys
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from copy import deepcopy
 from pathlib import Path
+from typing import Any
 
+import msgspec
 import yaml
 
-from dra_cli.commands.install.fraction_policies import POLICY_NAME, set_scheduler_names
 from dra_cli.manifests.shipped_files import FRACTIONS, OPERATOR, crd_files, samples
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
@@ -20,9 +23,10 @@ from dra_scheduling import __version__
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError
 
+POLICY_NAME = "dra-scheduler-fractions"
+"""The name of both admission policies for fractions of GPUs, and of their bindings."""
+_NAME_IS_IN = "object.spec.schedulerName in "
 SCHEDULER, COMPONENT = "dra-scheduler", "app.kubernetes.io/component"
-RESERVED_SHARDS = (DEFAULT_SHARD, "bootstrap")
-"""The installation has Deployments for these already."""
 OF_ONE_POD = frozenset(
     {"DRA_ROLES", "DRA_LEADER_ELECT", "DRA_HTTP_ADDRESS", "DRA_NAMESPACE", "DRA_IDENTITY", "DRA_KUBECONFIG"}
     | {"DRA_CONTEXT", "DRA_RECORD"}
@@ -77,15 +81,12 @@ def operator_objects(image: str | None, namespace: str | None, settings: Mapping
     return objects
 
 
-def _moved(value: Json, namespace: str) -> Json:
-    def moved(part: object) -> object:
-        if isinstance(part, dict):
-            return _moved(part, namespace)
-        if isinstance(part, list):
-            return [moved(item) for item in part]
-        return namespace if part == DEFAULT_NAMESPACE else part
-
-    return {key: moved(part) for key, part in value.items()}
+def _moved(part: object, namespace: str) -> Any:  # noqa: ANN401  the same kind of JSON
+    if isinstance(part, dict):
+        return {key: _moved(inner, namespace) for key, inner in part.items()}
+    if isinstance(part, list):
+        return [_moved(inner, namespace) for inner in part]
+    return namespace if part == DEFAULT_NAMESPACE else part
 
 
 def _tagged(image: str) -> str:
@@ -148,3 +149,21 @@ def _set_component(part: object, component: str) -> None:
 def _set_shard(value: Json, name: str) -> None:
     if value["kind"] == "Deployment":
         value["spec"]["template"]["spec"]["containers"][0]["env"].append({"name": "DRA_SHARD", "value": name})
+
+
+def scheduler_names_of(policy: Json) -> frozenset[str] | None:
+    """Return the schedulers whose pods a policy matches, None if its condition is not of the shipped form."""
+    for condition in _name_conditions(policy):
+        with suppress(msgspec.DecodeError):
+            return msgspec.json.decode(condition["expression"].removeprefix(_NAME_IS_IN), type=frozenset[str])
+    return None
+
+
+def set_scheduler_names(policy: Json, names: Iterable[str]) -> None:
+    """Make a policy match the pods of these schedulers. A binding stays as it is."""
+    for condition in _name_conditions(policy):
+        condition["expression"] = _NAME_IS_IN + json.dumps(sorted(names), separators=(",", ":"))
+
+
+def _name_conditions(policy: Json) -> list[Json]:
+    return [one for one in policy["spec"].get("matchConditions", ()) if one["expression"].startswith(_NAME_IS_IN)]

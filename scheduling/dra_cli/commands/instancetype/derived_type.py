@@ -154,10 +154,7 @@ def _attribute_notes(devices: Mapping[DriverItem, Device], varying: Mapping[str,
 
 
 def _caveats(
-    machines: Sequence[RunningMachine],
-    devices: Mapping[DriverItem, Device],
-    options: TypeOptions,
-    labels: Sequence[str],
+    machines: Sequence[RunningMachine], devices: Mapping[DriverItem, Device], options: TypeOptions, left_out: list[str]
 ) -> Iterator[str]:
     if not devices:
         yield "No DRA devices: if there should be some, their driver has not published, or -f lacks the slices."
@@ -167,8 +164,8 @@ def _caveats(
         yield f"Nodes do not tell their price: correct the {USUAL_PRICE} in each offering, or use --price."
     if not all(one.labels.get(ZONE_LABEL) for one in machines):
         yield f'A node without a zone is offered in the zone "{NO_ZONE}".'
-    if labels:
-        yield f"Labels left out, which --label would keep: {in_short(labels, MOST_NAMED)}"
+    if left_out:
+        yield f"Labels left out, which --label would keep: {in_short(left_out, MOST_NAMED)}"
     if tainted := [str(key) for key, one in devices.items() if one.taints]:
         yield f"Remove the taints that only tell of a passing state: {in_short(tainted, MOST_NAMED)}"
     if any(one.node_allocatable_resource_mappings for one in devices.values()):

@@ -2,37 +2,23 @@
 
 import argparse
 import re
-from typing import TYPE_CHECKING
 
 from dra_cli.commands.command import READ_ONLY, Command
-from dra_cli.commands.shared_flags import add_files, add_selector
+from dra_cli.commands.shared_flags import add_files, add_repeated, add_selector
 from dra_cli.sources.scheduler_flags import add_setting_flags
 from dra_cli.terminal.label_selectors import DNS_LABEL
-
-if TYPE_CHECKING:
-    from kube_cel.quantity import Quantity
+from kube_cel.quantity import Quantity
 
 
 def _add_instancetype(command: argparse.ArgumentParser) -> None:
     command.add_argument("words", metavar="from-node NAME", nargs="*", help="one or more nodes of one type")
     add_files(command)
     add_selector(command, "nodes")
-    command.add_argument(
-        "--name",
-        dest="type_name",
-        metavar="NAME",
-        type=_type_name,
-        help="the name of the InstanceType (default: the nodes' instance type, or else the first node's name)",
-    )
+    meaning = "the name of the InstanceType (default: the nodes' instance type, or else the first node's name)"
+    command.add_argument("--name", dest="type_name", metavar="NAME", type=_type_name, help=meaning)
     command.add_argument("--price", type=_price, help="the hourly price of every offering (default: 1)")
-    command.add_argument(
-        "--label",
-        dest="labels",
-        metavar="KEY",
-        action="append",
-        default=[],
-        help="also keep this label of the nodes; * stands for any text (may be repeated)",
-    )
+    meaning = "also keep this label of the nodes; * stands for any text (may be repeated)"
+    add_repeated(command, "--label", dest="labels", metavar="KEY", help=meaning)
     command.add_argument("-o", "--output", choices=["yaml", "json"], default="yaml", help="the format (default: yaml)")
     add_setting_flags(command, {"feature_gates"})
     command.set_defaults(name=None, now=None)
@@ -44,9 +30,7 @@ def _type_name(text: str) -> str:
     return text
 
 
-def _price(text: str) -> "Quantity":
-    from kube_cel.quantity import Quantity  # noqa: PLC0415  help and completion do not wait for CEL
-
+def _price(text: str) -> Quantity:
     if not re.fullmatch(r"[0-9]{1,9}(\.[0-9]{1,9})?", text):
         raise argparse.ArgumentTypeError("expected a decimal, such as 12.5")
     return Quantity.parse(text)

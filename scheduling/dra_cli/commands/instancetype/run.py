@@ -14,8 +14,8 @@ from dra_cli.reports.running_machines import MOST_NAMED, RunningMachine, type_di
 from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_cli.terminal.escaping import escaped
 from dra_cli.terminal.kind_words import bare_name
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_cli.terminal.yaml_writing import write_yaml
+from dra_cli.terminal.kubectl_yaml import write_yaml
+from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.instancetypes.status import decimal_text
@@ -33,23 +33,24 @@ def run_from_node(arguments: argparse.Namespace) -> int:
     """Print the InstanceType, or nothing if it could be wrong. Raises `UnusableInputError`."""
     snapshot = next(snapshots(arguments, (Node, ResourceSlice), (CSINode,)))
     # A slice that cannot be read may be one of theirs.
-    _refuse(snapshot.problems)
+    raise_if_any(snapshot.problems)
     slices = NodeSlices(arguments.features)
     for value in snapshot.of(ResourceSlice):
         slices.apply(value)
     machines = [RunningMachine(node, slices) for node in _meant(snapshot)]
-    _refuse(tuple(_unsettled(machines, snapshot.source)) or tuple(_unequal(machines, snapshot.source)))
+    raise_if_any(tuple(_unsettled(machines, snapshot.source)) or tuple(_unequal(machines, snapshot.source)))
     names = [one.name for one in machines]
     csi_nodes = [one for one in snapshot.of(CSINode) if one.metadata.name in names]
     options = TypeOptions(arguments.type_name or "", arguments.price, arguments.labels)
     made, notes = derived_type(machines, csi_nodes, options)
-    _refuse(tuple(_faults(made, snapshot)))
+    raise_if_any(tuple(_faults(made, snapshot)))
     notes = (f"From {'nodes' if names[1:] else 'node'} {in_short(names, MOST_NAMED)}.", *notes)
     if arguments.output == "json":
         sys.stderr.writelines(f"{note}\n" for note in notes)
         sys.stdout.write(f"{json.dumps(_manifest(made), indent=1)}\n")
     else:
-        sys.stdout.writelines(f"# {line}\n" for note in notes for line in _wrapped(note))
+        wrapper = textwrap.TextWrapper(COMMENT_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
+        sys.stdout.writelines(f"# {line}\n" for note in notes for line in wrapper.wrap(escaped(note)))
         write_yaml(_manifest(made), sys.stdout, is_compact=True)
     return DONE
 
@@ -62,16 +63,11 @@ def _manifest(made: InstanceType) -> dict[str, Any]:
     return plain
 
 
-def _refuse(problems: Sequence[InputProblem]) -> None:
-    if problems:
-        raise UnusableInputError(*problems)
-
-
 def _meant(snapshot: Snapshot) -> list[Node]:
     selector, nodes = snapshot.arguments.selector, {one.name: one for one in snapshot.of(Node)}
     names = dict.fromkeys(bare_name(word, "Node") for word in snapshot.arguments.nodes)
     there = f"expected a node that is there: {in_short(list(nodes), MOST_NAMED) or 'there is none'}"
-    _refuse([InputProblem(snapshot.source, f"Node {name}", "-", there) for name in names if name not in nodes])
+    raise_if_any([InputProblem(snapshot.source, f"Node {name}", "-", there) for name in names if name not in nodes])
     found = [nodes[name] for name in names or nodes if selector.matches(nodes[name].metadata.labels)]
     if not found:
         raise UnusableInputError(InputProblem(snapshot.source, "Node", "-", f"expected a node with {selector.text}"))
@@ -98,7 +94,3 @@ def _faults(made: InstanceType, snapshot: Snapshot) -> Iterator[InputProblem]:
     found = [] if isinstance(expanded, Expanded) else [(f"$.{one.path}", one.message) for one in expanded]
     for path, message in found or refused_by_schema(_manifest(made)):
         yield InputProblem(snapshot.source, f"InstanceType {made.name}", path, f"would be invalid: {message}")
-
-
-def _wrapped(note: str) -> list[str]:
-    return textwrap.wrap(escaped(note), COMMENT_WIDTH, subsequent_indent="  ", break_on_hyphens=False)

@@ -1,9 +1,10 @@
 """Which attributes the next machine will have with other values, and which of its devices will still agree on them."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 from dra_cli.reports.running_machines import DriverItem, RunningMachine
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.devices.attributes import AttributeKey, values_of
 from dra_scheduling.instancetypes.device_checks import qualified
 
@@ -32,7 +33,8 @@ def varying_attributes(machines: Sequence[RunningMachine]) -> dict[str, list[lis
         rows = {key: tuple(_values(one, key, name) for one in machines) for key in keys}
         differs = any(len(set(row)) > 1 for row in rows.values())
         if differs or PLACE.search(name) or (len(machines) == 1 and _is_identity(name, machines[0], list(keys))):
-            found[name] = list(_agreeing(rows))
+            agreeing = grouped_by((key for key in rows if all(rows[key])), rows.__getitem__)
+            found[name] = [some for some in agreeing.values() if some[1:]]
     return found
 
 
@@ -44,11 +46,3 @@ def _is_identity(name: str, machine: RunningMachine, keys: Sequence[DriverItem])
     texts = (str(value) for key in keys for kind, value in _values(machine, key, name) if kind == "string")
     is_named_so = IDENTITY.search(name.rpartition("/")[2]) is not None
     return is_named_so or any(text == machine.name or IDENTIFIER.search(text) for text in texts)
-
-
-def _agreeing(rows: dict[DriverItem, tuple[frozenset[AttributeKey], ...]]) -> Iterator[list[DriverItem]]:
-    equal: dict[tuple[frozenset[AttributeKey], ...], list[DriverItem]] = {}
-    for key, row in rows.items():
-        if all(row):
-            equal.setdefault(row, []).append(key)
-    return (keys for keys in equal.values() if keys[1:])

@@ -45,9 +45,8 @@ def _listing(snapshot: Snapshot) -> Listing:
 
 
 def _table(found: Sequence[NodeClaimProgress]) -> Table:
-    return Table(
-        headers=(*HEADERS, "MISSING DRIVERS", "DISRUPTION"), rows=tuple(map(_row, found)), style="cyan", wide=2
-    )
+    headers = (*HEADERS, "MISSING DRIVERS", "DISRUPTION")
+    return Table(headers=headers, rows=tuple(map(_row, found)), style="cyan", wide=2)
 
 
 def _row(one: NodeClaimProgress) -> tuple[str, ...]:

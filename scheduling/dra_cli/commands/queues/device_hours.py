@@ -8,11 +8,10 @@ from dra_cli.commands.command import DONE
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.reports.device_usage import recorded_usage, summed_hours
 from dra_cli.sources.snapshots import Snapshot, snapshots
-from dra_cli.terminal.csv_writing import write_csv
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.near_names import not_found
-from dra_cli.terminal.output import Block, Table
-from dra_cli.terminal.problems import UnusableInputError
+from dra_cli.terminal.output import Block, Table, write_csv
+from dra_cli.terminal.problems import raise_if_any
 from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.crds.queues import Queue
 
@@ -29,8 +28,7 @@ def run_usage(arguments: argparse.Namespace) -> int:
     if arguments.output != "csv":
         return run_listing(arguments, usage_listing, kinds, optional)
     snapshot = next(snapshots(arguments, kinds, optional))
-    if snapshot.problems:
-        raise UnusableInputError(*snapshot.problems)
+    raise_if_any(snapshot.problems)
     columns = (*_grouping(arguments), "deviceHours", "devices", "since", "until")
     items = usage_listing(snapshot).items.values()
     write_csv(columns, ([item[name] for name in columns] for item in items), sys.stdout)

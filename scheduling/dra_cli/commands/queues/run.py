@@ -6,18 +6,10 @@ from collections.abc import Sequence
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.commands.queues.device_hours import run_usage
 from dra_cli.emulation.ignored_input import other_schedulers
+from dra_cli.reports import queue_tables
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, seen_queue_states
-from dra_cli.reports.queue_tables import (
-    QueueReport,
-    first_of,
-    queue_blocks,
-    queue_record,
-    tree_labels,
-    waiting_jobs,
-    waiting_records,
-)
 from dra_cli.sources.snapshots import ReadScope, Snapshot
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.output import Block, Table
@@ -41,7 +33,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     arguments, cluster = snapshot.arguments, snapshot.cluster
     if Queue in snapshot.unseen:
         return _without_queues(snapshot)
-    labels = tree_labels(cluster, arguments.name and bare_name(arguments.name, "Queue"))
+    labels = queue_tables.tree_labels(cluster, arguments.name and bare_name(arguments.name, "Queue"))
     stored = {one.metadata.name: one.metadata for one in snapshot.of(Queue)}
     if arguments.selector.terms:
         # What is left is no tree.
@@ -56,7 +48,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     states = {one.name: one for one in seen_queue_states(snapshot, labels)}
     items = {
         name: {
-            **queue_record(one, waiting[name]),
+            **queue_tables.queue_record(one, waiting[name]),
             "created": one.created,
             "line": [records[each.job.key] for each in lines[name]],
         }
@@ -68,18 +60,16 @@ def _listing(snapshot: Snapshot) -> Listing:
         most = None if arguments.output == "wide" else SHOWN_PER_QUEUE
         shown = [one for name in names for one in lines[name][:most]]
         return [
-            *queue_blocks(QueueReport([states[name] for name in names], labels, waiting), ages),
+            *queue_tables.queue_blocks(
+                queue_tables.QueueReport([states[name] for name in names], labels, waiting), ages
+            ),
             _line_table(shown, [records[one.job.key] for one in shown], snapshot.now),
             *not_shown(sum(len(lines[name]) for name in names) - len(shown)),
         ]
 
     notes = other_schedulers(cluster)
-    return Listing(
-        items,
-        blocks_of,
-        [*notes, *([AS_WRITTEN] if snapshot.is_partial and stored else [])],
-        ["none" if cluster.queues else NO_QUEUES, *notes],
-    )
+    partial = [AS_WRITTEN] if snapshot.is_partial and stored else []
+    return Listing(items, blocks_of, [*notes, *partial], ["none" if cluster.queues else NO_QUEUES, *notes])
 
 
 def _without_queues(snapshot: Snapshot) -> Listing:
@@ -88,12 +78,12 @@ def _without_queues(snapshot: Snapshot) -> Listing:
         raise UnusableInputError(InputProblem("cluster", "queues", "-", f"expected a list: {UNSEEN_QUEUES}"))
     arguments = snapshot.arguments
     wanted = arguments.name and bare_name(arguments.name, "Queue")
-    found = waiting_jobs(snapshot.cluster, arguments.namespace)
+    found = queue_tables.waiting_jobs(snapshot.cluster, arguments.namespace)
     waiting = {name: found[name] for name in sorted(found) if name == wanted or not wanted}
-    items = {name: {"name": name, "waiting": waiting_records(jobs)} for name, jobs in waiting.items()}
+    items = {name: {"name": name, "waiting": queue_tables.waiting_records(jobs)} for name, jobs in waiting.items()}
 
     def blocks_of(names: Sequence[str]) -> list[Block]:
-        rows = ((name, first_of(pods), str(key)) for name in names for key, pods in waiting[name].items())
+        rows = ((name, queue_tables.first_of(pods), str(key)) for name in names for key, pods in waiting[name].items())
         return [Table(headers=("QUEUE", "WAITING", "JOB"), rows=tuple(rows))]
 
     return Listing(items, blocks_of, [UNSEEN_QUEUES], ["No job waits.", UNSEEN_QUEUES])
@@ -110,5 +100,7 @@ def _line_table(jobs: Sequence[WaitingJob], records: Sequence[Item], now: str) -
     rows = []
     for one, record, place in zip(jobs, records, places, strict=True):
         priority, age = "-" if record["priority"] is None else str(record["priority"]), age_text(one.since, now) or "-"
-        rows.append((one.job.queue, place[0], first_of(one.pods), priority, age, *place[1:], str(one.job.key)))
+        rows.append(
+            (one.job.queue, place[0], queue_tables.first_of(one.pods), priority, age, *place[1:], str(one.job.key))
+        )
     return Table(headers=("QUEUE", position, "WAITING", "PRIORITY", "AGE", *more, "JOB"), rows=tuple(rows), wide=1)

@@ -60,7 +60,7 @@ def _plain(name: str, result: Replayed) -> dict[str, object]:
     parted = None
     if divergence is not None:
         parts = [msgspec.to_builtins(part) for part in _differences(divergence)]
-        parted = {"line": divergence.line, "time": _time(divergence), "differences": parts}
+        parted = {"line": divergence.line, "time": time_of(divergence.at // 1), "differences": parts}
     return {"file": name, **figures, "same": divergence is None, "divergence": parted}
 
 
@@ -71,20 +71,15 @@ def _blocks(name: str, result: Replayed) -> list[Block]:
     if divergence is None:
         return [f"{name}: the same decisions ({figures})"]
     rows = tuple((part.path, _text(part.recorded), _text(part.replayed)) for part in _differences(divergence))
-    place = f"line {divergence.line}, {_time(divergence)}"
+    place = f"line {divergence.line}, {time_of(divergence.at // 1)}"
     return [
         f"{name}: another decision at {place} (after {figures})",
         Table(headers=("PATH", "RECORDED", "REPLAYED"), rows=rows, style="yellow"),
     ]
 
 
-def _time(divergence: Divergence) -> str:
-    return time_of(divergence.at // 1)
-
-
-def _differences(divergence: Divergence) -> tuple[DecisionDifference, ...]:
-    recorded, replayed = msgspec.json.decode(divergence.recorded), msgspec.json.decode(divergence.replayed)
-    return tuple(_parts("$", recorded, replayed))
+def _differences(divergence: Divergence) -> Iterator[DecisionDifference]:
+    return _parts("$", msgspec.json.decode(divergence.recorded), msgspec.json.decode(divergence.replayed))
 
 
 def _parts(path: str, recorded: object, replayed: object) -> Iterator[DecisionDifference]:

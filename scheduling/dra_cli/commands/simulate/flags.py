@@ -1,14 +1,39 @@
 """Help and flags of `dra simulate`."""
 
 import argparse
+from functools import partial
+from math import inf
 from pathlib import Path
 
 from dra_cli.commands.command import Command
-from dra_cli.commands.shared_flags import add_input, settle_paths
+from dra_cli.commands.shared_flags import add_input, add_now, add_repeated, duration_up_to, settle_paths
 from dra_cli.commands.simulate.job_replay.flags import add_replay_flags, settle_replay
 from dra_cli.manifests.shipped_files import EXAMPLE
 from dra_cli.sources.scheduler_flags import SIMULATED_SETTINGS, add_setting_flags
-from dra_cli.sources.time_flags import add_duration, add_now
+
+LONGEST_SECONDS = 86_400
+
+
+def add_duration(command: argparse.ArgumentParser) -> None:
+    """Add the flags that let time pass."""
+    command.add_argument(
+        "--evict",
+        action="store_true",
+        help="carry evictions out: victims terminate, owners replace them, and scheduling goes on until it is stable",
+    )
+    command.add_argument(
+        "--for",
+        dest="seconds",
+        metavar="DURATION",
+        type=partial(duration_up_to, LONGEST_SECONDS),
+        help="as --evict, but stop after this much simulated time, such as 90s or 10m",
+    )
+
+
+def simulated_seconds(arguments: argparse.Namespace) -> float | None:
+    """Return for how long evictions are carried out: None for not at all, infinity until nothing changes."""
+    seconds: float | None = arguments.seconds
+    return inf if seconds is None and arguments.evict else seconds
 
 
 def _add_simulate(simulate: argparse.ArgumentParser) -> None:
@@ -39,13 +64,8 @@ def _add_simulate(simulate: argparse.ArgumentParser) -> None:
 def _add_settings(command: argparse.ArgumentParser) -> None:
     """Add the flags of `simulate` that `--compare` may change."""
     add_setting_flags(command.add_argument_group("settings of the scheduler"), SIMULATED_SETTINGS)
-    command.add_argument(
-        "--without-node",
-        metavar="NAME",
-        action="append",
-        default=[],
-        help="show where the pods of this node would go if it were removed; with --jobs, remove it (may be repeated)",
-    )
+    meaning = "show where the pods of this node would go if it were removed; with --jobs, remove it (may be repeated)"
+    add_repeated(command, "--without-node", metavar="NAME", help=meaning)
 
 
 def _settle_simulate(arguments: argparse.Namespace) -> None:

@@ -10,6 +10,7 @@ import msgspec
 
 from dra_cli.commands.explain.json_output import explanation_as_json
 from dra_cli.commands.explain.text_output import explanation_blocks
+from dra_cli.commands.simulate.flags import simulated_seconds
 from dra_cli.commands.simulate.json_output import result_of
 from dra_cli.commands.simulate.text_output import simulation_blocks
 from dra_cli.emulation.ignored_input import ignored_blocks, mention_ignored
@@ -23,9 +24,8 @@ from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, manifests_of, 
 from dra_cli.simulation.trace import Trace
 from dra_cli.simulation.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
 from dra_cli.sources.shard_filter import mention_shards, shards_among
-from dra_cli.sources.time_flags import simulated_seconds
 from dra_cli.terminal.output import emit
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL
 
@@ -69,8 +69,7 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
         result["explanation"] = explanation_as_json(explanation)
         blocks += explanation_blocks(explanation)
     emit(result, blocks, arguments.output, sys.stdout)
-    if manifests.problems:
-        raise UnusableInputError(*manifests.problems)
+    raise_if_any(manifests.problems)
     mention_ignored(manifests)
     mention_shards(shards_among(manifests.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
     return is_stuck

@@ -1,7 +1,5 @@
 """A simulation as tables for people."""
 
-from collections import defaultdict
-
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.reports.device_census import plugin_totals
 from dra_cli.reports.eviction_rows import evictions_table, spared_table
@@ -12,8 +10,7 @@ from dra_cli.reports.queue_tables import first_of, queue_report
 from dra_cli.reports.simulation_result import Simulation, devices_text
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Table, counted
-from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.basics.mappings import grouped_by
 
 
 def simulation_blocks(simulation: Simulation) -> list[Block]:
@@ -51,7 +48,5 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
 
 def _pending_rows(simulation: Simulation) -> tuple[tuple[str, str], ...]:
     """Return one row for the pods of a job that wait for the same reason."""
-    pods: defaultdict[tuple[JobKey, str], list[Pod]] = defaultdict(list)
-    for one in simulation.pending:
-        pods[simulation.cluster.jobs.job_of(one.pod).key, one.message].append(one.pod)
-    return tuple((first_of(some), message) for (_, message), some in pods.items())
+    groups = grouped_by(simulation.pending, lambda one: (simulation.cluster.jobs.job_of(one.pod).key, one.message))
+    return tuple((first_of([one.pod for one in some]), message) for (_, message), some in groups.items())

@@ -3,17 +3,13 @@
 import argparse
 
 from dra_cli.commands.command import Command
+from dra_cli.commands.shared_flags import add_repeated
 from dra_cli.manifests.shipped_files import OTHER_OWNERS
 
 
 def _add_uninstall(command: argparse.ArgumentParser) -> None:
-    command.add_argument(
-        "--without",
-        choices=OTHER_OWNERS,
-        action="append",
-        default=[],
-        help="leave out the CRDs that this program has installed (may be repeated)",
-    )
+    meaning = "leave out the CRDs that this program has installed (may be repeated)"
+    add_repeated(command, "--without", choices=OTHER_OWNERS, help=meaning)
 
 
 UNINSTALL = Command(

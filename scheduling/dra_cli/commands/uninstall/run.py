@@ -13,7 +13,7 @@ from dra_cli.manifests.shipped_files import DEFINITION, INSTALLED, PART_OF, PROJ
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.terminal.output import some_of
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
@@ -61,8 +61,7 @@ async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[
         others = [*await _items(cluster, NODE_POOLS.path), *await _items(cluster, NODE_CLAIMS.path)]
         machines += filter(_is_own, others)
         advice = MACHINES if all(map(_is_own, others)) else BESIDE_KARPENTER
-    if problems := tuple(_problems(installed, contents, set(map(_name, machines)), advice)):
-        raise UnusableInputError(*problems)
+    raise_if_any(tuple(_problems(installed, contents, set(map(_name, machines)), advice)))
     return installed
 
 

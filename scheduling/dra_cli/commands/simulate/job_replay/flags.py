@@ -6,13 +6,14 @@ import shlex
 from collections.abc import Callable, Iterator, Mapping
 from copy import copy
 from difflib import get_close_matches
+from functools import partial
 from math import isfinite
 from os.path import exists
 from typing import NoReturn
 
+from dra_cli.commands.shared_flags import add_repeated, duration_up_to
 from dra_cli.simulation.job_replay.options import AmountChange
 from dra_cli.sources.scheduler_flags import REPLAY_SETTINGS, add_setting_flags
-from dra_scheduling.basics.times import seconds_named
 
 AS_GIVEN = "as given"
 MOST_NODES = 100_000
@@ -30,6 +31,7 @@ TRUTH = {"": True, "on": True, "true": True, "yes": True, "off": False, "false":
 _NODES_IN_WORDS = re.compile(r"(?<![^\s,])([+-]?\d+)[ -]*(more|fewer|less|)[ -]*nodes?(?![^\s,])", re.IGNORECASE)
 _OF_QUEUE = re.compile(r"(quota|limit)[.:/](.+)|(.+)[.:/](quota|limit)")
 _AMOUNT = re.compile(r"([+-]?)(\d{1,9}(?:\.\d+)?)", re.ASCII)
+_duration = partial(duration_up_to, 30 * 86_400)
 
 
 def add_replay_flags(command: argparse.ArgumentParser) -> None:
@@ -40,11 +42,10 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
         metavar="FILE",
         help="play the jobs of a CSV file, of sacct --parsable2, or the finished ones of a dump",
     )
-    group.add_argument(
+    add_repeated(
+        group,
         "--compare",
         metavar="CHANGES",
-        action="append",
-        default=[],
         help="play them again with these changes, side by side: flags without their dashes, such as nodes=+8, "
         "scoring=kube, quota=team-a=64 or no-evict, and files that add or replace objects (may be repeated)",
     )
@@ -57,51 +58,32 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
 def add_run_flags(group: argparse._ActionsContainer) -> None:
     """Add what may differ between the runs of a replay, besides the scheduler's settings."""
 
-    def repeated(flag: str, word: str, read: Callable[[str], object], meaning: str) -> None:
-        group.add_argument(flag, metavar=word, type=read, action="append", default=[], help=meaning)
+    def single(flag: str, word: str, read: Callable[[str], object], meaning: str) -> None:
+        group.add_argument(flag, metavar=word, type=read, help=meaning)
 
-    repeated(
-        "--nodes", "[+-]N[:LIKE]", _nodes, "have N nodes with GPUs, or N more or fewer; LIKE: a node or instance type"
-    )
+    def repeated(flag: str, word: str, read: Callable[[str], object], meaning: str) -> None:
+        add_repeated(group, flag, metavar=word, type=read, help=meaning)
+
+    meaning = "have N nodes with GPUs, or N more or fewer; LIKE: a node or instance type"
+    repeated("--nodes", "[+-]N[:LIKE]", _nodes, meaning)
     repeated("--quota", "QUEUE=[+-]GPUS", _of_queue, "change the quota of a queue")
     repeated("--limit", "QUEUE=[+-]GPUS", _of_queue, "change the limit of a queue; none takes it away")
     repeated("--device-class", "[NAME=]CLASS", _device_class, "the DeviceClass or extended resource of the jobs' GPUs")
     group.add_argument("--no-queues", action="store_true", help="leave out the Queues of the files")
     group.add_argument("--keep-pods", action="store_true", help="let the running pods of the files run on for ever")
-    group.add_argument(
-        "--gpus-per-pod", metavar="N", type=_count, help="the size of a large job's pods (default: the largest node)"
-    )
-    group.add_argument(
-        "--checkpoint",
-        metavar="DURATION",
-        type=_interval,
-        help="how often jobs save their work, or never (default: 1h)",
-    )
+    single("--gpus-per-pod", "N", _count, "the size of a large job's pods (default: the largest node)")
+    single("--checkpoint", "DURATION", _interval, "how often jobs save their work, or never (default: 1h)")
     group.add_argument("--annotate-checkpoints", action="store_true", help="let jobs tell the scheduler of checkpoints")
     group.add_argument("--no-time-limits", action="store_true", help="keep the jobs' time limits from the scheduler")
-    group.add_argument(
-        "--launch-time", metavar="DURATION", type=_duration, help="how long a new node takes to come up (default: 3m)"
-    )
+    single("--launch-time", "DURATION", _duration, "how long a new node takes to come up (default: 3m)")
     add_setting_flags(group, REPLAY_SETTINGS)
-    group.add_argument(
-        "--node-price", metavar="PRICE", type=_price, help="the price by the hour of nodes without an InstanceType"
-    )
-    group.add_argument(
-        "--failure-rate",
-        metavar="N",
-        type=_rate,
-        help="let N GPUs fail in 1,000 GPU days; published rates are 0.3 to 3 (default: none)",
-    )
-    group.add_argument("--failure-seed", metavar="N", type=_count, help="let other GPUs fail, at other times")
-    group.add_argument(
-        "--mend-time", metavar="DURATION", type=_period, help="how long a failed GPU stays tainted (default: 24h)"
-    )
-    group.add_argument(
-        "--hang-time",
-        metavar="DURATION",
-        type=_duration,
-        help="how long a pod with a failed GPU hangs before it fails, unless it is evicted (default: 10m)",
-    )
+    single("--node-price", "PRICE", _price, "the price by the hour of nodes without an InstanceType")
+    meaning = "let N GPUs fail in 1,000 GPU days; published rates are 0.3 to 3 (default: none)"
+    single("--failure-rate", "N", _rate, meaning)
+    single("--failure-seed", "N", _count, "let other GPUs fail, at other times")
+    single("--mend-time", "DURATION", _period, "how long a failed GPU stays tainted (default: 24h)")
+    meaning = "how long a pod with a failed GPU hangs before it fails, unless it is evicted (default: 10m)"
+    single("--hang-time", "DURATION", _duration, meaning)
 
 
 def settle_replay(arguments: argparse.Namespace, add_settings: Callable[[argparse.ArgumentParser], None]) -> None:
@@ -236,13 +218,6 @@ def _count(text: str) -> int:
     if not re.fullmatch(r"[1-9][0-9]{0,5}", text):
         raise argparse.ArgumentTypeError(f"expected a whole number from 1 on, got {text!r}")
     return int(text)
-
-
-def _duration(text: str) -> float:
-    seconds = seconds_named(text)
-    if seconds is None or not 0 <= seconds <= 30 * 86_400:
-        raise argparse.ArgumentTypeError(f"expected a duration of up to 720h, such as 90s or 10m, got {text!r}")
-    return seconds
 
 
 def _interval(text: str) -> float:

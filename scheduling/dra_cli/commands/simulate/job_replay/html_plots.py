@@ -77,11 +77,8 @@ def _figures(runs: LabelledResults) -> Iterator[tuple[str, str, Figure]]:
     yield "GPUs in use", stranded, _use(runs)
     if any(one.waits.longest for one in results):
         yield "GPUs that jobs wait for", "The sum over all waiting jobs.", _over_time(runs, "waiting", "GPUs")
-        yield (
-            "How long jobs wait",
-            "The part of the finished jobs that waited longer than each time.",
-            _wait_curves(runs),
-        )
+        longer = "The part of the finished jobs that waited longer than each time."
+        yield "How long jobs wait", longer, _wait_curves(runs)
         marks = "Of the jobs that finished. A wait includes the time after each eviction."
         yield "Waits by the GPUs of a job", marks, _wait_bars(runs, [one.waits_by_size for one in results])
         by_queue = [one.waits_by_queue for one in results]
@@ -166,9 +163,8 @@ def _wait_bars(runs: LabelledResults, waits: Sequence[Mapping[str, WaitTimes]]) 
         axes.bar_label(bars, values, padding=5, fontsize=9, color=GREY)
         axes.plot([one.p50 / unit.seconds for one in found], places, "o", color="black", markersize=4, clip_on=False)
     counts = (max(one.get(name, WaitTimes()).jobs for one in waits) for name in names)
-    axes.set_yticks(
-        range(len(names)), [f"{_label(name)} ({counted(n, 'job')})" for name, n in zip(names, counts, strict=True)]
-    )
+    labels = [f"{_label(name)} ({counted(n, 'job')})" for name, n in zip(names, counts, strict=True)]
+    axes.set_yticks(range(len(names)), labels)
     axes.set(xlabel=unit.name, xlim=(0, None), ylim=(len(names) - 0.5, -0.5))
     axes.grid(axis="y", visible=False)
     colour = _colour(0) if len(runs) == 1 else GREY

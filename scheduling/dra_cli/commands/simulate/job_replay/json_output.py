@@ -1,7 +1,5 @@
 """The results of replays as the JSON object that scripts read. All keys are always there."""
 
-from collections.abc import Mapping
-
 from dra_cli.commands.simulate.job_replay.text_output import HOUR, Runs
 from dra_cli.commands.simulate.json_output import API_VERSION
 from dra_cli.simulation.job_replay.result import GpuFailure, JobEviction, JobOutcome, ReplayResult, UsePoint, WaitTimes
@@ -35,8 +33,8 @@ def _run(result: ReplayResult) -> Json:
         },
         "waits": {
             "all": _waits(result.waits),
-            "bySize": _each(result.waits_by_size),
-            "byQueue": _each(result.waits_by_queue),
+            "bySize": {name: _waits(one) for name, one in result.waits_by_size.items()},
+            "byQueue": {name: _waits(one) for name, one in result.waits_by_queue.items()},
         },
         "nodes": {
             "first": nodes.first,
@@ -53,10 +51,6 @@ def _run(result: ReplayResult) -> Json:
         "jobs": list(map(_job, result.jobs)),
         "timeline": list(map(_point, result.timeline)),
     }
-
-
-def _each(waits: Mapping[str, WaitTimes]) -> Json:
-    return {name: _waits(one) for name, one in waits.items()}
 
 
 def _waits(waits: WaitTimes) -> Json:

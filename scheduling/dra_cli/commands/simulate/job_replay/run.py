@@ -16,13 +16,7 @@ from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.simulated_settings import FOR_JOBS, simulated_settings
 from dra_cli.manifests.load import RawManifests, load
-from dra_cli.simulation.job_replay.changed_cluster import (
-    overlaid,
-    with_nodes,
-    with_terms,
-    without_nodes,
-    without_workloads,
-)
+from dra_cli.simulation.job_replay import changed_cluster
 from dra_cli.simulation.job_replay.options import DEFAULT_OPTIONS, ReplayOptions
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.simulation.job_replay.result import ReplayResult, run_seconds
@@ -32,7 +26,7 @@ from dra_cli.simulation.simulate import manifests_of
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.escaping import EscapingStream
 from dra_cli.terminal.output import counted, emit
-from dra_cli.terminal.problems import UnusableInputError
+from dra_cli.terminal.problems import UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.model.crds.nodepools import NodePool
@@ -61,9 +55,8 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
     runs: list[tuple[str, ReplayResult]] = []
     while replays:
         name, replay = replays.pop(0)
-        runs.append(
-            (name, _played(replay, f"{name} ({len(runs) + 1}/{len(arguments.runs)})" if arguments.compare else ""))
-        )
+        title = f"{name} ({len(runs) + 1}/{len(arguments.runs)})" if arguments.compare else ""
+        runs.append((name, _played(replay, title)))
     blocks = replay_blocks(runs)
     emit(replay_json(runs), blocks, arguments.output, sys.stdout)
     if arguments.report is not None:
@@ -85,9 +78,8 @@ def _replay(
     loaded: RawManifests, table: JobTable, run: argparse.Namespace, name: str, notes: dict[str, None]
 ) -> JobReplay:
     is_first = name == AS_GIVEN
-    manifests = manifests_of(overlaid(loaded, load(run.overlays), run.namespace), run, FOR_JOBS)
-    if manifests.problems:
-        raise UnusableInputError(*manifests.problems)
+    manifests = manifests_of(changed_cluster.overlaid(loaded, load(run.overlays), run.namespace), run, FOR_JOBS)
+    raise_if_any(manifests.problems)
     if is_first or run.overlays:
         mention_ignored(manifests)
     rows = (
@@ -109,12 +101,12 @@ def _replay(
 def _objects(manifests: LoadedManifests, run: argparse.Namespace) -> list[KubernetesObject]:
     objects = list(manifests.objects)
     for change in run.nodes:
-        objects = with_nodes(objects, change)
-    objects = without_nodes(objects, run.without_node)
+        objects = changed_cluster.with_nodes(objects, change)
+    objects = changed_cluster.without_nodes(objects, run.without_node)
     for field in ("quota", "limit"):
         for change in getattr(run, field):
-            objects = with_terms(objects, field, change)
-    objects = without_workloads(objects, keeps_running=run.keep_pods)
+            objects = changed_cluster.with_terms(objects, field, change)
+    objects = changed_cluster.without_workloads(objects, keeps_running=run.keep_pods)
     return [one for one in objects if not (run.no_queues and isinstance(one, Queue | QueueUsage))]
 
 

@@ -2,8 +2,9 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
-from dra_cli.simulation.job_replay.result import JobOutcome, ReplayResult, WaitTimes
+from dra_cli.simulation.job_replay.result import ReplayResult, WaitTimes
 from dra_cli.terminal.output import Block, Table, counted
+from dra_scheduling.basics.mappings import grouped_by
 
 Runs = Sequence[tuple[str, ReplayResult]]
 """The name and the result of each run."""
@@ -15,10 +16,8 @@ SHOWN_UNFINISHED = 10
 
 def replay_blocks(runs: Runs) -> list[Block]:
     """Return the figures, the waits, and the jobs that could not finish."""
-    return [
-        *figure_tables(runs),
-        *(block for name, one in runs for block in _unfinished(name if runs[1:] else "", one)),
-    ]
+    unfinished = (block for name, one in runs for block in _unfinished(name if runs[1:] else "", one))
+    return [*figure_tables(runs), *unfinished]
 
 
 def figure_tables(runs: Runs) -> list[Table]:
@@ -95,9 +94,7 @@ def _wait_cells(waits: WaitTimes) -> Iterator[str]:
 
 def _unfinished(run: str, result: ReplayResult) -> Iterator[Block]:
     """Yield the jobs that could not finish; those that ask for the same share a row."""
-    equal: dict[tuple[object, ...], list[JobOutcome]] = {}
-    for one in result.unfinished:
-        equal.setdefault((one.queue, one.gpus, one.cause), []).append(one)
+    equal = grouped_by(result.unfinished, lambda one: (one.queue, one.gpus, one.cause))
     rows = [
         (
             job.row.name + (f" (+{len(others)})" if others else ""),

@@ -1,4 +1,4 @@
-"""What kubectl takes a YAML scalar for: go-yaml v2 resolves it, and it is sent as JSON.
+"""YAML scalars as kubectl reads them (go-yaml v2 resolves them, and they are sent as JSON), and a writer to match.
 
 That is neither YAML 1.1 nor 1.2: `y` and `off` are booleans, `010` and `0o10` are 8, `08` and `1e1` are numbers, and
 dates and `0003:00:02.0` are text.
@@ -7,6 +7,14 @@ dates and `0003:00:02.0` are text.
 import base64
 import math
 import re
+from typing import TextIO
+
+import yaml
+
+try:
+    from yaml import CSafeDumper as FastestDumper
+except ImportError:
+    from yaml import SafeDumper as FastestDumper  # type: ignore[assignment]  # PyYAML built without libyaml
 
 Scalar = str | int | float | bool | None
 TAG = "tag:yaml.org,2002:"
@@ -30,8 +38,7 @@ def plain_value(text: str) -> Scalar:
     if text[0] not in "+-.0123456789":
         return text
     if _NOT_FINITE.fullmatch(text):
-        msg = f"expected a finite number, or quotes around {text}"
-        raise ValueError(msg)
+        raise ValueError(f"expected a finite number, or quotes around {text}")
     digits = text.replace("_", "")
     if (whole := _integer(digits)) is not None and -(2**63) <= whole < 2**64:
         return whole
@@ -47,13 +54,11 @@ def tagged_value(tag: str, text: str) -> Scalar:
         try:
             return base64.b64decode("".join(text.splitlines()), validate=True).decode(errors="replace")
         except ValueError as error:
-            msg = "expected base64 after !!binary"
-            raise ValueError(msg) from error
+            raise ValueError("expected base64 after !!binary") from error
     if name not in _TYPES:
         return text
     if type(value := plain_value(text)) not in _TYPES[name]:
-        msg = f"expected a value that is a !!{name}, got {text}"
-        raise ValueError(msg)
+        raise ValueError(f"expected a value that is a !!{name}, got {text}")
     return value
 
 
@@ -69,11 +74,31 @@ def key_text(value: object) -> str:
         return str(value).lower()
     if isinstance(value, str | int | float):
         return str(value)
-    msg = f"expected a text as the key, got {'nothing' if value is None else 'a list or a mapping'}"
-    raise ValueError(msg)
+    raise ValueError(f"expected a text as the key, got {'nothing' if value is None else 'a list or a mapping'}")
 
 
 def _integer(digits: str) -> int | None:
     if _OCTAL.fullmatch(digits):
         return int(digits, 8)
     return int(digits, 0) if _INTEGER.fullmatch(digits) else None
+
+
+class _Dumper(FastestDumper):
+    """Also puts quotes around the texts that only kubectl takes for something else, such as `y` and `12e34`."""
+
+
+def _text(dumper: _Dumper, text: str) -> yaml.ScalarNode:
+    try:
+        is_plain = isinstance(plain_value(text), str)
+    except ValueError:
+        is_plain = False
+    return dumper.represent_scalar(f"{TAG}str", text, style=None if is_plain else "'")
+
+
+_Dumper.add_representer(str, _text)
+
+
+def write_yaml(value: object, stream: TextIO, *, is_compact: bool = False) -> None:
+    """Write one document, with keys in their order; where `is_compact`, the innermost collections in one line."""
+    flow = None if is_compact else False
+    yaml.dump(value, stream, _Dumper, default_flow_style=flow, sort_keys=False, allow_unicode=True, width=120)
