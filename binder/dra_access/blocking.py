@@ -13,7 +13,7 @@ from dra_access.proxies import Proxy, socks_tunnel
 
 
 class RouteAdapter(HTTPAdapter):
-    """Sends by `tls` and with `headers`, both of which may be changed between requests."""
+    """A transport adapter that uses `tls` and `headers`, both of which may be changed between requests."""
 
     def __init__(self, tls: ssl.SSLContext, proxy: Proxy | None, server_name: str = "") -> None:
         super().__init__()

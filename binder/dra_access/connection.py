@@ -45,7 +45,7 @@ def connect(
 
 
 class Connection:
-    """Stays with its server whatever becomes of the kubeconfig; may be used by several threads."""
+    """The access to one API server, which stays the same if the kubeconfig changes. It is thread-safe."""
 
     def __init__(
         self,
@@ -179,15 +179,12 @@ def _server(context: Context) -> str:
     server = cluster.server
     if "://" not in server:
         signs = (cluster.certificate_authority, cluster.certificate_authority_data, cluster.insecure_skip_tls_verify)
-        server = (
-            f"{'https' if any((*signs, user.client_certificate, user.client_certificate_data)) else 'http'}://{server}"
-        )
-    try:
+        has_tls = any((*signs, user.client_certificate, user.client_certificate_data))
+        server = f"{'https' if has_tls else 'http'}://{server}"
+    with suppress(ValueError):
         parts = urlsplit(server)
         if parts.scheme in {"http", "https"} and parts.hostname and parts.port != 0:
             return f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{parts.path.rstrip('/')}"
-    except ValueError:
-        pass
     raise NoAccessError(f"{UNUSABLE}: the cluster of the context {context.name} has no URL as its server")
 
 

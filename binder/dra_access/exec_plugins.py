@@ -70,7 +70,10 @@ def _output(plugin: Plugin, cluster: ClusterEntry, name: str, stop: threading.Ev
     is_interactive = plugin.interactive_mode != "Never" and os.isatty(0)
     if plugin.interactive_mode == "Always" and not is_interactive:
         raise NoAccessError(f"{name} has interactiveMode Always, and standard input is not a terminal")
-    spec = {"interactive": is_interactive, **({"cluster": _told(cluster)} if plugin.provide_cluster_info else {})}
+    spec = {
+        "interactive": is_interactive,
+        **({"cluster": _cluster_info(cluster)} if plugin.provide_cluster_info else {}),
+    }
     request = json.dumps({"kind": "ExecCredential", "apiVersion": plugin.api_version, "spec": spec}, default=str)
     # Somebody is there to read a prompt, or the address to log in at.
     is_attended = sys.stderr.isatty()
@@ -113,7 +116,7 @@ def _wait_for(process: subprocess.Popen[bytes], seconds: float, stop: threading.
     return None
 
 
-def _told(cluster: ClusterEntry) -> dict[str, object]:
+def _cluster_info(cluster: ClusterEntry) -> dict[str, object]:
     """Return the cluster as `provideClusterInfo` passes it on."""
     authority = content_of("certificate-authority", cluster.certificate_authority, cluster.certificate_authority_data)
     fields = {

@@ -24,6 +24,7 @@ UNUSABLE = "the kubeconfig cannot be used"
 BY_NAME = {"KUBERNETES_SERVICE_HOST": "kubernetes.default.svc", "KUBERNETES_SERVICE_PORT": "443"}
 
 T = TypeVar("T")
+S = TypeVar("S", bound=msgspec.Struct)
 
 
 class _Names(msgspec.Struct):
@@ -110,9 +111,8 @@ def service_account() -> Context:
     except (ConfigException, OSError) as error:
         raise NoAccessError(f"the service account of the pod cannot be used: {error}") from None
     cluster = ClusterEntry(server=found.host, certificate_authority=str(authority))
-    return Context(
-        cluster=cluster, user=UserEntry(token_file=str(token)), namespace=own, source="the pod's service account"
-    )
+    user = UserEntry(token_file=str(token))
+    return Context(cluster=cluster, user=user, namespace=own, source="the pod's service account")
 
 
 def _context(merged: _Merged, name: str) -> Context:
@@ -149,9 +149,6 @@ def _without_nulls(value: object) -> object:
     if isinstance(value, dict):
         return {key: _without_nulls(inner) for key, inner in value.items() if inner is not None}
     return [_without_nulls(inner) for inner in value] if isinstance(value, list) else value
-
-
-S = TypeVar("S", bound=msgspec.Struct)
 
 
 def _anchored(entry: S, node: ConfigNode, *fields: str) -> S:

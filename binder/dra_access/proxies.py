@@ -4,6 +4,7 @@ import base64
 import ipaddress
 import socket
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from urllib.parse import unquote, urlsplit
 
@@ -117,14 +118,12 @@ def _expect(holds: bool, otherwise: str) -> None:  # noqa: FBT001
 
 
 def _parsed(url: str, origin: str) -> Proxy:
-    try:
+    with suppress(ValueError):
         parts = urlsplit(url)
         # A slash in a password makes the rest a path, and the user's name the host.
         if parts.hostname and parts.scheme in PORTS and "@" not in parts.path + parts.query + parts.fragment:
             login = unquote(parts.username or ""), unquote(parts.password or "")
             return Proxy(parts.scheme, parts.hostname, parts.port or PORTS[parts.scheme], *login)
-    except ValueError:
-        pass
     raise NoAccessError(f"{origin} is not the URL of an http, https or socks5 proxy")
 
 

@@ -45,11 +45,10 @@ def _present(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
     with private_file() as file:
         file.write(certificate + b"\n" + key)
         file.flush()
+        path = f"{DESCRIPTORS}/{file.name}" if isinstance(file.name, int) else file.name
         try:
             # Without a password OpenSSL would ask for one on the terminal.
-            context.load_cert_chain(
-                f"{DESCRIPTORS}/{file.name}" if isinstance(file.name, int) else file.name, password=""
-            )
+            context.load_cert_chain(path, password="")
         except ssl.SSLError as error:
             reason = error.reason or "expected both in PEM, without a password"
             raise NoAccessError(f"the client certificate and its key cannot be used: {reason}") from None

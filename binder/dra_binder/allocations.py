@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 
-import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.model.claims import (
     AllocationResult,
@@ -52,13 +52,11 @@ def reserved(
     A new allocation gets the time `now`, as with kube-scheduler. Binding conditions time out from then.
     """
     if allocation is not None:
-        allocation = msgspec.structs.replace(allocation, allocation_timestamp=now)
+        allocation = replace(allocation, allocation_timestamp=now)
     consumers = claim.status.reserved_for
     if not is_reserved_for(claim, consumer.uid):
         consumers = (*consumers, consumer)
-    return msgspec.structs.replace(
-        claim.status, allocation=claim.status.allocation or allocation, reserved_for=consumers
-    )
+    return replace(claim.status, allocation=claim.status.allocation or allocation, reserved_for=consumers)
 
 
 def released(claim: ResourceClaim, uid: str, ours: Iterable[AllocationResult] | None) -> ResourceClaimStatus:
@@ -69,17 +67,13 @@ def released(claim: ResourceClaim, uid: str, ours: Iterable[AllocationResult] | 
     rest = tuple(consumer for consumer in claim.status.reserved_for if consumer.uid != uid)
     allocation = claim.status.allocation
     is_ours = ours is None or any(is_same_allocation(allocation, one) for one in ours)
-    return msgspec.structs.replace(
-        claim.status, allocation=None if is_ours and not rest else allocation, reserved_for=rest
-    )
+    return replace(claim.status, allocation=None if is_ours and not rest else allocation, reserved_for=rest)
 
 
 def classes_of(requests: Iterable[DeviceRequest]) -> Iterator[str]:
     """Yield the DeviceClasses that the requests ask for, alternatives included."""
     for request in requests:
-        for one in (request.exactly, *request.first_available):
-            if one is not None:
-                yield one.device_class_name
+        yield from (one.device_class_name for one in (request.exactly, *request.first_available) if one is not None)
 
 
 def devices_of(allocation: AllocationResult | None) -> tuple[DeviceID, ...]:
@@ -120,6 +114,4 @@ def _defaulted(request: DeviceRequest) -> DeviceRequest:
     if exact is None:
         return request
     count = exact.wanted if exact.mode == "ExactCount" else exact.count
-    return msgspec.structs.replace(
-        request, exactly=msgspec.structs.replace(exact, allocation_mode=exact.mode, count=count)
-    )
+    return replace(request, exactly=replace(exact, allocation_mode=exact.mode, count=count))

@@ -2,28 +2,18 @@
 
 import math
 
+from dra_binder import steps
 from dra_binder.allocations import devices_of, has_binding_conditions
 from dra_binder.binding_conditions import NotReady, check_readiness, combine, latest, seconds_between
 from dra_binder.claim_locks import Turns
 from dra_binder.device_conflicts import find_conflict
-from dra_binder.foreign_requests import left_to_others
 from dra_binder.gang_barrier import RECHECK_SECONDS, Member
 from dra_binder.outcomes import GiveUp, Retry, Stop
 from dra_binder.plan import Bound, Plan, binding_state, make_plan
 from dra_binder.ports import Ports
-from dra_binder.prechecks import Taken, is_contended, is_written, refusal
+from dra_binder.prechecks import Taken, is_contended, is_written, left_to_others, refusal
 from dra_binder.progress import Progress
 from dra_binder.rollback import find_claim
-from dra_binder.steps import (
-    bind,
-    read_claims,
-    read_pod,
-    reserve_regular,
-    reserve_special,
-    settle,
-    show_in_pod,
-    show_taken_of_node,
-)
 from dra_binder.volume_steps import check_volumes, volume_readiness, write_volumes
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED, BindRequest
@@ -58,11 +48,11 @@ class BindAttempt:
             return plan
         return (
             await self._write_claims(plan)
-            or await settle(self.ports, self.progress.claims, self.progress.settings)
+            or await steps.settle(self.ports, self.progress.claims, self.progress.settings)
             or await self._write_volumes(plan)
             or await self._until_ready(plan)
             or await self._until_gang_is_prepared(plan)
-            or await bind(self.ports, self.request, plan)
+            or await steps.bind(self.ports, self.request, plan)
         )
 
     async def _write_volumes(self, plan: Plan) -> Bound | Stop | None:
@@ -75,15 +65,13 @@ class BindAttempt:
 
     async def _until_ready(self, plan: Plan) -> Bound | Stop | None:
         """Wait until all devices are ready and all volumes bound, without keeping others from being bound."""
-        if not plan.volumes and not any(
-            has_binding_conditions(claim.status.allocation) for claim in self.progress.claims
-        ):
-            return None
         progress = self.progress
+        if not plan.volumes and not any(has_binding_conditions(claim.status.allocation) for claim in progress.claims):
+            return None
         progress.since = progress.since or self.ports.clock.now()
         stop = await progress.wait_while(lambda: self._seconds_until_ready(plan), self._keys(plan))
         if stop is None and self.has_waited:
-            return await settle(self.ports, progress.claims, progress.settings)
+            return await steps.settle(self.ports, progress.claims, progress.settings)
         return stop
 
     async def _seconds_until_ready(self, plan: Plan) -> float | GiveUp | None:
@@ -160,22 +148,19 @@ class BindAttempt:
         if self.progress.waits_for and not is_written(plan, known, ports.view):
             # An undo that was cut off: to begin anew would give the same device as much time once more.
             return GiveUp(f"given back while {self.progress.waits_for}")
-        special = await reserve_special(ports, plan)
+        special = await steps.reserve_special(ports, plan)
         if special is not None and not isinstance(special, ResourceClaim):
             return special
         written = [special] if special is not None else []
         for regular in plan.regular:
             async with self.turns.at(regular.key):
-                claim = await reserve_regular(ports, plan, regular, known[regular.key])
+                claim = await steps.reserve_regular(ports, plan, regular, known[regular.key])
             if not isinstance(claim, ResourceClaim):
                 return claim
             written.append(claim)
         self.progress.claims = tuple(written)
-        if special is not None:
-            stopped = await show_in_pod(ports, self.request, plan, special)
-            if stopped is not None:
-                return stopped
-        return await show_taken_of_node(ports, self.request, plan, special)
+        stopped = None if special is None else await steps.show_in_pod(ports, self.request, plan, special)
+        return stopped or await steps.show_taken_of_node(ports, self.request, plan, special)
 
     async def _read_claims(self, plan: Plan) -> dict[ObjectKey, ResourceClaim] | Stop:
         """Return the regular claims by key if the plan may be carried out on them."""
@@ -192,13 +177,13 @@ async def usable_claims(
 
     The API server is asked before a bind is refused: the scheduler may have seen a release that the cache has not.
     """
-    claims = await read_claims(ports, plan)
+    claims = await steps.read_claims(ports, plan)
     if isinstance(claims, GiveUp):
         return claims
     refused = refusal(request, plan, claims, ports.view)
     if not isinstance(refused, GiveUp):
         return refused or claims
-    claims = await read_claims(ports, plan, is_cached=False)
+    claims = await steps.read_claims(ports, plan, is_cached=False)
     return claims if isinstance(claims, GiveUp) else await _confirmed(ports, request, plan, claims) or claims
 
 
@@ -217,7 +202,7 @@ async def _confirmed(
 async def _still_holds(ports: Ports, cached: ResourceClaim | BindRequest) -> bool:
     if isinstance(cached, ResourceClaim):
         return await _may_have(ports, cached.key, cached.status.allocation)
-    pod = await read_pod(ports.pods, cached.pod_key)
+    pod = await steps.read_pod(ports.pods, cached.pod_key)
     state = binding_state(cached, pod)
     if pod is None or not isinstance(state, Bound):
         return state is None
@@ -230,9 +215,8 @@ def _promised(request: BindRequest, pod: Pod) -> list[tuple[ObjectKey | None, Al
     found = [(keys.get(one.name), one.allocation) for one in request.spec.resource_claim_allocations]
     if (extended := request.spec.extended_resource_claim_allocation) is not None:
         status = pod.status.extended_resource_claim_status
-        found.append(
-            (ObjectKey(pod.key.namespace, status.resource_claim_name) if status else None, extended.allocation)
-        )
+        key = ObjectKey(pod.key.namespace, status.resource_claim_name) if status else None
+        found.append((key, extended.allocation))
     return found
 
 

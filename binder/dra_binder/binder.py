@@ -10,9 +10,8 @@ from structlog.typing import FilteringBoundLogger
 from dra_binder.attempt import BindAttempt
 from dra_binder.claim_locks import Turns
 from dra_binder.evictions import Evicted, EvictionAttempt
-from dra_binder.foreign_requests import Foreign
 from dra_binder.gang_barrier import Barriers, Verdict
-from dra_binder.outcomes import GiveUp, Gone, Retry, Stop, stop_after
+from dra_binder.outcomes import Foreign, GiveUp, Gone, Retry, Stop, stop_after
 from dra_binder.plan import Bound, binding_state
 from dra_binder.ports import Ports
 from dra_binder.progress import Progress
@@ -71,8 +70,8 @@ class Binder:
         """Bind the pod of the BindRequest or undo everything, and return which. For a promise, evict its victims.
 
         Takes as long as `spec.backoffLimit` attempts with their pauses, each call being bounded by its port, and as
-        drivers need to make devices and volumes ready. May be
-        cancelled or killed at any point: running the same BindRequest again goes on from what the server holds.
+        drivers need to make devices and volumes ready. May be cancelled or killed at any point: running the same
+        BindRequest again goes on from what the server holds.
         """
         if request.has_ended:
             return Gone(f"BindRequest {request.key} is {request.phase} already")
@@ -90,11 +89,8 @@ class Binder:
         elif pod is not None and pod.metadata.uid == leftover.uid and self._ports.revoke is not None:
             await self._ports.revoke(pod)
         await release(self._ports.claims, self._turns, leftover, None)
-        log.info(
-            "undid the leftovers of an unfinished bind",
-            pod=str(leftover.pod),
-            claims=sorted(map(str, leftover.special | leftover.regular)),
-        )
+        claims = sorted(map(str, leftover.special | leftover.regular))
+        log.info("undid the leftovers of an unfinished bind", pod=str(leftover.pod), claims=claims)
 
 
 class _Run:
@@ -143,9 +139,7 @@ class _Run:
             self.progress.member.commit()
         result = await self._insist(lambda: self.progress.write_status(SUCCEEDED, ""))
         if isinstance(result, ApiError):
-            return Unfinished(
-                f"the pod is bound, but its BindRequest does not say so yet: {result}", after=ATTEMPTS.longest
-            )
+            return Unfinished(f"the pod is bound, but its BindRequest does not say so yet: {result}", ATTEMPTS.longest)
         self.log.info("bound", claims=[str(claim.key) for claim in self.progress.claims])
         if self.progress.pod is not None:
             self.ports.report.bound(self.request, self.progress.pod)
@@ -206,9 +200,8 @@ class _Run:
         """Leave the BindRequest to the garbage collector if its pod owned it, else fail or delete it."""
         owners = [owner.name for owner in self.request.metadata.owner_references if owner.kind == "Pod"]
         if pod is None and owners and self.request.spec.pod_name not in owners:
-            problem = (
-                f"spec.podName names pod {self.request.pod_key}, which does not exist; its owner is pod {owners[0]}"
-            )
+            key = self.request.pod_key
+            problem = f"spec.podName names pod {key}, which does not exist; its owner is pod {owners[0]}"
             return await self._fail(f"BindRequest {self.request.key} is malformed: {problem}", None)
         if not owners or (pod is not None and pod.metadata.uid != self.request.pod_uid):
             result = await self._insist(self._delete)

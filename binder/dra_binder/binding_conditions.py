@@ -71,8 +71,7 @@ def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -
         allocation = claim.status.allocation
         if allocation is None or not has_binding_conditions(allocation):
             continue
-        failure = next(_failures(claim), None)
-        if failure is not None:
+        if failure := next(_failures(claim), None):
             return GiveUp(failure, spoiled=(allocation,))
         missing = tuple(_missing(claim))
         if not missing:
@@ -80,8 +79,7 @@ def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -
         if allocation.allocation_timestamp:
             left = timeout - seconds_between(allocation.allocation_timestamp, now)
             if left <= 0:
-                reported = in_short(missing)
-                reason = f"device binding timeout: not ready {timeout:g} s after the allocation: {reported}"
+                reason = f"device binding timeout: not ready {timeout:g} s after the allocation: {in_short(missing)}"
                 return GiveUp(reason, spoiled=(allocation,))
             seconds.append(max(left, SHORTEST_WAIT))
         waits += missing
@@ -107,10 +105,8 @@ def _failures(claim: ResourceClaim) -> Iterator[str]:
 
 def _missing(claim: ResourceClaim) -> Iterator[str]:
     for result in _conditional(claim):
-        conditions = _conditions(claim, result)
-        names = [
-            name for name in result.binding_conditions if name not in conditions or conditions[name].status != TRUE
-        ]
+        met = {name for name, condition in _conditions(claim, result).items() if condition.status == TRUE}
+        names = [name for name in result.binding_conditions if name not in met]
         if names:
             word = "condition" if len(names) == 1 else "conditions"
             yield f"device {result.device_id} of claim {claim.key}: {word} {', '.join(names)}"
@@ -118,9 +114,7 @@ def _missing(claim: ResourceClaim) -> Iterator[str]:
 
 def _conditional(claim: ResourceClaim) -> Iterator[DeviceRequestAllocationResult]:
     allocation = claim.status.allocation
-    for result in allocation.devices.results if allocation is not None else ():
-        if result.binding_conditions:
-            yield result
+    return (result for result in (allocation.devices.results if allocation else ()) if result.binding_conditions)
 
 
 def _conditions(claim: ResourceClaim, result: DeviceRequestAllocationResult) -> dict[str, DeviceCondition]:

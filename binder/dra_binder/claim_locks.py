@@ -10,7 +10,7 @@ class Turns:
     """One lock a claim, for as long as somebody has it or waits for it.
 
     Writes hold for the version that was read, so of hundreds of pods that share a claim one would get through at a time
-    and all others in vain, until their attempts are used up.
+    and all others would fail, until their attempts are used up.
     """
 
     __slots__ = ("_locks",)

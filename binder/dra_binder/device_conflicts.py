@@ -16,7 +16,6 @@ from dra_binder.allocations import clash, consumer_keys, devices_of
 from dra_binder.ports import Account, View
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.pods import Pod
 
 
 class Conflict(msgspec.Struct, frozen=True):
@@ -45,26 +44,19 @@ def find_conflict(claims: Iterable[ResourceClaim], view: View, scheduler_names: 
 
 
 def _clashes(ours: ResourceClaim, view: View, scheduler_names: frozenset[str]) -> Iterator[Conflict]:
-    for theirs in _rivals(ours, view):
-        device = clash(ours.status.allocation, theirs.status.allocation)
-        if device is not None:
+    allocation = ours.status.allocation
+    holders = (claim for device in devices_of(allocation) for claim in view.claims_holding(device))
+    for theirs in holders:
+        if theirs.metadata.uid != ours.metadata.uid and (device := clash(allocation, theirs.status.allocation)):
             is_lost = _rank(theirs, view, scheduler_names) < _rank(ours, view, scheduler_names)
             yield Conflict(ours, theirs, device, is_lost)
-
-
-def _rivals(ours: ResourceClaim, view: View) -> Iterable[ResourceClaim]:
-    for device in devices_of(ours.status.allocation):
-        for claim in view.claims_holding(device):
-            if claim.metadata.uid != ours.metadata.uid:
-                yield claim
 
 
 def _overdrafts(ours: ResourceClaim, view: View, scheduler_names: frozenset[str]) -> Iterator[Conflict]:
     allocation = ours.status.allocation
     accounts = {draw.account for draw in view.draws(allocation)} if allocation is not None else set()
     for account in sorted(accounts):
-        limit = view.limit(account)
-        if limit is not None:
+        if (limit := view.limit(account)) is not None:
             yield from _overdraft(ours, account, limit, view, scheduler_names)
 
 
@@ -75,7 +67,9 @@ def _overdraft(
 
     Whoever does not give way counts, even beyond the limit. A claim in use draws nothing more for one more pod.
     """
-    drawing = _drawing(ours, account, view)
+    # Ours counts as we wrote it, whatever the cache shows.
+    claims = {claim.metadata.uid: claim for claim in view.claims_drawing(account)} | {ours.metadata.uid: ours}
+    drawing = [(claim, parts) for claim in claims.values() if (parts := drawn(claim.status.allocation, account, view))]
     if sum({part: amount for _, parts in drawing for part, amount in parts.items()}.values()) <= limit:
         return
     counted: set[str] = set()
@@ -100,13 +94,6 @@ def _overdraft(
             before = claim
 
 
-def _drawing(ours: ResourceClaim, account: Account, view: View) -> list[tuple[ResourceClaim, dict[str, int]]]:
-    """Return the claims that draw from the account, ours among them as we wrote it, and what they draw by part."""
-    claims = {claim.metadata.uid: claim for claim in view.claims_drawing(account)} | {ours.metadata.uid: ours}
-    drawing = ((claim, drawn(claim.status.allocation, account, view)) for claim in claims.values())
-    return [(claim, parts) for claim, parts in drawing if parts]
-
-
 def drawn(allocation: AllocationResult | None, account: Account, view: View) -> dict[str, int]:
     """Return what the allocation draws from the account, by part."""
     draws = view.draws(allocation) if allocation is not None else ()
@@ -117,9 +104,5 @@ def _rank(claim: ResourceClaim, view: View, scheduler_names: frozenset[str]) -> 
     """Lower wins: a bound pod's claim, a foreign one (its owner may never look back), the earlier, the smaller UID."""
     pods = [pod for key, uid in consumer_keys(claim) if (pod := view.pod(key)) is not None and pod.metadata.uid == uid]
     is_waiting = not any(pod.spec.node_name for pod in pods)
-    is_ours = any(_is_ours(pod, scheduler_names) for pod in pods)
+    is_ours = any(pod.spec.scheduler_name in scheduler_names for pod in pods)
     return is_waiting, is_ours, claim.metadata.creation_timestamp, claim.metadata.uid
-
-
-def _is_ours(pod: Pod, scheduler_names: frozenset[str]) -> bool:
-    return pod.spec.scheduler_name in scheduler_names

@@ -1,21 +1,24 @@
 """Evicts the victims of a promise, once dry runs have passed for all victims and for the binds of the whole gang."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus
 
 import msgspec
 
 from dra_binder.binding_conditions import in_short, seconds_between
-from dra_binder.dry_run import dry_run_bind, quota_shortage
 from dra_binder.gang_barrier import RECHECK_SECONDS
 from dra_binder.outcomes import TRANSIENT, GiveUp, Retry, Stop, stop_after
-from dra_binder.plan import Bound, binding_state
+from dra_binder.plan import Bound, Plan, binding_state, make_plan, special_claim, special_names
+from dra_binder.ports import CLAIM_QUOTA, Ports
+from dra_binder.prechecks import special_claims
 from dra_binder.progress import Progress
 from dra_binder.steps import read_pod
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
-from dra_scheduling.model.crds.bindrequests import PENDING, BindPromise, Victim
+from dra_scheduling.model.crds.bindrequests import PENDING, BindPromise, BindRequest, Victim
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
+NOBODY_EVICTED = "nobody is evicted, since the pod could not be bound afterwards"
 NEEDS_DELETE = "DRA_BUDGETS=best-effort needs a binder that may delete pods (manifests/overlays/best-effort-budgets)"
 
 
@@ -76,11 +79,12 @@ class EvictionAttempt:
 
     async def _for_each_victim(self, action: Callable[[Victim, Pod], Awaitable[None]]) -> Bound | Stop | None:
         for victim in self._promise.victims:
-            pod = await self._find(victim)
+            pod = self._ports.view.pod(victim.key)
+            if pod is None or pod.metadata.uid != victim.uid:
+                pod = await self._read(victim)
             if pod is None or not _is_running(pod):
                 continue
-            stop = await self._void()
-            if stop is not None:
+            if (stop := await self._void()) is not None:
                 return stop
             try:
                 await action(victim, pod)
@@ -92,7 +96,7 @@ class EvictionAttempt:
         return None
 
     async def _void(self) -> Bound | Stop | None:
-        """Return why another eviction would be in vain."""
+        """Return why another eviction would be wasted."""
         progress = self._progress
         pod = await progress.waiting_pod()
         if not isinstance(pod, Pod):
@@ -123,10 +127,6 @@ class EvictionAttempt:
         if progress.pod is not None:
             self._ports.report.evicted(progress.request, progress.pod, pod, self._promise.reason)
 
-    async def _find(self, victim: Victim) -> Pod | None:
-        pod = self._ports.view.pod(victim.key)
-        return pod if pod is not None and pod.metadata.uid == victim.uid else await self._read(victim)
-
     async def _read(self, victim: Victim) -> Pod | None:
         pod = await read_pod(self._ports.pods, victim.key)
         return pod if pod is not None and pod.metadata.uid == victim.uid else None
@@ -144,3 +144,65 @@ def _stop_at(victim: Victim, error: ApiError) -> Stop:
 
 def _is_running(pod: Pod | None) -> bool:
     return pod is not None and not pod.metadata.is_deleting and not pod.is_finished
+
+
+async def dry_run_bind(ports: Ports, request: BindRequest, pod: Pod) -> Stop | None:
+    """Return why the pod's special claim, its status or its Binding would be refused."""
+    dry_runs, plan = ports.dry_runs, make_plan(request, pod)
+    if dry_runs is None:
+        return None
+    if not isinstance(plan, Plan):
+        return plan
+    try:
+        if plan.extended is not None and not special_claims(plan, ports.view):
+            claim = special_claim(plan, special_names(pod.metadata.name, pod.metadata.uid, "")[0])
+            await dry_runs.patch_status(pod, plan.pod_status(claim))
+            try:
+                await dry_runs.create_claim(claim)
+            except ApiError as error:
+                # Admission has passed if the name is taken. A quota may have room once the victims are gone.
+                is_quota = f"requested: {CLAIM_QUOTA}=" in error.message
+                if not isinstance(error, ConflictError) and not (is_quota and _freed(ports, _gang(ports, request))):
+                    raise
+        await dry_runs.bind(pod, plan.node)
+    except ApiError as error:
+        stop = stop_after(error)
+        return GiveUp(f"{NOBODY_EVICTED}: {stop.reason}") if isinstance(stop, GiveUp) else stop
+    return None
+
+
+async def quota_shortage(ports: Ports, request: BindRequest) -> GiveUp | None:
+    """Return why a ResourceQuota has no room for the special claims of the whole gang. A dry run shows only one."""
+    gang = _gang(ports, request)
+    needed = sum(_lacks_special_claim(ports, one) for one in gang)
+    if ports.dry_runs is None or not needed:
+        return None
+    room = await ports.dry_runs.room_for_claims(request.metadata.namespace)
+    if room is None or needed <= (left := room + _freed(ports, gang)):
+        return None
+    return GiveUp(f"{NOBODY_EVICTED}: it takes {needed} of {CLAIM_QUOTA}, and a ResourceQuota leaves {max(left, 0)}")
+
+
+def _gang(ports: Ports, request: BindRequest) -> Sequence[BindRequest]:
+    gang = request.spec.gang
+    members = () if gang is None else ports.view.gang_members(ObjectKey(request.metadata.namespace, gang.id))
+    return list({one.key: one for one in (*members, request)}.values())
+
+
+def _lacks_special_claim(ports: Ports, request: BindRequest) -> bool:
+    name, uid = request.spec.pod_name, request.pod_uid
+    has_claim = (claim.is_special_claim_of(name, uid) for claim in ports.view.claims_of_pod(uid))
+    return request.spec.extended_resource_claim_allocation is not None and not any(has_claim)
+
+
+def _freed(ports: Ports, gang: Sequence[BindRequest]) -> int:
+    """Return how many claims of the gang's namespace are deleted with the pods that it waits for."""
+    promises = [one.spec.promise for one in gang if one.spec.promise]
+    uids = {uid for one in promises for uid in (*one.awaited, *(victim.uid for victim in one.victims))}
+    return sum(
+        claim.metadata.namespace == gang[0].metadata.namespace
+        and (owner := claim.metadata.controller) is not None
+        and owner.uid == uid
+        for uid in uids
+        for claim in ports.view.claims_of_pod(uid)
+    )

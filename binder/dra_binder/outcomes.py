@@ -36,6 +36,10 @@ class Gone(msgspec.Struct, frozen=True):
     reason: str
 
 
+class Foreign(Gone, frozen=True):
+    """The BindRequest is left to another binder: nothing is written, and nothing is undone."""
+
+
 Stop = Retry | GiveUp | Gone
 
 
@@ -48,7 +52,6 @@ def stop_after(error: ApiError) -> Stop:
     if isinstance(error, ThrottledError | ConflictError | UnclearError) or error.code in TRANSIENT:
         return Retry(str(error), after=error.retry_after)
     if error.code == HTTPStatus.FORBIDDEN and "resourceclaims/status" in error.action:
-        return GiveUp(
-            f"{error} (since Kubernetes 1.36 this also needs update on resourceclaims/binding, by ClusterRole)"
-        )
+        hint = "since Kubernetes 1.36 this also needs update on resourceclaims/binding, by ClusterRole"
+        return GiveUp(f"{error} ({hint})")
     return GiveUp(str(error))

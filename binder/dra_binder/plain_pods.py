@@ -72,8 +72,7 @@ class DirectBind:
                 return stop_after(error)
             if isinstance(end, Bound):
                 return end
-            stop = self._after(end)
-            if stop is not None:
+            if (stop := self._after(end)) is not None:
                 return stop
         return Retry(f"pod {self._pod.key} was changed by others {MAX_CONFLICTS} times in a row")
 

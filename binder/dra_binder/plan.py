@@ -163,9 +163,8 @@ def make_plan(request: BindRequest, pod: Pod) -> Plan | Stop:
     regular: dict[ObjectKey, RegularClaim] = {}
     for reference in pod.spec.resource_claims:
         if reference.name not in names:
-            return Retry(
-                f"the claim for {reference.name!r} of pod {pod.key} has not been created from its template yet"
-            )
+            subject = f"the claim for {reference.name!r} of pod {pod.key}"
+            return Retry(f"{subject} has not been created from its template yet")
         key = keys.get(reference.name)
         if key is not None and (key not in regular or regular[key].allocation is None):
             entry = entries.get(reference.name)
@@ -193,19 +192,16 @@ def special_claim(plan: Plan, name: str) -> ResourceClaim:
     The API server charges ResourceQuota only once for it if annotation and controller are exactly these. The owner does
     not block deletion, since that would need finalizer rights on pods.
     """
-    pod, extended = plan.pod, plan.extended
+    pod, extended = plan.pod.metadata, plan.extended
+    owner = OwnerReference(api_version="v1", kind="Pod", name=pod.name, uid=pod.uid, controller=True)
     return ResourceClaim(
         metadata=ObjectMeta(
             name=name,
-            generate_name=_special_base(pod.metadata.name),
-            namespace=pod.metadata.namespace,
+            generate_name=_special_base(pod.name),
+            namespace=pod.namespace,
             annotations={EXTENDED_CLAIM_ANNOTATION: "true"},
             finalizers=(CLAIM_FINALIZER,),
-            owner_references=(
-                OwnerReference(
-                    api_version="v1", kind="Pod", name=pod.metadata.name, uid=pod.metadata.uid, controller=True
-                ),
-            ),
+            owner_references=(owner,),
         ),
         spec=ResourceClaimSpec(devices=DeviceClaim(requests=extended.device_requests if extended else ())),
     )
@@ -265,11 +261,10 @@ def _problem(spec: BindRequestSpec, pod: Pod, keys: dict[str, ObjectKey]) -> str
         key = keys.get(entry.name, entry.name)
         if allocations.setdefault(key, entry.allocation) != entry.allocation:
             return f"it allocates claim {entry.name!r} twice"
-    if spec.extended_resource_claim_allocation is not None:
-        problem = _extended_problem(spec.extended_resource_claim_allocation)
-        if problem is not None:
+    if (extended := spec.extended_resource_claim_allocation) is not None:
+        if problem := _extended_problem(extended):
             return f"extendedResourceClaimAllocation {problem}"
-        allocations["extendedResourceClaimAllocation"] = spec.extended_resource_claim_allocation.allocation
+        allocations["extendedResourceClaimAllocation"] = extended.allocation
     return _device_problem(allocations)
 
 

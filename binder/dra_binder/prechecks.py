@@ -1,12 +1,14 @@
 """What must hold before anything is written: the API server protects claims, but never devices."""
 
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping
+from contextlib import suppress
 
 from dra_binder.allocations import clash, classes_of, devices_of, is_reserved_for, is_same_allocation, is_same_requests
 from dra_binder.device_conflicts import drawn
-from dra_binder.outcomes import GiveUp, Retry
+from dra_binder.outcomes import Foreign, GiveUp, Retry
 from dra_binder.plan import Plan, RegularClaim, binding_state, unknown_request
-from dra_binder.ports import Presence, View
+from dra_binder.ports import Ports, Presence, View
+from dra_kube.errors import MissingError
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.model.claims import (
     EXTENDED_CLAIM_ANNOTATION,
@@ -16,14 +18,38 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.fractions import FRACTION_TYPES, INSTEAD, fraction_problem
-from dra_scheduling.model.pods import Node, claim_keys
+from dra_scheduling.model.metadata.fractions import FRACTION_TYPES, INSTEAD, asks_for_fraction, fraction_problem
+from dra_scheduling.model.persistent_volumes import volume_claims
+from dra_scheduling.model.pods import Node, Pod, claim_keys
+
+_Unwritten = list[tuple[ObjectKey | None, AllocationResult]]
+"""The allocations that a bind would add, by claim; the special claim has no name yet."""
 
 
 class Taken(GiveUp, frozen=True):
     """Others have what the plan gives out: `by` are their claims or BindRequests, as the cache shows them."""
 
     by: tuple[ResourceClaim | BindRequest, ...] = ()
+
+
+async def left_to_others(ports: Ports, request: BindRequest, pod: Pod, names: frozenset[str]) -> Foreign | None:
+    """Return why the request is not for this binder, which serves the schedulers `names`. Raises `ApiError`.
+
+    KAI writes BindRequests of the same kind. Those that only its binder can carry out are left as they are: it may be
+    at work on them, and KAI takes a failure as final. The others are carried out like ours.
+    """
+    scheduler = pod.spec.scheduler_name
+    # Only our scheduler sets podUID.
+    if scheduler in names or request.spec.pod_uid:
+        return None
+    if request.spec.received_resource_type in FRACTION_TYPES or asks_for_fraction(pod):
+        return Foreign(f"scheduler {scheduler} has given the pod a part of a GPU")
+    decided = {binding.claim_name for binding in request.spec.volume_bindings}
+    for key in (one.key for one in volume_claims(pod) if one.key.name not in decided):
+        with suppress(MissingError):
+            if not (await ports.volumes.get_claim(key)).is_bound:
+                return Foreign(f"scheduler {scheduler} leaves the volume of claim {key} to its own binder")
+    return None
 
 
 def refusal(
@@ -38,18 +64,15 @@ def refusal(
     `claims` are the regular claims as the server holds them. Allocations that are there already were checked when they
     were written, so only the node has to match. Claims and BindRequests with a UID in `outdated` hold nothing.
     """
-    fraction = _fraction(request, plan)
-    if fraction is not None:
+    if (fraction := _fraction(request, plan)) is not None:
         return fraction
     node = view.node(plan.node)
     if node is None:
         return Retry(f"node {plan.node} does not exist")
-    unserved = _unserved(plan, node)
-    if unserved is not None:
+    if (unserved := _unserved(plan, node)) is not None:
         return unserved
     for regular in plan.regular:
-        refused = unusable(regular, claims[regular.key], plan)
-        if refused is not None:
+        if (refused := unusable(regular, claims[regular.key], plan)) is not None:
             return refused
     for allocation in _allocations(plan, claims):
         selector = allocation.node_selector
@@ -111,20 +134,11 @@ def is_reusable(claim: ResourceClaim, plan: Plan) -> bool:
 
 def special_claims(plan: Plan, view: View) -> tuple[ResourceClaim, ...]:
     """Return the pod's special claims as far as the cache knows: the one in the pod's status first, then the oldest."""
-    pod = plan.pod
-    status = pod.status.extended_resource_claim_status
+    pod, status = plan.pod.metadata, plan.pod.status.extended_resource_claim_status
     named = status.resource_claim_name if status else ""
-    found = [
-        claim
-        for claim in view.claims_of_pod(pod.metadata.uid)
-        if claim.is_special_claim_of(pod.metadata.name, pod.metadata.uid)
-    ]
-    return tuple(
-        sorted(
-            found,
-            key=lambda claim: (claim.metadata.name != named, claim.metadata.creation_timestamp, claim.metadata.name),
-        )
-    )
+    found = [claim for claim in view.claims_of_pod(pod.uid) if claim.is_special_claim_of(pod.name, pod.uid)]
+    found.sort(key=lambda one: (one.metadata.name != named, one.metadata.creation_timestamp, one.metadata.name))
+    return tuple(found)
 
 
 def _fraction(request: BindRequest, plan: Plan) -> GiveUp | None:
@@ -154,9 +168,9 @@ def _unserved(plan: Plan, node: Node) -> GiveUp | None:
 
 def _mismatch(regular: RegularClaim, claim: ResourceClaim) -> GiveUp | None:
     held, decided = claim.status.allocation, regular.allocation
+    if decided is None and held is None:
+        return GiveUp(f"the BindRequest holds no allocation for claim {claim.key}, and it is not allocated yet")
     if decided is None:
-        if held is None:
-            return GiveUp(f"the BindRequest holds no allocation for claim {claim.key}, and it is not allocated yet")
         return None
     if held is not None and not is_same_allocation(held, decided):
         return GiveUp(f"claim {claim.key} has been allocated to other devices meanwhile")
@@ -172,33 +186,25 @@ def _overcrowded(claim: ResourceClaim, uid: str) -> GiveUp | None:
 
 def _allocations(plan: Plan, claims: Mapping[ObjectKey, ResourceClaim]) -> Iterator[AllocationResult]:
     for regular in plan.regular:
-        allocation = regular.allocation or claims[regular.key].status.allocation
-        if allocation is not None:
+        if allocation := regular.allocation or claims[regular.key].status.allocation:
             yield allocation
     if plan.extended is not None:
         yield plan.extended.allocation
 
 
-def _unwritten(
-    plan: Plan, claims: Mapping[ObjectKey, ResourceClaim], view: View
-) -> Sequence[tuple[ObjectKey | None, AllocationResult]]:
-    """Return the allocations that this bind would add, by claim; the special claim has no name yet."""
-    new: list[tuple[ObjectKey | None, AllocationResult]] = [
+def _unwritten(plan: Plan, claims: Mapping[ObjectKey, ResourceClaim], view: View) -> _Unwritten:
+    new: _Unwritten = [
         (regular.key, regular.allocation)
         for regular in plan.regular
         if regular.allocation is not None and claims[regular.key].status.allocation is None
     ]
-    written = any(
-        claim.status.allocation is not None and is_reusable(claim, plan) for claim in special_claims(plan, view)
-    )
-    if plan.extended is not None and not written:
+    allocated = (claim for claim in special_claims(plan, view) if claim.status.allocation is not None)
+    if plan.extended is not None and not any(is_reusable(claim, plan) for claim in allocated):
         new.append((None, plan.extended.allocation))
     return new
 
 
-def _unpublished(
-    unwritten: Iterable[tuple[ObjectKey | None, AllocationResult]], node: str, view: View
-) -> GiveUp | None:
+def _unpublished(unwritten: _Unwritten, node: str, view: View) -> GiveUp | None:
     for _, allocation in unwritten:
         for result in allocation.devices.results:
             presence = view.presence(result.device_id, node)
@@ -210,11 +216,7 @@ def _unpublished(
 
 
 def _taken(
-    request: BindRequest,
-    plan: Plan,
-    unwritten: Iterable[tuple[ObjectKey | None, AllocationResult]],
-    view: View,
-    outdated: Container[str],
+    request: BindRequest, plan: Plan, unwritten: _Unwritten, view: View, outdated: Container[str]
 ) -> Taken | None:
     pod = plan.pod.metadata
     for key, allocation in unwritten:
@@ -224,19 +226,14 @@ def _taken(
                 if not is_own and claim.metadata.uid not in outdated and clash(allocation, claim.status.allocation):
                     return Taken(f"device {device} is held by claim {claim.key}", by=(claim,))
             for other in view.bind_requests_holding(device):
-                if (
-                    other.metadata.uid not in outdated
-                    and _is_older(other, request)
-                    and _is_rival(other, key, allocation, view)
-                ):
+                has_precedence = other.metadata.uid not in outdated and _age(other) < _age(request)
+                if has_precedence and _is_rival(other, key, allocation, view):
                     reason = f"device {device} is promised to pod {other.pod_key} by BindRequest {other.key}"
                     return Taken(reason, by=(other,))
     return None
 
 
-def _overdrawn(
-    plan: Plan, unwritten: Sequence[tuple[ObjectKey | None, AllocationResult]], view: View, outdated: Container[str]
-) -> Taken | None:
+def _overdrawn(plan: Plan, unwritten: _Unwritten, view: View, outdated: Container[str]) -> Taken | None:
     """Return why there is not enough left of something that claims draw from."""
     allocations = [allocation for _, allocation in unwritten]
     own = {key for key, _ in unwritten} | {claim.key for claim in special_claims(plan, view)}
@@ -252,11 +249,8 @@ def _overdrawn(
     return None
 
 
-def _is_older(other: BindRequest, request: BindRequest) -> bool:
-    def age(one: BindRequest) -> tuple[str, str]:
-        return one.metadata.creation_timestamp, one.metadata.uid
-
-    return age(other) < age(request)
+def _age(request: BindRequest) -> tuple[str, str]:
+    return request.metadata.creation_timestamp, request.metadata.uid
 
 
 def _is_rival(other: BindRequest, key: ObjectKey | None, allocation: AllocationResult, view: View) -> bool:
@@ -267,12 +261,8 @@ def _is_rival(other: BindRequest, key: ObjectKey | None, allocation: AllocationR
     pod = view.pod(other.pod_key)
     if pod is None or other.spec.promise is not None or binding_state(other, pod) is not None:
         return False
-    keys = claim_keys(pod)
-    promised = [
-        entry.allocation
-        for entry in other.spec.resource_claim_allocations
-        if key is None or keys.get(entry.name) != key
-    ]
+    keys, entries = claim_keys(pod), other.spec.resource_claim_allocations
+    promised = [entry.allocation for entry in entries if key is None or keys.get(entry.name) != key]
     if other.spec.extended_resource_claim_allocation is not None:
         promised.append(other.spec.extended_resource_claim_allocation.allocation)
     return any(clash(allocation, one) for one in promised)

@@ -55,7 +55,10 @@ class Progress:
             return Gone(f"BindRequest {self.request.key} was deleted")
         if current.metadata.generation != self.request.metadata.generation:
             return Gone(f"BindRequest {self.request.key} was decided anew")
-        pod = await self._read_pod()
+        pod = self.ports.view.pod(self.request.pod_key)
+        if pod is None or pod.metadata.uid != self.request.pod_uid:
+            # The BindRequest may have come faster than its pod.
+            pod = await read_pod(self.ports.pods, self.request.pod_key)
         where = binding_state(self.request, pod)
         if pod is not None and not isinstance(where, Gone):
             self.pod = pod
@@ -114,11 +117,3 @@ class Progress:
         request = shown if shown is not None and shown.metadata.uid == self.request.metadata.uid else self.request
         with suppress(MissingError):
             await self.ports.bind_requests.patch_status(request, status)
-
-    async def _read_pod(self) -> Pod | None:
-        key = self.request.pod_key
-        pod = self.ports.view.pod(key)
-        if pod is None or pod.metadata.uid != self.request.pod_uid:
-            # The BindRequest may have come faster than its pod.
-            return await read_pod(self.ports.pods, key)
-        return pod

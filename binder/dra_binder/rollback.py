@@ -106,10 +106,9 @@ async def discard(claims: Claims, claim: ResourceClaim) -> None:
     Deleted first and freed of its finalizer last: nobody can reserve a claim that is being deleted, and after a crash
     in between the claim itself says what is left to do.
     """
-    current = claim
     for turns_left in reversed(range(MAX_CONFLICTS)):
         try:
-            held = current if current.metadata.is_deleting else await claims.delete(current)
+            held = claim if claim.metadata.is_deleting else await claims.delete(claim)
             if held is not None and CLAIM_FINALIZER in held.metadata.finalizers:
                 others = tuple(finalizer for finalizer in held.metadata.finalizers if finalizer != CLAIM_FINALIZER)
                 await claims.replace_finalizers(held, others)
@@ -121,7 +120,7 @@ async def discard(claims: Claims, claim: ResourceClaim) -> None:
             found = await find_claim(claims, claim.key)
             if found is None or found.metadata.uid != claim.metadata.uid:
                 return
-            current = found
+            claim = found
         else:
             return
 

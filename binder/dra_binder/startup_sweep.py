@@ -80,7 +80,5 @@ def unneeded(leftover: Leftover, bound: Pod) -> Leftover:
     Where it names none, whoever bound it may have meant any of them.
     """
     status = bound.status.extended_resource_claim_status
-    named = ObjectKey(bound.key.namespace, status.resource_claim_name) if status is not None else None
-    return msgspec.structs.replace(
-        leftover, special=leftover.special - {named} if named is not None else frozenset(), regular=frozenset()
-    )
+    special = leftover.special - {ObjectKey(bound.key.namespace, status.resource_claim_name)} if status else frozenset()
+    return msgspec.structs.replace(leftover, special=special, regular=frozenset())

@@ -1,6 +1,6 @@
 """The writes of a bind, one function each. Every one finds out what is there already and adds only what is missing."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable
 
 import msgspec
 
@@ -84,11 +84,7 @@ async def show_in_pod(ports: Ports, request: BindRequest, plan: Plan, claim: Res
     wanted = plan.pod_status(claim)
     if plan.pod.status.extended_resource_claim_status == wanted:
         return None
-    try:
-        await ports.pods.patch_status(plan.pod, wanted)
-    except (MissingError, ConflictError) as error:
-        return await _state_on_server(ports, request, Retry(str(error)))
-    return None
+    return await _write_pod(ports, request, ports.pods.patch_status(plan.pod, wanted))
 
 
 async def show_taken_of_node(
@@ -101,11 +97,7 @@ async def show_taken_of_node(
     wanted = plan.taken_of_node(special)
     if plan.pod.status.node_allocatable_resource_claim_statuses == wanted:
         return None
-    try:
-        await ports.pods.patch_taken_of_node(plan.pod, wanted)
-    except (MissingError, ConflictError) as error:
-        return await _state_on_server(ports, request, Retry(str(error)))
-    return None
+    return await _write_pod(ports, request, ports.pods.patch_taken_of_node(plan.pod, wanted))
 
 
 async def settle(ports: Ports, claims: Iterable[ResourceClaim], settings: BinderSettings) -> GiveUp | Retry | None:
@@ -173,18 +165,20 @@ async def read_pod(pods: PodBinder, key: ObjectKey) -> Pod | None:
     return await or_none(pods.get(key))
 
 
-async def _state_on_server(ports: Ports, request: BindRequest, otherwise: Retry) -> Bound | Stop:
-    """Return where the pod has got to according to the server, `otherwise` if it still waits."""
-    pod = await read_pod(ports.pods, request.pod_key)
-    return binding_state(request, pod) or otherwise
+async def _write_pod(ports: Ports, request: BindRequest, write: Awaitable[None]) -> Bound | Stop | None:
+    """Return None if the write succeeds. After 404 or 409, return the pod's state on the server, or a retry."""
+    try:
+        await write
+    except (MissingError, ConflictError) as error:
+        return binding_state(request, await read_pod(ports.pods, request.pod_key)) or Retry(str(error))
+    return None
 
 
 async def _create(ports: Ports, plan: Plan) -> ResourceClaim | Retry:
     pod = plan.pod
     status = pod.status.extended_resource_claim_status
     for name in special_names(pod.metadata.name, pod.metadata.uid, status.resource_claim_name if status else ""):
-        claim = await _create_as(ports, plan, name)
-        if claim is not None:
+        if (claim := await _create_as(ports, plan, name)) is not None:
             return claim
     return Retry(f"every name for the special claim of pod {pod.key} is taken by another claim")
 
@@ -219,8 +213,7 @@ async def _reserve(
     """
     current, consumer = claim, plan.consumer_of(claim)
     for _ in range(MAX_CONFLICTS):
-        stop = check(current)
-        if stop is not None:
+        if (stop := check(current)) is not None:
             return stop
         try:
             if CLAIM_FINALIZER not in current.metadata.finalizers:

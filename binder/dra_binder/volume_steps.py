@@ -17,16 +17,10 @@ from dra_binder.ports import SELECTED_BY_BINDER, Ports, View, WaitCause
 from dra_binder.rollback import MAX_CONFLICTS
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ConflictError, MissingError, or_none
+from dra_scheduling.model import persistent_volumes as pv
 from dra_scheduling.model.crds.bindrequests import BindRequest, VolumeBinding
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.persistent_volumes import (
-    AVAILABLE,
-    BOUND,
-    BOUND_BY_CONTROLLER,
-    LOST,
-    PersistentVolume,
-    PersistentVolumeClaim,
-)
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 
 
 class ObservedVolume(msgspec.Struct, frozen=True):
@@ -43,7 +37,7 @@ class ObservedVolume(msgspec.Struct, frozen=True):
         The phase is written last, and kubelet fails to mount until then. As for a pod without a BindRequest, it is not
         awaited for a claim that was bound before the decision.
         """
-        has_phase = self.claim.status.phase == BOUND or self.planned.binding is None
+        has_phase = self.claim.status.phase == pv.BOUND or self.planned.binding is None
         return self.claim.is_bound and has_phase and self.volume is not None
 
     @property
@@ -90,10 +84,6 @@ def check_progress(found: ObservedVolume, plan: Plan, view: View) -> GiveUp | No
 
 
 def _unusable(found: ObservedVolume, plan: Plan, view: View) -> GiveUp | None:
-    return _unusable_claim(found, plan) or _unusable_volume(found, plan, view)
-
-
-def _unusable_claim(found: ObservedVolume, plan: Plan) -> GiveUp | None:
     claim, binding = found.claim, found.planned.binding
     subject = f'persistentvolumeclaim "{claim.metadata.name}"'
     if claim.metadata.is_deleting:
@@ -107,12 +97,12 @@ def _unusable_claim(found: ObservedVolume, plan: Plan) -> GiveUp | None:
         )
     if binding is not None and binding.claim_uid not in {"", claim.metadata.uid}:
         return GiveUp(f"{subject} was recreated after the decision")
-    return None
+    return _unusable_volume(found, plan, view)
 
 
 def _unusable_volume(found: ObservedVolume, plan: Plan, view: View) -> GiveUp | None:
     claim, volume, planned = found.claim, found.volume, found.planned
-    if claim.status.phase == LOST or (volume is None and planned.binding is None):
+    if claim.status.phase == pv.LOST or (volume is None and planned.binding is None):
         return GiveUp(
             f'persistentvolumeclaim "{claim.metadata.name}" bound to non-existent '
             f'persistentvolume "{claim.spec.volume_name}"'
@@ -148,14 +138,13 @@ async def check_volumes(ports: Ports, plan: Plan) -> GiveUp | None:
 async def write_volumes(ports: Ports, plan: Plan) -> GiveUp | Retry | None:
     """Reserve the chosen volumes, then start provisioning; return None once everything is written.
 
-    Static volumes come first because another scheduler may take them, and nothing is to be provisioned in vain.
+    Static volumes come first because another scheduler may take them, and nothing is to be provisioned for nothing.
     """
     observed = await _observe_all(ports, plan, check_writable)
     if isinstance(observed, GiveUp):
         return observed
     for found in sorted(observed, key=lambda one: not one.planned.volume_name):
-        stop = await _write(ports, plan, found)
-        if stop is not None:
+        if (stop := await _write(ports, plan, found)) is not None:
             return stop
     return None
 
@@ -197,7 +186,7 @@ async def _unreserve(ports: Ports, binding: VolumeBinding) -> None:
     reference = volume.spec.claim_ref
     is_ours = reference is not None and reference.uid == binding.claim_uid
     # The PV controller sets the volume's phase before it writes the claim, so either its write conflicts or ours does.
-    if is_ours and BOUND_BY_CONTROLLER in volume.metadata.annotations and volume.status.phase == AVAILABLE:
+    if is_ours and pv.BOUND_BY_CONTROLLER in volume.metadata.annotations and volume.status.phase == pv.AVAILABLE:
         await ports.volumes.set_claim_ref(volume, None)
 
 
@@ -210,22 +199,18 @@ async def _deselect(ports: Ports, key: ObjectKey, node: str) -> None:
 async def _write(ports: Ports, plan: Plan, found: ObservedVolume) -> GiveUp | Retry | None:
     for _ in range(MAX_CONFLICTS):
         with suppress(ConflictError, MissingError):
-            await _write_missing(ports, found, plan.node)
+            if found.claim.spec.volume_name or found.is_reserved:
+                return None
+            if found.volume is not None:
+                await ports.volumes.set_claim_ref(found.volume, found.claim)
+            elif found.claim.selected_node != plan.node:
+                await ports.volumes.set_selected_node(found.claim, plan.node)
             return None
         current = await _fetch(ports, plan, found.planned, check_writable)
         if isinstance(current, GiveUp):
             return current
         found = current
     return Retry(f"PVC {found.claim.key} or its volume was changed by others {MAX_CONFLICTS} times in a row")
-
-
-async def _write_missing(ports: Ports, found: ObservedVolume, node: str) -> None:
-    if found.claim.spec.volume_name or found.is_reserved:
-        return
-    if found.volume is not None:
-        await ports.volumes.set_claim_ref(found.volume, found.claim)
-    elif found.claim.selected_node != node:
-        await ports.volumes.set_selected_node(found.claim, node)
 
 
 async def _observe_all(ports: Ports, plan: Plan, check: VolumeCheck) -> list[ObservedVolume] | GiveUp:

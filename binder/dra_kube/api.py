@@ -1,6 +1,8 @@
 """The API server as everything that talks to it sees it: one port for requests of every kind."""
 
 from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
 from typing import Any, Protocol
 
 from dra_kube.retry import RetryPolicy, Sleep, retry
@@ -19,35 +21,28 @@ class Api(Protocol):
         self, method: str, path: str, body: Json | None = None, *, content_type: str = JSON, accept: str = JSON
     ) -> Json:
         """Return the decoded answer. `path` is that of the URL, with its query. Raises `ApiError` for any other end."""
-        ...
 
     @property
     def learn(self) -> Callable[[Json], None]:
         """What takes in an object as the server has it; the answers to writes are before they are returned."""
-        ...
 
 
+@dataclass(slots=True, eq=False)
 class RetryingApi:
     """An `Api` that repeats requests as a policy says."""
 
-    __slots__ = ("_api", "_policy", "_sleep")
-
-    def __init__(self, api: Api, policy: RetryPolicy, sleep: Sleep) -> None:
-        self._api = api
-        self._policy = policy
-        self._sleep = sleep
+    api: Api
+    policy: RetryPolicy
+    sleep: Sleep
 
     @property
     def learn(self) -> Callable[[Json], None]:
         """What takes in an object as the server has it."""
-        return self._api.learn
+        return self.api.learn
 
     async def request(
         self, method: str, path: str, body: Json | None = None, *, content_type: str = JSON, accept: str = JSON
     ) -> Json:
         """Return the decoded answer of the last attempt. Raises `ApiError`."""
-        return await retry(
-            lambda: self._api.request(method, path, body, content_type=content_type, accept=accept),
-            self._policy,
-            self._sleep,
-        )
+        send = partial(self.api.request, method, path, body, content_type=content_type, accept=accept)
+        return await retry(send, self.policy, self.sleep)

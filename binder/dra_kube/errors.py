@@ -54,6 +54,9 @@ class UnclearError(ApiError):
     """5xx, a reset or a time-out: the request may have been applied."""
 
 
+_BY_CODE: dict[int, type[ApiError]] = {404: MissingError, 409: ConflictError, 429: ThrottledError}
+
+
 async def or_none(read: Awaitable[T]) -> T | None:
     """Return the result of a read, None if the object does not exist."""
     try:
@@ -66,7 +69,7 @@ def error_of(action: str, code: int, answer: Mapping[str, Any], headers: Mapping
     """Return the error for an HTTP status of 400 or more, with what its Status object says."""
     details: Mapping[str, Any] = answer.get("details") or {}
     causes = details.get("causes") or ()
-    kind = _class_of(code)
+    kind = _BY_CODE.get(code, UnclearError if code >= HTTPStatus.INTERNAL_SERVER_ERROR else ApiError)
     if kind is ThrottledError and any(cause.get("reason") == "DisruptionBudget" for cause in causes):
         kind = BudgetError
     error = kind(
@@ -80,15 +83,3 @@ def error_of(action: str, code: int, answer: Mapping[str, Any], headers: Mapping
         asked = headers.get("Retry-After") or str(details.get("retryAfterSeconds") or "1")
         error.retry_after = float(asked) if asked.isdecimal() else 1.0
     return error
-
-
-def _class_of(code: int) -> type[ApiError]:
-    match code:
-        case HTTPStatus.NOT_FOUND:
-            return MissingError
-        case HTTPStatus.CONFLICT:
-            return ConflictError
-        case HTTPStatus.TOO_MANY_REQUESTS:
-            return ThrottledError
-        case _:
-            return UnclearError if code >= HTTPStatus.INTERNAL_SERVER_ERROR else ApiError

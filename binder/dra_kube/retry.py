@@ -61,16 +61,12 @@ RECONCILES = RetryPolicy(backoff=Backoff(0.2, 30.0))
 """For an object in a work queue, which holds up no other."""
 
 
-def _ignore(_: ApiError, __: int) -> None:
-    """Report nothing."""
-
-
 async def retry(
     action: Callable[[], Awaitable[T]],
     policy: RetryPolicy,
     sleep: Sleep,
     *,
-    failed: Callable[[ApiError, int], None] = _ignore,
+    failed: Callable[[ApiError, int], None] = lambda _error, _failures: None,
 ) -> T:
     """Return the result of the first attempt that succeeds. Raises the error of the last one otherwise.
 

@@ -33,7 +33,7 @@ class ClusterCharges:
         self._journal = journal
         self._book: ChargeBook | None = None
         self._followed: ChargeBook | None = None
-        """The book that is told of changes. Without Queues it is one that only `in_use` reads, if that is called."""
+        """The book that follows changes. Without Queues it is one that only `in_use` reads, if that is called."""
         self._capacity: Capacity | None = None
         self._tree_revision = self._class_revision = self._revision = 0
         self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
@@ -258,10 +258,9 @@ class ClusterCharges:
     def _book_without_queues(self) -> ChargeBook:
         sources, measure = self.sources, DeviceMeasure((self.gpu,))
         # The capacity stays empty: only estimates for pending pods read it.
-        estimator = Estimator(
-            measure, sources.classes, Capacity(measure, sources.nodes, sources.pools, sources.classes)
-        )
-        self._followed = ChargeBook(EntryReader(sources, measure, estimator), self._journal)
+        capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes)
+        reader = EntryReader(sources, measure, Estimator(measure, sources.classes, capacity))
+        self._followed = ChargeBook(reader, self._journal)
         sources.claims.on_change = self._touch_claim
         return self._followed
 
@@ -269,6 +268,5 @@ class ClusterCharges:
         sources = self.sources
         self._class_revision = sources.classes.revision
         self._capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes)
-        return EntryReader(
-            sources, measure, Estimator(measure, sources.classes, self._capacity, sources.instance_types)
-        )
+        estimator = Estimator(measure, sources.classes, self._capacity, sources.instance_types)
+        return EntryReader(sources, measure, estimator)

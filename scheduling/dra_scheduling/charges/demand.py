@@ -55,7 +55,6 @@ class ShareEstimates:
         self._seen = -1
         self._has_forgotten = False
         self.has_shareable = False
-        self.follow_instance_types()
 
     def of(self, resource: DeviceResource, wish: DeviceCriteria) -> ShareEstimate:
         """Return the estimate for one device."""
@@ -75,11 +74,8 @@ class ShareEstimates:
             return False
         if self._seen < 0:
             groups = (group for one in self._instance_types.values() for group in one.spec.devices.groups)
-            self._planned = [
-                (one.driver, Device(one.name, capacity=one.capacity))
-                for one in groups
-                if one.allow_multiple_allocations
-            ]
+            shareable = (one for one in groups if one.allow_multiple_allocations)
+            self._planned = [(one.driver, Device(one.name, capacity=one.capacity)) for one in shareable]
         self._seen, before = self._capacity.shareable_changes, (self._known, self.has_shareable, self._has_forgotten)
         self._known = {key: self._estimate(*key) for key in self._known}
         self.has_shareable, self._has_forgotten = bool(self._capacity.shareable or self._planned), False
@@ -94,8 +90,8 @@ class ShareEstimates:
         seen = set()
         for own, view in self._capacity.shareable:
             usable = view.verdict(criteria).usable & view.shareable if own is resource else 0
-            if usable and (look := (view.sizes, usable)) not in seen:
-                seen.add(look)
+            if usable and (key := (view.sizes, usable)) not in seen:
+                seen.add(key)
                 portions = view.portions(criteria)
                 for number in members(usable):
                     yield fraction_of(resource, view.device(number), view.key.driver, dict(portions[number]), {})

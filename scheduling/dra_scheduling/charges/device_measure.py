@@ -87,12 +87,9 @@ class DeviceMeasure:
                 amount = ONE_DEVICE
                 is_part = resource.counter or (resource.capacity and result.consumed_capacity)
                 if is_part and (device := device_of(result.device_id)) is not None:
-                    consumed = {
-                        full_name(name, result.driver): one.nano for name, one in result.consumed_capacity.items()
-                    }
-                    amount = fraction_of(
-                        resource, device, result.driver, consumed, counters_of(result.device_id.pool_key)
-                    )
+                    driver, counters = result.driver, counters_of(result.device_id.pool_key)
+                    consumed = {full_name(name, driver): one.nano for name, one in result.consumed_capacity.items()}
+                    amount = fraction_of(resource, device, driver, consumed, counters)
                 add_count(amounts, resource.name, amount)
         return amounts
 

@@ -188,9 +188,8 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
         for owner in filter(None, map(_pod_of, users)):
             if special := _special_of(placements.commitment_of(owner)):
-                return ClaimResults(
-                    special.device_requests, special.allocation.devices.results, special.container_mappings
-                )
+                results = special.allocation.devices.results
+                return ClaimResults(special.device_requests, results, special.container_mappings)
             if status := placements.pods[owner].status.extended_resource_claim_status:
                 mappings = status.request_mappings
         allocation = self.sources.claims.held_allocation(key)
@@ -203,9 +202,8 @@ class EntryReader(OldTuple, frozen=True, gc=True):
     ) -> tuple[DeviceRequest, ...]:
         if claim is not None:
             return claim.spec.devices.requests
-        template = self.sources.templates.get(
-            ObjectKey(key.namespace, max((one.template for one in users), default=""))
-        )
+        name = max((one.template for one in users), default="")
+        template = self.sources.templates.get(ObjectKey(key.namespace, name))
         return () if template is None else template.spec.spec.devices.requests
 
     def _holder(

@@ -160,9 +160,8 @@ class QueueLimits:
                 continue
             if claim.payer.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key)):
                 message = f"ResourceClaim {key} is charged to queue {claim.payer.queue}, but the pod is in queue {own}"
-                return Refusal(
-                    reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=ClusterEvent.CHARGES | ClusterEvent.CLAIMS
-                )
+                wake = ClusterEvent.CHARGES | ClusterEvent.CLAIMS
+                return Refusal(reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=wake)
         return None
 
     def _against_ceilings(self, book: ChargeBook, pod: PodEntry) -> Refusal | Headroom | None:

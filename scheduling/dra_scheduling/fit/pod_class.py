@@ -38,6 +38,7 @@ from operator import attrgetter
 import msgspec
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
@@ -46,7 +47,7 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking.domain_ranking import DomainRanking, OrderedNodes
 from dra_scheduling.fit.ranking.node_ranking import Fit, Ranking, Refused
-from dra_scheduling.fit.ranking.signature_rules import group_scores
+from dra_scheduling.fit.ranking.signature_verdicts import group_scores
 from dra_scheduling.fit.rule import RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
@@ -78,7 +79,7 @@ class PodClass:
 
     __slots__ = (
         "_rulebook",
-        "by_kinds",
+        "by_signature",
         "checks",
         "claims",
         "device_fits",
@@ -107,6 +108,7 @@ class PodClass:
         "storage_fit",
         "used_in",
     )
+    by_kinds = OldAttribute("by_signature")
 
     def __init__(
         self,
@@ -146,7 +148,7 @@ class PodClass:
         self.ranking: Ranking | DomainRanking = ranking
         self.ordered = OrderedNodes(ranking, self.profile.order(), rulebook.view.topology.nodes.bits)
         checked = (rule for rule, _ in (*self.checks, *self.resource_checks))
-        self.by_kinds = group_scores(pod, rulebook, (*checked, *scores))
+        self.by_signature = group_scores(pod, rulebook, (*checked, *scores))
         """The verdicts of groups of nodes; None if nodes with one signature may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
         self.kind = ""
@@ -166,7 +168,7 @@ class PodClass:
         """The memory that the class holds, counted in verdicts."""
         if self.local is None:
             shared = len(self.room_verdicts) + len(self.fit_verdicts)
-            return OWN_WEIGHT + len(self.ranking) + len(self.ordered) + len(self.by_kinds or ()) + shared
+            return OWN_WEIGHT + len(self.ranking) + len(self.ordered) + len(self.by_signature or ()) + shared
         return OWN_WEIGHT + sum(len(check.domains) for check in self.checks)
 
     def with_domain_rules(self, pod: Pod) -> "PodClass":
@@ -207,6 +209,23 @@ class PodClassCache:
     Their number is bounded by what they hold, not by itself: with one pod class more than are kept, each of them would
     be forgotten just before its attempt, and every pod would cost a look at every node.
     """
+
+    __slots__ = (
+        "_domain_rules",
+        "_kept_verdicts",
+        "_last",
+        "_other_signers",
+        "_period",
+        "_pod_classes",
+        "_queries",
+        "_revision",
+        "_rulebook",
+        "_signed_specs",
+        "_spec_signers",
+        "_unweighed",
+        "_variants",
+        "_variants_weight",
+    )
 
     def __init__(
         self,

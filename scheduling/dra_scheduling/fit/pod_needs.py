@@ -93,8 +93,7 @@ class PodNeeds:
         special = special_claim(self._pod, choice.dra) if choice.dra else None
         if special is None or not special.requests:
             return ExtendedNeed(node=choice.node, query=self._query(self._asked, self._claims))
-        refusal = limit_refusal(special)
-        if refusal is not None:
+        if (refusal := limit_refusal(special)) is not None:
             return refusal
         spec = ResourceClaimSpec(devices=DeviceClaim(requests=special.requests))
         title = _special_name(choice)

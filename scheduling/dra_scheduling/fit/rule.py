@@ -110,6 +110,9 @@ class Rule(Generic[Prepared]):
     is_monotone: ClassVar[bool] = True
     """Whether evicting pods never makes it refuse a host, so that a refusal without all victims is a proof."""
 
+    holds_for_group: ClassVar[bool] = False
+    """Whether its verdict is the same on all nodes of one group (`node_signatures`), so that one is asked for all."""
+
     signs_only_spec: ClassVar[bool] = False
     """Whether its signature reads only the pod's spec, without volumes and claims: then replicas are signed once."""
 

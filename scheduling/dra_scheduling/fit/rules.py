@@ -164,10 +164,7 @@ def prepare(rules: Iterable[Rule[Any]], wanted: Wanted, view: RuleView = EMPTY_V
 
 def refusals(checks: Iterable[Check], host: Host) -> Iterator[Refusal]:
     """Yield the refusal of every rule that refuses the host."""
-    for check in checks:
-        refusal = check.refusal(host)
-        if refusal is not None:
-            yield refusal
+    return filter(None, (check.refusal(host) for check in checks))
 
 
 def first_refusal(checks: Iterable[Check], host: Host) -> Refusal | None:

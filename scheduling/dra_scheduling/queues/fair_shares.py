@@ -139,7 +139,6 @@ class FairShares:
         shares = {name: one.shares for name, one in self._resources.items()}
         contended = frozenset(name for name, one in self._resources.items() if one.is_contended)
         if table is None or (table.total, table.shares, table.contended) != (total, shares, contended):
-            table = self._table = ShareTable(
-                tree=tree, charges=charges, total=total, shares=shares, contended=contended
-            )
+            table = ShareTable(tree=tree, charges=charges, total=total, shares=shares, contended=contended)
+        self._table = table
         return table

@@ -101,9 +101,8 @@ def _conditions(figures: QueueFigures) -> Iterator[Condition]:
     message = in_short([str(one) for one in problems], SHOWN_PROBLEMS, "; ")
     yield Condition(VALID, str(not figures.errors), problems[0].reason if problems else VALID, message)
     lost = next((one for one in figures.errors if one.reason == "ParentNotFound"), None)
-    yield (
-        Condition(ORPHAN, "True", lost.reason, lost.message) if lost else Condition(ORPHAN, "False", "NoParentMissing")
-    )
+    orphan = ("True", lost.reason, lost.message) if lost else ("False", "NoParentMissing", "")
+    yield Condition(ORPHAN, *orphan)
     over = [
         f"{figure(name, amount)} {name} allocated with a quota of {figure(name, figures.deserved[name])}"
         for name, amount in figures.allocated.items()

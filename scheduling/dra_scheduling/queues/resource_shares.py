@@ -103,10 +103,8 @@ class ResourceShares:
         bids, shares, before = siblings.bids, dict.fromkeys(siblings.changed, 0), self.shares
         was_contended, siblings.is_contended, siblings.changed = siblings.is_contended, siblings.asked > whole, []
         # While there is enough for all, a queue's share does not depend on its siblings.
-        names = sorted(
-            bids if was_contended or siblings.is_contended else shares.keys() & bids.keys(),
-            key=self._tree.ages.__getitem__,
-        )
+        affected = bids if was_contended or siblings.is_contended else shares.keys() & bids.keys()
+        names = sorted(affected, key=self._tree.ages.__getitem__)
         parts = divide(whole, [bids[name] for name in names], self._granule, self._k_value)
         shares.update(zip(names, parts, strict=True))
         return {name: share for name, share in shares.items() if share != before.get(name, 0)}

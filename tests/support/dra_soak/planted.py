@@ -78,7 +78,7 @@ PLANTED = {
     ),
     "lost-answer": Plant(
         "a Binding without an answer counts as failed, and is undone",
-        {"dra_binder.attempt.bind": _bind_or_give_up, "dra_binder.binder.read_pod": _read_as_unbound},
+        {"dra_binder.steps.bind": _bind_or_give_up, "dra_binder.binder.read_pod": _read_as_unbound},
     ),
     "off-by-one": Plant(
         "a queue may exceed its limit by one GPU",

@@ -16,7 +16,7 @@ from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
 from dra_scheduling.fit.plugins.dynamic_resources import DynamicResources
 from dra_scheduling.fit.plugins.node_allocatable_resources import NodeAllocatableResources
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking.signature_rules import BY_SIGNATURE
+from dra_scheduling.fit.ranking.signature_verdicts import BY_SIGNATURE
 from dra_scheduling.fit.rules import refusals, resource_refusals
 from dra_scheduling.state.node_state import NodeState
 

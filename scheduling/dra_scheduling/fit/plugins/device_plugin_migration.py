@@ -20,6 +20,7 @@ class DevicePluginMigration(OnlyRequests, ResourceRule[bool]):
     """Keeps pods from devices that may be in use through the other mechanism. kube-scheduler has no such plugin."""
 
     name = "DevicePluginMigration"
+    holds_for_group = True  # It refuses only nodes that are a group of their own.
     # It reads more only of a migrating node, and such a node shares its signature with no other.
     reads_only_room = True
 

@@ -29,6 +29,7 @@ class DynamicResources(OnlyRequests, ResourceRule[bool]):
     """Keeps pods off hosts that cannot allocate all of their claims at once, the special claim included."""
 
     name = "DynamicResources"
+    holds_for_group = True
     is_prerequisite = True
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:

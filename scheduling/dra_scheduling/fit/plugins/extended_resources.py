@@ -13,6 +13,7 @@ class ExtendedResources(OnlyRequests, ResourceRule[PodNeeds]):
 
     name = "ExtendedResources"
     part_of = "NodeResourcesFit"
+    holds_for_group = True
     reads_only_room = True
     is_prerequisite = True
 

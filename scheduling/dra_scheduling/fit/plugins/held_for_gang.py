@@ -14,6 +14,7 @@ class HeldForGang(Rule[_Prepared]):
 
     name = "HeldForGang"
     part_of = "NodeInitialized"
+    holds_for_group = True  # It refuses only nodes that are a group of their own.
 
     def signature(self, pod: Pod, view: RuleView) -> list[str] | None:
         """Return the held nodes that are open to the pod, None if all are."""

@@ -9,6 +9,7 @@ class ImageLocality(Rule[None]):
     """Prefers nodes with the pod's images; the more, the larger they are and the more nodes have them."""
 
     name = "ImageLocality"
+    holds_for_group = True  # Pods that it scores for are ranked by `SignatureIndex.apart`.
 
     def signature(self, pod: Pod, view: RuleView) -> object:
         """Return the scores that the images can give, so that images which change no score split no class."""

@@ -47,7 +47,7 @@ class InterPodAffinity(DomainRule):
 
 
 class AffinityDomains(Domains):
-    """Open where a pod matches all required affinity terms, or everywhere for the first pod of a self-affine group."""
+    """The domains where a pod matches all required affinity terms; all for the first pod of a self-affine group."""
 
     def __init__(self, topology: ClusterTopology, key: str, pod: Pod, terms: Sequence[AffinityTerm]) -> None:
         peers = SelectedPods.of_affinity(*terms)
@@ -83,7 +83,7 @@ class AffinityDomains(Domains):
 
 
 class AntiAffinityDomains(Domains):
-    """Closed where a pod is that the own term selects, or where a pod has a term that selects this one."""
+    """The domains without a pod that the own term selects, or without one whose term selects this pod."""
 
     def __init__(self, topology: ClusterTopology, key: str, pods: SelectedPods | AffinityTerm, *remarks: str) -> None:
         super().__init__(topology, key, CountQuery(pods, Partition(key)))

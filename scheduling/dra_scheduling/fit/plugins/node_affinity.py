@@ -19,6 +19,7 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
 
     name = "NodeSelector"
     part_of = "NodeAffinity"
+    holds_for_group = True
     signs_only_spec = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
@@ -31,27 +32,23 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
 
     def narrow(self, prepared: Mapping[str, str]) -> tuple[NodeSelectorTerm, ...]:
         """Return the node selector as a term."""
-        pairs = prepared.items()
-        return (
-            NodeSelectorTerm(
-                match_expressions=tuple(
-                    NodeSelectorRequirement(key=key, operator="In", values=(value,)) for key, value in pairs
-                )
-            ),
-        )
+        wanted = (NodeSelectorRequirement(key=key, operator="In", values=(value,)) for key, value in prepared.items())
+        return (NodeSelectorTerm(match_expressions=tuple(wanted)),)
 
     def filter(self, prepared: Mapping[str, str], host: Host) -> Refusal | None:
         """Return the refusal of a node that lacks a label."""
         labels = host.node.metadata.labels
         if all(labels.get(key) == value for key, value in prepared.items()):
             return None
-        return refused("NodeSelectorMismatch", f"{MISMATCH}: nodeSelector {_pairs(prepared)}")
+        pairs = ",".join(f"{key}={prepared[key]}" for key in sorted(prepared))
+        return refused("NodeSelectorMismatch", f"{MISMATCH}: nodeSelector {pairs}")
 
 
 class NodeAffinityRule(Rule[NodeSelector]):
     """Keeps pods off nodes that no term of their required affinity matches."""
 
     name = "NodeAffinity"
+    holds_for_group = True
     signs_only_spec = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
@@ -91,14 +88,9 @@ def preferred_weight(pod: Pod, node: Node) -> int:
     return sum(term.weight for term in terms if term_matches(term.preference, node.name, labels))
 
 
-def _pairs(labels: Mapping[str, str]) -> str:
-    return ",".join(f"{key}={labels[key]}" for key in sorted(labels))
-
-
 def _mismatch(selector: NodeSelector) -> Refusal:
-    return refused(
-        "NodeAffinityMismatch", f"{MISMATCH}: required affinity ({terms_text(selector.node_selector_terms)})"
-    )
+    terms = terms_text(selector.node_selector_terms)
+    return refused("NodeAffinityMismatch", f"{MISMATCH}: required affinity ({terms})")
 
 
 def _named_nodes(term: NodeSelectorTerm) -> tuple[str, ...]:

@@ -23,6 +23,7 @@ class NodeAllocatableResources(OnlyRequests, ResourceRule[bool]):
     """Keeps pods off hosts without room for the cpu and memory that their devices take; a part of DynamicResources."""
 
     name = "NodeAllocatableResources"
+    holds_for_group = True  # It refuses only nodes that are a group of their own.
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices and the feature gate is on, else None."""

@@ -21,6 +21,7 @@ class NodeResourcesFit(ResourceRule[bool]):
     """Keeps pods off hosts with too little cpu, memory or any other resource that the host serves itself."""
 
     name = "NodeResourcesFit"
+    holds_for_group = True
     signs_only_spec = True
     reads_only_room = True
 

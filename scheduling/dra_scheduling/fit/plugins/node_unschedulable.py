@@ -25,6 +25,7 @@ class NodeInitialized(Rule[str]):
     """Keeps all pods but daemons off nodes that are still being set up: kube-scheduler knows no such nodes."""
 
     name = "NodeInitialized"
+    holds_for_group = True
     minds_plain_hosts = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
@@ -44,6 +45,7 @@ class NodeUnschedulable(Rule[Taint]):
     """Keeps pods off cordoned nodes."""
 
     name = "NodeUnschedulable"
+    holds_for_group = True
     signs_only_spec = True
     minds_plain_hosts = False
 
@@ -57,8 +59,6 @@ class NodeUnschedulable(Rule[Taint]):
 
     def filter(self, _: Taint, host: Host) -> Refusal | None:
         """Return the refusal of a cordoned node."""
-        return (
-            refused("NodeUnschedulable", "node(s) were unschedulable (cordoned)")
-            if host.node.spec.unschedulable
-            else None
-        )
+        if not host.node.spec.unschedulable:
+            return None
+        return refused("NodeUnschedulable", "node(s) were unschedulable (cordoned)")

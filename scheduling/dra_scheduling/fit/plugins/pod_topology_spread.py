@@ -47,7 +47,7 @@ class PodTopologySpread(DomainRule):
 
 
 class SpreadDomains(Domains):
-    """Open where the pod would leave a domain at most `maxSkew` above the emptiest one."""
+    """The domains that the pod would leave at most `maxSkew` above the emptiest one."""
 
     def __init__(self, topology: ClusterTopology, term: SpreadTerm, hard: Sequence[SpreadTerm], wanted: Wanted) -> None:
         self.term = term

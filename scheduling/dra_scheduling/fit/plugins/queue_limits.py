@@ -57,23 +57,19 @@ class LimitedClaims:
         return (self._headroom.measure.of_results(one, found.device_of, found.counters_of) for one in claims)
 
     def _affordable(self, need: ExtendedNeed) -> Iterator[ExtendedNeed]:
+        parsed = need.query.claims if need.query else ()
         requests = [
             [(number, one.name, self._least(one)) for one in request.alternatives]
-            for number, (item, claim) in enumerate(
-                zip(self._claims, need.query.claims if need.query else (), strict=False)
-            )
+            for number, (item, claim) in enumerate(zip(self._claims, parsed, strict=False))
             if item.claim.key not in self._headroom.paid
             for request in claim.requests
         ]
         if any(len(alternatives) > 1 for alternatives in requests):
+            numbers = range(len(self._claims))
             for choice in islice(product(*requests), MOST_COMBINATIONS):
                 if self._headroom.refusal(sum_of(least for _, _, least in choice)) is None:
-                    yield need.restricted_to(
-                        tuple(
-                            frozenset(name for own, name, _ in choice if own == number)
-                            for number in range(len(self._claims))
-                        )
-                    )
+                    allowed = (frozenset(name for own, name, _ in choice if own == number) for number in numbers)
+                    yield need.restricted_to(tuple(allowed))
 
     def _least(self, alternative: Alternative) -> Amounts:
         resources = () if alternative.is_admin else self._headroom.measure.counting(alternative.class_name)

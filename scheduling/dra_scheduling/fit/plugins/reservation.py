@@ -30,6 +30,7 @@ class Reservation(Rule[_Closed]):
 
     name = "Reservation"
     part_of = "NodeResourcesFit"
+    holds_for_group = True  # It refuses only nodes that are a group of their own.
     follows_room = True
 
     def signature(self, pod: Pod, view: RuleView) -> list[int] | None:

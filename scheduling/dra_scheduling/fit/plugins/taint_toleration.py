@@ -28,6 +28,7 @@ class TaintToleration(Rule[PodTolerations]):
     """Keeps pods off nodes with a taint that they do not tolerate."""
 
     name = "TaintToleration"
+    holds_for_group = True
     signs_only_spec = True
     minds_plain_hosts = False
 

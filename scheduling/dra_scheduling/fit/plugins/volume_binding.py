@@ -10,20 +10,10 @@ from dra_scheduling.fit.ranking.node_ranking import OnlyNodes
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.volumes import matching
 from dra_scheduling.volumes.book import VolumeBook
 from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
-from dra_scheduling.volumes.matching import (
-    FULL,
-    SegmentOffer,
-    VolumeMatch,
-    bind_conflict,
-    classes_of,
-    match_volumes,
-    node_conflict,
-    offers_at,
-    offers_of,
-    site_of,
-)
+from dra_scheduling.volumes.matching import SegmentOffer, VolumeMatch
 from dra_scheduling.volumes.pod_volumes import PodVolumes, pod_volumes
 from dra_scheduling.volumes.topology import ZONE_LABELS, anchors
 
@@ -49,8 +39,8 @@ class VolumeDemand(NamedTuple):
         labels, offers = node.metadata.labels, self.offers
         if self.epochs:
             looked_up = [claim for claim in self.claims.delayed if claim.storage_class in self.epochs]
-            offers = (*offers, *offers_at(self.book, looked_up, labels))
-        return match_volumes(self.claims, offers, site_of(self.book, node.name, labels))
+            offers = (*offers, *matching.offers_at(self.book, looked_up, labels))
+        return matching.match_volumes(self.claims, offers, matching.site_of(self.book, node.name, labels))
 
 
 class VolumeBindingRule(Rule[VolumeDemand]):
@@ -76,11 +66,11 @@ class VolumeBindingRule(Rule[VolumeDemand]):
         """Return the nodes of a local volume, or the node for which a volume is being provisioned."""
         for delayed in prepared.claims.delayed:
             if delayed.selected_node:
-                return OnlyNodes((delayed.selected_node,), bind_conflict(delayed))
+                return OnlyNodes((delayed.selected_node,), matching.bind_conflict(delayed))
         for bound in prepared.claims.bound:
             names = None if bound.plugin else prepared.book.nodes.candidates(bound.access, FEW_NODES)
             if names is not None and ZONE_KEYS.isdisjoint(key for key, _ in anchors(bound.access) or ()):
-                return OnlyNodes(names, node_conflict(bound, bound.access))
+                return OnlyNodes(names, matching.node_conflict(bound, bound.access))
         return None
 
     def filter(self, prepared: VolumeDemand, host: Host) -> Refusal | None:
@@ -109,10 +99,10 @@ def _demand(book: VolumeBook, pod: Pod) -> VolumeDemand | Refusal | None:
         return claims
     offers: list[SegmentOffer] = []
     epochs: dict[str, int] = {}
-    for name in classes_of(claims.delayed):
+    for name in matching.classes_of(claims.delayed):
         supply = book.supply(name)
         if supply.has_few_segments:
-            offers += offers_of(name, supply.segments.values(), claims.delayed)
+            offers += matching.offers_of(name, supply.segments.values(), claims.delayed)
         else:
             epochs[name] = supply.epoch
     return VolumeDemand(book, claims, offers, epochs) if claims.bound or claims.delayed else None
@@ -122,5 +112,5 @@ def _score(match: VolumeMatch | Refusal, fit: StorageFit) -> int:
     """Return the mean score of the StorageClasses, rounded half up."""
     if isinstance(match, Refusal) or not match.utilizations:
         return 0
-    scores = [used if fit is StorageFit.TIGHTEST else FULL - used for used in match.utilizations]
+    scores = [used if fit is StorageFit.TIGHTEST else matching.FULL - used for used in match.utilizations]
     return (2 * sum(scores) + len(scores)) // (2 * len(scores))

@@ -39,7 +39,7 @@ def best_node(
 
 def helped_by(index: SignatureIndex, pod_class: PodClass, changes: Mapping[str, ClusterEvent]) -> Iterator[str]:
     """Yield the nodes that could take the class after changes of these kinds, by node, as they were last judged."""
-    scores = (pod_class.local or pod_class).by_kinds
+    scores = (pod_class.local or pod_class).by_signature
     if scores is not None and scores.is_ahead:
         # Groups keep no verdict by node.
         scores.is_ahead = False

@@ -48,7 +48,7 @@ class OrderedNodes:
     __slots__ = ("_bits", "_blocks", "_by_name", "_masks", "_order", "followers", "groups", "nodes", "ranking")
 
     def __init__(self, ranking: Ranking, order: ScoreOrder, bits: Mapping[str, NodeMask]) -> None:
-        """`order` is told of no node, so that its keys never change."""
+        """`order` learns of no node, so that its keys never change."""
         self.ranking, self._order, self._bits = ranking, order, bits
         self.nodes: NodeMask = 0
         self.groups: dict[Score, NodeMask] = {}

@@ -245,9 +245,7 @@ class Ranking:
         if start is not None and self._journal.is_kept:
             tried = self._tried
             # What was not tried answers alike afterwards, so that a first look in a trial is not wasted.
-            self._journal.note(
-                former if tried is Everything.EVERYTHING else lambda: self._defer(tried, start),
-            )
+            self._journal.note(former if tried is Everything.EVERYTHING else lambda: self._defer(tried, start))
         self._record(sorted(nodes), evaluate)
         self._build_heap()
 

@@ -95,9 +95,7 @@ class SignatureIndex:
         if self.changes.start is not None or self.changes.shared_takes:
             return False
         waste = self.waste
-        if self._mix is not waste.mix and self.tell_apart(
-            (), [one for each in waste.sought.values() for one, _ in each]
-        ):
+        if self._mix is not waste.mix and self.tell_apart((), [one for own in waste.sought.values() for one, _ in own]):
             self._mix = waste.mix
             for answers in self._answers.values():
                 answers.takings.clear()

@@ -38,7 +38,7 @@ def judge_by_signature(
 ) -> tuple[str | Summary, int] | None:
     """Return the best node or why there is none, and the search steps; None if the class's `Ranking` has to say it."""
     local = pod_class.local or pod_class
-    scores = local.by_kinds
+    scores = local.by_signature
     if scores is None or pod_class.ranking is not local.ranking:
         return None
     kinds = kinds.apart if scores.is_by_node else kinds
@@ -48,7 +48,7 @@ def judge_by_signature(
         ranking = SignatureRanking(kinds, local, scores, budget)
         return ranking.best() or ranking.summary(), ranking.steps
     except _UndecidedError:
-        local.by_kinds = None
+        local.by_signature = None
         return None
 
 
@@ -65,9 +65,8 @@ class SignatureRanking:
         needs = self._needs_by_offer()
         for need, _ in needs:
             if isinstance(need, ExtendedNeed) and (query := need.query) not in scores.told_apart:
-                if (query and not query.is_plain) or not kinds.tell_apart(
-                    scores.labels, query.all_criteria if query else ()
-                ):
+                criteria = query.all_criteria if query else ()
+                if (query and not query.is_plain) or not kinds.tell_apart(scores.labels, criteria):
                     raise _UndecidedError
                 scores.told_apart += (query,)
         if kinds.is_behind:
@@ -171,11 +170,8 @@ class SignatureRanking:
         return answers
 
     def _search(self, query: ClaimQuery, answers: GroupAnswers, group: SignatureGroup) -> Chosen | Impossible:
-        place, devices, budget = (
-            group.first(self._index.nodes).place,
-            self._index.devices,
-            self._budget.after(self.steps),
-        )
+        index, budget = self._index, self._budget.after(self.steps)
+        place, devices = group.first(index.nodes).place, index.devices
         found = survey(query, place, devices.pools, devices.ledger, budget.share, budget.is_late)
         self._steps += found.steps
         if isinstance(found, Exhausted):
@@ -203,12 +199,9 @@ class SignatureRanking:
         self._push(ranked)
 
     def _takings(self, query: ClaimQuery, answers: GroupAnswers, group: SignatureGroup) -> tuple[Chosen, BySource]:
-        sight = group.seen_by(query)
-        chosen = cast("Chosen", answers.by_sight.get(sight) or self._search(query, answers, group))
-        found = answers.takings[sight] = (
-            chosen,
-            self._index.waste.takings(group.first(self._index.nodes), query, chosen),
-        )
+        index, seen = self._index, group.seen_by(query)
+        chosen = cast("Chosen", answers.by_sight.get(seen) or self._search(query, answers, group))
+        found = answers.takings[seen] = chosen, index.waste.takings(group.first(index.nodes), query, chosen)
         return found
 
     def _push(self, ranked: list[tuple[SignatureGroup, Score]]) -> None:

@@ -1,29 +1,35 @@
 """The verdicts of groups of nodes on a class of pods, or on its claims. Each is valid until its group is restamped."""
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterable
+from dataclasses import dataclass, field
+from typing import Any
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.outcomes import Chosen, Impossible
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL
+from dra_scheduling.fit.plugins.image_locality import ImageLocality
+from dra_scheduling.fit.rule import Rule
+from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import BySource
 from dra_scheduling.fit.scoring.profiles import Score
+from dra_scheduling.model.pods import Pod
 
+BY_SIGNATURE = frozenset(type(rule) for rule in RULES if rule.holds_for_group)
 GroupMask = int
 """A set of groups of nodes, a bit for each."""
 RankedGroup = tuple[Score, str, int, int, Score]
 """What orders a group, its first node, its slot, its stamp, its score. The garbage collector skips plain tuples."""
 
 
+@dataclass(slots=True, eq=False)
 class GroupVerdicts:
     """The groups that were `asked` one question up to `stamp`, and their refusals."""
 
-    __slots__ = ("asked", "refusals", "refused", "stamp")
-
-    def __init__(self) -> None:
-        self.stamp = 0
-        self.asked: GroupMask = 0
-        self.refused: GroupMask = 0
-        self.refusals: dict[Refusal, GroupMask] = {}
+    stamp: int = 0
+    asked: GroupMask = 0
+    refused: GroupMask = 0
+    refusals: dict[Refusal, GroupMask] = field(default_factory=dict)
 
     def keep_only(self, valid: GroupMask, stamp: int) -> None:
         """Forget what all other groups have said."""
@@ -38,16 +44,13 @@ class GroupVerdicts:
         self.refusals[refusal] = self.refusals.get(refusal, 0) | kinds
 
 
+@dataclass(slots=True, eq=False)
 class GroupAnswers(GroupVerdicts):
     """Whether groups have devices for some claims. `by_sight` has the answers by what a search would see."""
 
-    __slots__ = ("by_sight", "takings")
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.by_sight: dict[Hashable, Chosen | Impossible] = {}
-        self.takings: dict[Hashable, tuple[Chosen, BySource]] = {}
-        """By sight, the devices that were found, and what `DeviceWaste` makes of them."""
+    by_sight: dict[Hashable, Chosen | Impossible] = field(default_factory=dict)
+    takings: dict[Hashable, tuple[Chosen, BySource]] = field(default_factory=dict)
+    """By sight, the devices that were found, and what `DeviceWaste` makes of them."""
 
 
 class GroupScores:
@@ -71,3 +74,18 @@ class GroupScores:
 
     def __len__(self) -> int:
         return sum(map(len, self.heaps.values()))
+
+
+def group_scores(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> GroupScores | None:
+    """Return empty verdicts for a class to which these rules apply; None if groups cannot judge it."""
+    rules = set(map(type, applying))
+    if rulebook.rules != RULES or not rules <= BY_SIGNATURE:
+        return None
+    affinity = pod.spec.affinity.node_affinity
+    required = affinity.required_during_scheduling_ignored_during_execution
+    terms = [one.preference for one in affinity.preferred_during_scheduling_ignored_during_execution]
+    terms += required.node_selector_terms if required is not None else ()
+    labels = frozenset((*pod.spec.node_selector, *(one.key for term in terms for one in term.match_expressions)))
+    if HOSTNAME_LABEL in labels or any(term.match_fields for term in terms):
+        return None
+    return GroupScores(labels, is_by_node=ImageLocality in rules)

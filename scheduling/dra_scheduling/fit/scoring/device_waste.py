@@ -130,7 +130,7 @@ class DeviceWaste:
         """Return what claims take of the node's pools, and its price. It holds whatever cpu and memory there are."""
         if query is None or chosen is None:
             return ((0, 0),) * len(self.mix)
-        return tuple([self._taken(self._own(state, use), query, chosen) for use in self.mix])
+        return tuple([self._taken(state, use.source, query, chosen) for use in self.mix])
 
     def given(self, state: NodeState, need: Resources, supply: BySource, takings: BySource) -> int:
         """Return what `of` returns, for a caller that keeps these two."""
@@ -155,11 +155,9 @@ class DeviceWaste:
                 total += shares.total
         return free, total
 
-    def _own(self, state: NodeState, use: UsualNeed) -> list[PoolShares]:
-        return [shares for shares in self.shares_on(state) if shares.pool.key.driver == use.source]
-
-    def _taken(self, pools: Sequence[PoolShares], query: ClaimQuery, chosen: Chosen) -> tuple[int, int]:
-        """Return how much the requests take of these pools, and its price. Each counts in the first that serves it."""
+    def _taken(self, state: NodeState, driver: str, query: ClaimQuery, chosen: Chosen) -> tuple[int, int]:
+        """Return how much the requests take of the driver's pools, and its price. Each counts in its first pool."""
+        pools = [shares for shares in self.shares_on(state) if shares.pool.key.driver == driver]
         taken = price = 0
         for asks, number in zip(query.asks, chosen.choice, strict=True):
             asked = asks[number].alternative

@@ -12,20 +12,8 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.scoring import DEVICE_WASTE, StorageFit, scoring_named
-from dra_scheduling.fit.scoring.terms import (
-    MOST,
-    FeasibleNode,
-    Term,
-    alternatives_worth,
-    balanced_allocation,
-    device_nodes_left_alone,
-    devices_left_free,
-    devices_wasted,
-    later_alternatives,
-    least_allocated,
-    room_left_free,
-    shared_devices_joined,
-)
+from dra_scheduling.fit.scoring import terms
+from dra_scheduling.fit.scoring.terms import MOST, FeasibleNode, Term
 
 Tier = TypeVar("Tier")
 Score = tuple[int, ...]
@@ -151,13 +139,9 @@ class Tiers(msgspec.Struct, frozen=True):
         own = [(name, score.as_tier()) for name, score in scores.items() if not score.is_default]
         defaults = [(name, score.as_tier()) for name, score in scores.items() if score.is_default]
         groups = self.with_tiers([[term] for term in self.terms.items()], own, defaults)
-        terms = {name: term if self.weights.get(name, 1) else _switched_off for group in groups for name, term in group}
-        return replace(
-            self,
-            terms=terms,
-            before_rules=self.before_rules + len(own),
-            after_defaults=self.after_defaults + len(defaults),
-        )
+        tiers = {name: term if self.weights.get(name, 1) else _switched_off for group in groups for name, term in group}
+        before, after = self.before_rules + len(own), self.after_defaults + len(defaults)
+        return replace(self, terms=tiers, before_rules=before, after_defaults=after)
 
     def with_points(self, key: Score, points: DomainPoints) -> Score:
         """Return the key with two more tiers: one behind the scores of rules, and one for the default spread."""
@@ -201,8 +185,8 @@ class Weights(msgspec.Struct, frozen=True):
             WeightedTerm(plugin=name, weight=score.weight, term=score.count, normalization=score.normalization)
             for name, score in scores.items()
         )
-        terms = (replace(one, weight=self.weights.get(one.plugin, one.weight)) for one in (*added, *self.terms))
-        return replace(self, terms=tuple(terms))
+        weighted = (replace(one, weight=self.weights.get(one.plugin, one.weight)) for one in (*added, *self.terms))
+        return replace(self, terms=tuple(weighted))
 
     def with_points(self, key: Score, points: DomainPoints) -> Score:
         """Return minus the sum, the points included."""
@@ -269,12 +253,12 @@ class WeightedOrder:
 PACK = Tiers(
     "pack",
     {
-        "DeviceNodes": device_nodes_left_alone,
-        "DynamicResources": later_alternatives,
-        DEVICE_WASTE: devices_wasted,
-        "SharedDevices": shared_devices_joined,
-        "FreeDevices": devices_left_free,
-        "NodeResourcesFit": room_left_free,
+        "DeviceNodes": terms.device_nodes_left_alone,
+        "DynamicResources": terms.later_alternatives,
+        DEVICE_WASTE: terms.devices_wasted,
+        "SharedDevices": terms.shared_devices_joined,
+        "FreeDevices": terms.devices_left_free,
+        "NodeResourcesFit": terms.room_left_free,
     },
     before_rules=1,
     after_defaults=1,
@@ -283,9 +267,9 @@ PACK = Tiers(
 KUBE_SCHEDULER = Weights(
     "kube",
     (
-        WeightedTerm(plugin="DynamicResources", weight=2, term=alternatives_worth, normalization=Normalization()),
-        WeightedTerm(plugin="NodeResourcesFit", weight=1, term=least_allocated),
-        WeightedTerm(plugin="NodeResourcesBalancedAllocation", weight=1, term=balanced_allocation),
+        WeightedTerm(plugin="DynamicResources", weight=2, term=terms.alternatives_worth, normalization=Normalization()),
+        WeightedTerm(plugin="NodeResourcesFit", weight=1, term=terms.least_allocated),
+        WeightedTerm(plugin="NodeResourcesBalancedAllocation", weight=1, term=terms.balanced_allocation),
     ),
 )
 """Pods are spread as kube-scheduler's default profile spreads them."""
