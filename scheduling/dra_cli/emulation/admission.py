@@ -108,8 +108,7 @@ def in_runtime_class(pod: Pod, classes: Mapping[str, RuntimeClass]) -> tuple[Pod
 
     A class that is not in the input leaves the pod as it is: nobody knows what it would add (plugin RuntimeClass).
     """
-    found = classes.get(pod.spec.runtime_class_name)
-    if found is None:
+    if (found := classes.get(pod.spec.runtime_class_name)) is None:
         return pod, ()
     spec, overhead, wanted = pod.spec, found.overhead.pod_fixed, found.scheduling.node_selector
     by = f"RuntimeClass {found.metadata.name}"

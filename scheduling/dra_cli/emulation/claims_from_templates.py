@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-import msgspec
+from msgspec.structs import replace
 
 from dra_cli.manifests.names_and_uids import owned_by, uid_of, with_uid
 from dra_scheduling.model.base import ObjectMeta
@@ -35,18 +35,13 @@ class ClaimMaker:
     def serve(self, pod: Pod) -> Pod:
         """Return the pod with a status entry for each of its template claims, as far as the templates exist."""
         known = {entry.name for entry in pod.status.resource_claim_statuses}
-        missing = [
-            entry
-            for entry in pod.spec.resource_claims
-            if entry.resource_claim_template_name and entry.name not in known
-        ]
+        from_templates = (entry for entry in pod.spec.resource_claims if entry.resource_claim_template_name)
+        missing = [entry for entry in from_templates if entry.name not in known]
         if pod.is_finished or not missing:
             return pod
         made = tuple(status for entry in missing if (status := self._entry(pod, entry)) is not None)
         statuses = (*pod.status.resource_claim_statuses, *made)
-        return msgspec.structs.replace(
-            pod, status=msgspec.structs.replace(pod.status, resource_claim_statuses=statuses)
-        )
+        return replace(pod, status=replace(pod.status, resource_claim_statuses=statuses))
 
     def _entry(self, pod: Pod, entry: PodResourceClaim) -> PodResourceClaimStatus | None:
         group = self._groups.get(ObjectKey(pod.metadata.namespace, pod.spec.scheduling_group.pod_group_name))
@@ -56,9 +51,7 @@ class ClaimMaker:
         if claim is None and template is not None:
             claim = self._make(owner, entry, template)
             self.claims[claim.key] = self._made_for[_maker(claim)] = claim
-        return (
-            None if claim is None else PodResourceClaimStatus(name=entry.name, resource_claim_name=claim.metadata.name)
-        )
+        return None if claim is None else PodResourceClaimStatus(name=entry.name, resource_claim_name=claim.key.name)
 
     def _make(
         self, owner: Pod | KubernetesPodGroup, entry: PodResourceClaim, template: ResourceClaimTemplate

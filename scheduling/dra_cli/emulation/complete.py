@@ -31,11 +31,7 @@ from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.queues.amounts import DeviceResource
-from dra_scheduling.wire import (
-    InvalidObjectError,
-    KubernetesObject,
-    key_of,
-)
+from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of
 
 NO_OBJECT = "documents that are no objects"
 

@@ -5,8 +5,8 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from dra_cli.manifests.names_and_uids import uid_of
-from dra_cli.manifests.pod_templates import WorkloadPodTemplate, count_in
+from dra_cli.manifests.names_and_uids import mapping_of, metadata_of, uid_of
+from dra_cli.manifests.pod_templates import WorkloadPodTemplate, count_in, scaling_group
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.families import jobset, leader_worker_set
 from dra_scheduling.jobs.families.grove import POD_CLIQUE, POD_GANG
@@ -100,17 +100,15 @@ class GangController:
         whole, clique = template.holders[1], template.holders[-1]
         replica, within = divmod(index, _per_replica(template))
         gang = prefix = f"{self._owner.name}-{replica}"
-        if (scaling := _scaling_group(whole, template.role)) is not None:
+        if scaling := scaling_group(whole, template.role)[1]:
             copy, base = within // _at_least_one(clique, "replicas"), _at_least_one(scaling, "minAvailable")
             prefix = f"{gang}-{scaling.get('name')}-{copy}"
             gang = gang if copy < base else f"{gang}-{scaling.get('name')}-{copy - base}"
         name = f"{prefix}-{template.role}"
         spec = {"podgroups": [], "priorityClassName": whole.get("priorityClassName")}
         groups = self._create("scheduler.grove.io/v1alpha1", "PodGang", gang, spec)["spec"]["podgroups"]
-        entry = {
-            "name": name,
-            "minReplicas": _at_least_one(clique, "minAvailable" if "minAvailable" in clique else "replicas"),
-        }
+        minimum = _at_least_one(clique, "minAvailable" if "minAvailable" in clique else "replicas")
+        entry = {"name": name, "minReplicas": minimum}
         if entry not in groups:
             groups.append(entry)
         return {POD_GANG: gang, POD_CLIQUE: name}
@@ -122,11 +120,7 @@ class GangController:
 
 
 def _annotations(holder: object) -> Raw:
-    match holder:
-        case {"metadata": {"annotations": dict(notes)}}:
-            return notes
-        case _:
-            return {}
+    return mapping_of(metadata_of(mapping_of(holder)).get("annotations"))
 
 
 def _at_least_one(holder: Raw, field: str) -> int:
@@ -135,11 +129,3 @@ def _at_least_one(holder: Raw, field: str) -> int:
 
 def _per_replica(template: WorkloadPodTemplate) -> int:
     return max(template.count // _at_least_one(template.holders[0], "replicas"), 1)
-
-
-def _scaling_group(whole: Raw, clique: str) -> Raw | None:
-    groups = whole.get("podCliqueScalingGroups")
-    for group in groups if isinstance(groups, list) else ():
-        if isinstance(group, Mapping) and isinstance(names := group.get("cliqueNames"), list) and clique in names:
-            return group
-    return None

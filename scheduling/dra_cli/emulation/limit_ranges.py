@@ -103,33 +103,21 @@ def _containers(pod: Pod) -> Iterator[tuple[str, Container]]:
 
 
 def _outside(use: _Use, item: LimitRangeItem, by: str) -> Iterator[WireFault]:
-    yield from _below(use, item.min, by)
-    yield from _above(use, item.max, by)
-    yield from _beyond_ratio(use, item.max_limit_request_ratio, by)
-
-
-def _below(use: _Use, bounds: Amounts, by: str) -> Iterator[WireFault]:
-    for name, least in bounds.items():
+    for name, least in item.min.items():
         request, limit = use.requests.get(name), use.limits.get(name)
         expected = f"expected at least {least} {by}, got"
         if request is None or request.nano < least.nano:
             yield WireFault(f'{use.path}.requests["{name}"]', f"{expected} {request or 'nothing'}")
         if limit is not None and limit.nano < least.nano:
             yield WireFault(f'{use.path}.limits["{name}"]', f"{expected} {limit}")
-
-
-def _above(use: _Use, bounds: Amounts, by: str) -> Iterator[WireFault]:
-    for name, most in bounds.items():
+    for name, most in item.max.items():
         request, limit = use.requests.get(name), use.limits.get(name)
         expected = f"expected at most {most} {by}, got"
         if limit is None or limit.nano > most.nano:
             yield WireFault(f'{use.path}.limits["{name}"]', f"{expected} {limit or 'nothing'}")
         if request is not None and request.nano > most.nano:
             yield WireFault(f'{use.path}.requests["{name}"]', f"{expected} {request}")
-
-
-def _beyond_ratio(use: _Use, bounds: Amounts, by: str) -> Iterator[WireFault]:
-    for name, ratio in bounds.items():
+    for name, ratio in item.max_limit_request_ratio.items():
         request, limit = use.requests.get(name), use.limits.get(name)
         path = f'{use.path}.limits["{name}"]'
         if request is None or limit is None or not request.nano:

@@ -1,7 +1,7 @@
 """The objects of an input as a cluster would hold them, with their files and problems. `complete` makes them."""
 
 from collections.abc import Mapping
-from typing import NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -9,14 +9,11 @@ from msgspec.structs import replace
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.terminal.problems import InputProblem, each_once
-from dra_deprecated.old_members import OldAttribute, old_arguments
+from dra_deprecated.old_members import OldAttribute, old_arguments, warn
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
-from dra_scheduling.wire import (
-    KubernetesObject,
-    key_of,
-)
+from dra_scheduling.wire import KubernetesObject, key_of
 
 FILE_SETTINGS = simulated_settings()
 K = TypeVar("K", bound=KubernetesObject)
@@ -40,7 +37,17 @@ class UnknownField(NamedTuple):
     problem: str
 
 
-class LoadedManifests(msgspec.Struct, frozen=True, kw_only=True):
+class _SettingKeywords(msgspec.StructMeta):
+    """The metaclass of a struct that takes single settings as keywords, as earlier releases did."""
+
+    def __call__(cls, **keywords: Any) -> Any:  # noqa: ANN401, N805  makes the struct
+        for name in keywords.keys() & SchedulerSettings.__struct_fields__:
+            warn(cls.__name__, name, f"settings.{name}")
+            keywords["settings"] = replace(keywords.get("settings", FILE_SETTINGS), **{name: keywords.pop(name)})
+        return super().__call__(**keywords)
+
+
+class LoadedManifests(msgspec.Struct, metaclass=_SettingKeywords, frozen=True, kw_only=True):
     """The completed input: all that a cluster would hold, the file of each object, and what cannot be used.
 
     `ignored` counts objects of unknown kinds by `apiVersion Kind`, `unknown` are fields that nothing reads. `now`
@@ -82,9 +89,7 @@ def subject_of(value: KubernetesObject) -> ManifestSubject:
 @old_arguments(world="manifests")
 def strictly(manifests: LoadedManifests) -> LoadedManifests:
     """Return the manifests with their unknown and missing fields as problems, as they are for `kubectl apply`."""
-    unknown = (
-        InputProblem(manifests.files[one.subject], str(one.subject), one.path, one.problem) for one in manifests.unknown
-    )
-    return replace(
-        manifests, problems=each_once((*manifests.problems, *manifests.left_out, *unknown)), left_out=(), unknown=()
-    )
+    files = manifests.files
+    unknown = (InputProblem(files[one.subject], str(one.subject), one.path, one.problem) for one in manifests.unknown)
+    problems = each_once((*manifests.problems, *manifests.left_out, *unknown))
+    return replace(manifests, problems=problems, left_out=(), unknown=())

@@ -1,19 +1,26 @@
 """Takes in manifests one by one, as an API server would: names, decodes and validates each, and sorts it by kind."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
-from enum import Enum, auto
-
+from collections.abc import Iterator
+from collections.abc import Mapping
+from contextlib import contextmanager
+from contextlib import suppress
 from dra_cli.emulation.absent_owners import absent_owners
-from dra_cli.emulation.admission import Policies, registered_node
+from dra_cli.emulation.admission import Policies
+from dra_cli.emulation.admission import registered_node
 from dra_cli.emulation.gang_labels import is_custom_workload
-from dra_cli.emulation.loaded_manifests import ManifestSubject, UnknownField, subject_of
-from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError
-from dra_cli.emulation.operators.registry import EmulatedOperators, with_pod_group
-from dra_cli.emulation.storage.volume_claim_templates import VolumeTemplates, ephemeral_templates
+from dra_cli.emulation.loaded_manifests import ManifestSubject
+from dra_cli.emulation.loaded_manifests import UnknownField
+from dra_cli.emulation.loaded_manifests import subject_of
+from dra_cli.emulation.operators.child_manifests import Copies
+from dra_cli.emulation.operators.child_manifests import UnknownPodsError
+from dra_cli.emulation.operators.registry import EmulatedOperators
+from dra_cli.emulation.operators.registry import with_pod_group
+from dra_cli.emulation.storage.volume_claim_templates import VolumeTemplates
+from dra_cli.emulation.storage.volume_claim_templates import ephemeral_templates
 from dra_cli.emulation.storage.volume_controller import with_default_mode
-from dra_cli.emulation.workload_pods import Workload, workload_of
+from dra_cli.emulation.workload_pods import Workload
+from dra_cli.emulation.workload_pods import workload_of
 from dra_cli.manifests.api_validation import refused
 from dra_cli.manifests.api_validation.metadata_fields import metadata_faults
 from dra_cli.manifests.api_validation.required_fields import missing_fields
@@ -21,9 +28,12 @@ from dra_cli.manifests.crd_schema import refused_by_schema
 from dra_cli.manifests.input_limits import MOST_PODS
 from dra_cli.manifests.load import Manifest
 from dra_cli.manifests.misspelt_kinds import misspelling
-from dra_cli.manifests.names_and_uids import Names, metadata_of
-from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
+from dra_cli.manifests.names_and_uids import Names
+from dra_cli.manifests.names_and_uids import metadata_of
+from dra_cli.manifests.unknown_fields import built_in_kinds
+from dra_cli.manifests.unknown_fields import schema_faults
 from dra_cli.terminal.problems import InputProblem
+from dra_scheduling import wire
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PriorityClass
@@ -31,24 +41,18 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.model.workloads import (
-    BatchJob,
-    DaemonSet,
-    Deployment,
-    ReplicaSet,
-    ReplicationController,
-    StatefulSet,
-)
-from dra_scheduling.wire import (
-    InvalidObjectError,
-    KubernetesObject,
-    UnknownKindError,
-    WireFault,
-    faults_of,
-    read,
-    unknown_fields_of,
-    write,
-)
+from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.model.workloads import DaemonSet
+from dra_scheduling.model.workloads import Deployment
+from dra_scheduling.model.workloads import ReplicaSet
+from dra_scheduling.model.workloads import ReplicationController
+from dra_scheduling.model.workloads import StatefulSet
+from dra_scheduling.wire import InvalidObjectError
+from dra_scheduling.wire import KubernetesObject
+from dra_scheduling.wire import UnknownKindError
+from dra_scheduling.wire import WireFault
+from enum import Enum
+from enum import auto
 
 CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
 """The kinds that the scheduler reads and that also create pods."""
@@ -119,7 +123,7 @@ class ManifestReader:
             isinstance(value, Pod) and value.status.phase and not any(one.ephemeral for one in value.spec.volumes)
         )
         if not (value.metadata.uid and (is_plain or isinstance(value, ResourceClaim | ResourceSlice))):
-            self.take_written(Manifest(file=_STORED.file, raw=write(value)))
+            self.take_written(Manifest(file=_STORED.file, raw=wire.write(value)))
         elif self._is_new(subject_of(value), _STORED):
             self.values.append(value)
 
@@ -134,7 +138,8 @@ class ManifestReader:
 
     def take(self, manifest: Manifest, faults: Faults = ()) -> Mapping[str, object]:
         """Take in an object, and return it with its name and namespace."""
-        place = "" if _has_name(manifest.raw) else manifest.place
+        metadata = metadata_of(manifest.raw)
+        place = "" if metadata.get("name") or metadata.get("generateName") else manifest.place
         with self.noting_problems(manifest.file, place, manifest.raw):
             manifest = self._names.complete(manifest)
             self._sort(manifest, faults)
@@ -166,7 +171,7 @@ class ManifestReader:
         for raw in list(absent_owners(self.workloads, pods, self.files)):
             # What is wrong with a template is reported for its workload.
             with suppress(InvalidObjectError):
-                self.values.append(owner := read(raw))
+                self.values.append(owner := wire.read(raw))
                 yield owner.metadata
 
     @contextmanager
@@ -176,16 +181,15 @@ class ManifestReader:
             yield
         except InvalidObjectError as error:
             subject = f"{place}, {error.subject}" if place else error.subject
-            faults = (*unknown_fields_of(raw), *faults_of(error, raw))
+            faults = (*wire.unknown_fields_of(raw), *wire.faults_of(error, raw))
             self.problems += (InputProblem(file, subject, *fault) for fault in faults)
         except RecursionError:
-            message = "expected less deep nesting"
-            self.problems.append(InputProblem(file=file, object="object", path="$", message=message))
+            self.problems.append(InputProblem(file, "object", "$", "expected less deep nesting"))
 
     def _sort(self, manifest: Manifest, faults: Faults) -> None:
         raw = registered_node(manifest.raw) if manifest.raw.get("kind") == "Node" else manifest.raw
         try:
-            value = read(raw)
+            value = wire.read(raw)
         except UnknownKindError as error:
             self._sort_unknown(manifest, str(error), faults)
         else:
@@ -204,7 +208,7 @@ class ManifestReader:
         if not self._is_stored(raw):
             # The rules take the types for granted.
             faults += tuple(mistyped) or (*refused(value, raw), *refused_by_schema(raw))
-        self.unknown += (UnknownField(subject, *one) for one in (*unknown_fields_of(raw), *unknown))
+        self.unknown += (UnknownField(subject, *one) for one in (*wire.unknown_fields_of(raw), *unknown))
         if self._refuses(faults, raw, file, str(subject)):
             return
         self.values.append(with_default_mode(value) if self._kept is Kept.STORABLE else value)
@@ -252,16 +256,10 @@ class ManifestReader:
         """Whether the object was not there yet. The same object with another content is a problem."""
         before = self._seen.setdefault(subject, manifest)
         self.files.setdefault(subject, manifest.file)
-        if before is manifest:
-            return True
-        if before.raw != manifest.raw:
+        if before is not manifest and before.raw != manifest.raw:
             message = f"expected one definition, and {before.file} holds another one"
-            self.problems.append(InputProblem(file=manifest.file, object=str(subject), path="$", message=message))
-        return False
-
-
-def _has_name(raw: Mapping[str, object]) -> bool:
-    return bool(metadata_of(raw).get("name") or metadata_of(raw).get("generateName"))
+            self.problems.append(InputProblem(manifest.file, str(subject), "$", message))
+        return before is manifest
 
 
 def _called(raw: Mapping[str, object]) -> str:

@@ -16,9 +16,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.wire import (
-    KubernetesObject,
-)
+from dra_scheduling.wire import KubernetesObject
 
 
 def derived_groups(
@@ -35,8 +33,7 @@ def derived_groups(
         grouper.apply(value)
     generations = {one.metadata.uid: one.metadata.generation for one in objects if isinstance(one, CONTROLLERS)}
     for key in grouper.groups:
-        group = grouper.group(key)
-        if group is None:
+        if (group := grouper.group(key)) is None:
             continue
         owner = group.owner if isinstance(group, Ungroupable) else group.metadata.owner_references[0]
         subject = ManifestSubject(owner.kind, ObjectKey(key.namespace, owner.name))
@@ -46,7 +43,8 @@ def derived_groups(
             noted.append(InputProblem(file, str(subject), "$", f"expected a valid gang: {group.problem}"))
         elif subject_of(group) not in reader.files and not is_empty_relay(group):
             reader.files[subject_of(group)] = file
-            yield _edited(group, generations.get(owner.uid, 0))
+            # The group gets the generation of its owner, whose edits may have raised the minimum.
+            yield replace(group, metadata=replace(group.metadata, generation=generations.get(owner.uid, 0)))
         elif group.key in stored and stored[group.key].is_managed and grouper.source(key) is not None:
             yield grouper.in_shard(updated(stored[group.key], group))
 
@@ -60,8 +58,3 @@ def dated_groups(groups: Iterable[PodGroup], pods: Iterable[Pod], grouper: PodGr
     for group in groups:
         members = (*named.get(group.key, ()), *grouper.members(JobKey(*group.key)))
         yield created(group, min([now, *filter(None, (pod.status.start_time for pod in members))]))
-
-
-def _edited(group: PodGroup, generation: int) -> PodGroup:
-    """Return the group with the generation of its owner, whose edits may have raised the minimum."""
-    return replace(group, metadata=replace(group.metadata, generation=generation))

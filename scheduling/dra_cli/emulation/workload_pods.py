@@ -92,10 +92,8 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     def is_finished(self) -> bool:
         """Whether a Job, a JobSet or a job of Kubeflow has ended."""
         conditions = mapping_of(self.raw.get("status")).get("conditions")
-        return isinstance(conditions, list) and any(
-            mapping_of(condition).get("type") in ENDED and mapping_of(condition).get("status") == "True"
-            for condition in conditions
-        )
+        listed = map(mapping_of, conditions if isinstance(conditions, list) else ())
+        return any(one.get("type") in ENDED and one.get("status") == "True" for one in listed)
 
     @property
     def most_pods(self) -> int:
@@ -112,15 +110,10 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     def complete_jobs(self, template: WorkloadPodTemplate) -> tuple[int, int]:
         """Return how many Jobs of a JobSet's replicated job have succeeded, and of how many; else 0 of 1."""
         parts = mapping_of(self.raw.get("status")).get("replicatedJobsStatus")
-        own = (
-            one for one in map(mapping_of, parts if isinstance(parts, list) else ()) if one.get("name") == template.role
-        )
-        status = next(own, None) if template.holders[1:] and template.count else None
-        return (
-            (0, 1)
-            if status is None
-            else (count_in(status, "succeeded", 0), count_in(template.holders[1], "replicas", 1))
-        )
+        for status in map(mapping_of, parts if isinstance(parts, list) else ()):
+            if status.get("name") == template.role and template.holders[1:] and template.count:
+                return count_in(status, "succeeded", 0), count_in(template.holders[1], "replicas", 1)
+        return 0, 1
 
     def has_finished(self, template: WorkloadPodTemplate) -> bool:
         """Whether the template is that of a JobSet's replicated job whose Jobs have all succeeded."""
@@ -151,7 +144,8 @@ def workload_of(raw: Mapping[str, object]) -> Workload | None:
     try:
         templates = pod_templates(raw)
     except InvalidObjectError as error:
-        raise InvalidObjectError(_subject(kind, raw), error.path, error.problem) from error
+        subject = f"{kind} {metadata_of(raw).get('namespace')}/{metadata_of(raw).get('name')}"
+        raise InvalidObjectError(subject, error.path, error.problem) from error
     if not templates:
         return None
     return Workload(kind=kind, metadata=read_as(_Named, raw).metadata, raw=raw, templates=templates)
@@ -264,8 +258,10 @@ class PodMaker:
     def _one_a_node(self, workload: Workload, present: list[Pod]) -> Iterator[Pod]:
         pattern, ephemeral = _daemon_pattern(workload, present)
         for node in self._unserved(pattern, present):
-            there = replace(pattern, spec=_bound_or_pinned(pattern.spec, node.name, self._scheduler_names))
-            yield self._named(there, f"{workload.key.name}-{node.name}", ephemeral)
+            # Another scheduler has nothing to choose, so its pod is bound at once.
+            is_ours = pattern.spec.scheduler_name in self._scheduler_names
+            spec = pinned(pattern.spec, node.name) if is_ours else replace(pattern.spec, node_name=node.name)
+            yield self._named(replace(pattern, spec=spec), f"{workload.key.name}-{node.name}", ephemeral)
 
     def _unserved(self, pattern: Pod, present: list[Pod]) -> list[Node]:
         served = {pod.spec.node_name for pod in present}
@@ -304,11 +300,6 @@ class _Named(Value, frozen=True):
     metadata: ObjectMeta
 
 
-def _subject(kind: str, raw: Mapping[str, object]) -> str:
-    metadata = metadata_of(raw)
-    return f"{kind} {metadata.get('namespace')}/{metadata.get('name')}"
-
-
 def _pattern(workload: Workload, template: WorkloadPodTemplate, present: list[Pod]) -> tuple[Pod, VolumeTemplates]:
     """Return the pod that all pods of the template are copies of, and the templates of its ephemeral volumes."""
     wanted = metadata_of(template.raw)
@@ -342,13 +333,6 @@ def _asks_for_devices(pod: Pod) -> bool:
 
 def _labelled(pod: Pod, labels: Mapping[str, str]) -> Pod:
     return replace(pod, metadata=replace(pod.metadata, labels={**labels, **pod.metadata.labels})) if labels else pod
-
-
-def _bound_or_pinned(spec: PodSpec, node: str, scheduler_names: frozenset[str]) -> PodSpec:
-    """Return the spec of a daemon's pod for one node; another scheduler has nothing to choose, so it is bound there."""
-    if spec.scheduler_name not in scheduler_names:
-        return replace(spec, node_name=node)
-    return pinned(spec, node)
 
 
 def pinned(spec: PodSpec, node: str) -> PodSpec:

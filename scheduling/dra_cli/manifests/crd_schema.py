@@ -38,8 +38,7 @@ def refused_by_schema(raw: Mapping[str, object]) -> tuple[WireFault, ...]:
 
 
 def _faults(value: Json, schema: Schema, path: str) -> Iterator[WireFault]:
-    found = list(_of_kind(value, schema, path))
-    yield from found
+    yield from _of_kind(value, schema, path)
     if isinstance(value, Mapping):
         found = list(_in_mapping(value, schema, path))
     elif isinstance(value, list):
@@ -71,8 +70,7 @@ def _in_text(value: str, schema: Schema, path: str) -> Iterator[WireFault]:
         yield WireFault(path, "expected a text, got none" if not value else f"expected more than {value!r}")
     if len(value) > schema.get("maxLength", len(value)):
         yield WireFault(path, f"expected at most {schema['maxLength']} characters, got {len(value)}")
-    pattern = schema.get("pattern")
-    if pattern is not None and re2.search(pattern, value) is None:
+    if (pattern := schema.get("pattern")) is not None and re2.search(pattern, value) is None:
         yield WireFault(path, f"expected a text such as {pattern} describes, got {value!r}")
 
 
@@ -110,8 +108,7 @@ def _in_list(value: list[Json], schema: Schema, path: str) -> Iterator[WireFault
         if is_set or (keys and isinstance(item, Mapping)):
             written = _with_defaults(item, items)
             key = repr(item) if is_set else repr([written.get(name) for name in keys])
-            before = seen.setdefault(key, number)
-            if before != number:
+            if (before := seen.setdefault(key, number)) != number:
                 yield WireFault(here, f"expected another one than {path}[{before}]")
 
 
@@ -180,5 +177,4 @@ def _with_defaults(value: Json, schema: Schema) -> Json:
 
 @cache
 def _schemas() -> Mapping[str, Schema]:
-    found: Mapping[str, Schema] = msgspec.json.decode(SCHEMAS.read_bytes())
-    return found
+    return msgspec.json.decode(SCHEMAS.read_bytes(), type=dict[str, Schema])

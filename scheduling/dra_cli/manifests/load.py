@@ -2,7 +2,6 @@
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
-from enum import Enum, auto
 from pathlib import Path
 
 import msgspec
@@ -47,13 +46,6 @@ class RawManifests(msgspec.Struct, frozen=True, kw_only=True):
     stored: Sequence[KubernetesObject] = ()
 
 
-class _Found(Enum):
-    """How a file came in: a folder holds files that nobody meant, such as the values of a Helm chart."""
-
-    BY_NAME = auto()
-    IN_FOLDER = auto()
-
-
 def load(paths: Sequence[str]) -> RawManifests:
     """Return the objects of these files, folders (recursively) and standard input (`-`), in a fixed order.
 
@@ -94,8 +86,9 @@ def moment_of(value: object) -> str:
 def _everything_in(path: str, warnings: list[InputProblem]) -> Iterator[Manifest | InputProblem | str | None]:
     """Yield objects, problems, times of dumps, and None for a document that is no object and that nobody meant."""
     is_empty = True
-    found = _Found.IN_FOLDER if path != STANDARD_INPUT and os.path.isdir(path) else _Found.BY_NAME  # noqa: PTH112  never raises
-    for file in _files(path) if found is _Found.IN_FOLDER else (path,):
+    # A folder holds files that nobody meant, such as the values of a Helm chart.
+    is_folder = path != STANDARD_INPUT and os.path.isdir(path)  # noqa: PTH112  never raises
+    for file in _files(path) if is_folder else (path,):
         if isinstance(file, InputProblem):
             is_empty = False
             yield file
@@ -103,9 +96,9 @@ def _everything_in(path: str, warnings: list[InputProblem]) -> Iterator[Manifest
         try:
             for place, document in _documents_of(file, warnings):
                 is_empty = False
-                if found is _Found.IN_FOLDER and _is_something_else(document):
+                if is_folder and _is_something_else(document):
                     yield None
-                elif found is _Found.BY_NAME and is_kustomization(file, document):
+                elif not is_folder and is_kustomization(file, document):
                     yield not_applied(file)
                 elif _is_table(file, document):
                     yield InputProblem(file, place, "$", f"expected objects, got a table: {TABLE_ADVICE}")
@@ -173,9 +166,8 @@ def _contents(file: str, place: str, document: object) -> Iterator[Manifest | In
 def _objects(file: str, place: str, document: object) -> Iterator[Manifest | InputProblem]:
     """Yield the object, or the objects of a list of any kind (`List`, `PodList`; a list may hold lists)."""
     if not isinstance(document, Mapping):
-        yield InputProblem(
-            file, place, "$", f"expected an object with apiVersion and kind, got {type(document).__name__}"
-        )
+        message = f"expected an object with apiVersion and kind, got {type(document).__name__}"
+        yield InputProblem(file, place, "$", message)
         return
     kind, metadata = document.get("kind"), document.get("metadata")
     notes = metadata.get("annotations") if isinstance(metadata, Mapping) else None

@@ -30,8 +30,6 @@ T = TypeVar("T", bound=KubernetesObject)
 class Names:
     """The namer of one input: it gives manifests the name and namespace that they leave to the server."""
 
-    __slots__ = ("_generated", "_namespace")
-
     def __init__(self, namespace: str) -> None:
         self._namespace = namespace
         self._generated: Counter[tuple[str, ...]] = Counter()

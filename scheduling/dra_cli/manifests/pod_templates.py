@@ -8,6 +8,7 @@ RayCluster or LeaderWorkerSet need no description each; what multiplies it is fo
 from collections.abc import Iterator, Mapping
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_cli.manifests.input_limits import MOST_PODS
 from dra_scheduling.wire.objects import InvalidObjectError
@@ -54,6 +55,15 @@ def count_in(holder: Mapping[str, object], field: str, default: int) -> int:
     return value if isinstance(value, int) else default
 
 
+def scaling_group(holder: Mapping[str, object], clique: str) -> tuple[int, Mapping[str, object]]:
+    """Return the index and the fields of Grove's scaling group that a clique is in; no fields if there is none."""
+    groups = holder.get("podCliqueScalingGroups")
+    for number, group in enumerate(groups if isinstance(groups, list) else ()):
+        if isinstance(group, Mapping) and isinstance(names := group.get("cliqueNames"), list) and clique in names:
+            return number, group
+    return 0, {}
+
+
 def _below(value: Mapping[str, object], path: str, role: str) -> list[WorkloadPodTemplate]:
     found = [template for key in value for template in _behind(value, key, path, role)]
     # Only what holds a template is a workload: elsewhere `replicas` may be anything, as in the schema of a CRD.
@@ -61,9 +71,7 @@ def _below(value: Mapping[str, object], path: str, role: str) -> list[WorkloadPo
         return []
     copies = 0 if _is_suspended(value) else _copies(value, path)
     return [
-        msgspec.structs.replace(
-            one, count=one.count * copies * _scaled(value, one.role, path), holders=(value, *one.holders)
-        )
+        replace(one, count=one.count * copies * _scaled(value, one.role, path), holders=(value, *one.holders))
         for one in found
     ]
 
@@ -116,12 +124,9 @@ def _is_suspended(value: Mapping[str, object]) -> bool:
 
 
 def _scaled(value: Mapping[str, object], clique: str, path: str) -> int:
-    """Return the replicas of the scaling group of Grove that a clique is in, 1 for everything else."""
-    groups = value.get("podCliqueScalingGroups")
-    for number, group in enumerate(groups if isinstance(groups, list) else ()):
-        if isinstance(group, Mapping) and isinstance(names := group.get("cliqueNames"), list) and clique in names:
-            return _number(group, "replicas", f"{path}.podCliqueScalingGroups[{number}]", default=1)
-    return 1
+    """Return the replicas of the scaling group that a clique is in, 1 for everything else."""
+    number, group = scaling_group(value, clique)
+    return _number(group, "replicas", f"{path}.podCliqueScalingGroups[{number}]", default=1)
 
 
 def _group_share(value: Mapping[str, object], key: str, path: str) -> int:

@@ -3,34 +3,31 @@
 PyYAML's own loader first builds a node with two marks for every value, which takes many times the memory of the result.
 """
 
-import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from collections.abc import Iterator
+from dra_cli.manifests import syntax_errors
+from dra_cli.manifests.input_limits import MOST_DEPTH
+from dra_cli.manifests.input_limits import MOST_VALUES_OF_ALIASES
+from dra_cli.manifests.syntax_errors import BrokenTextError
+from dra_cli.manifests.syntax_errors import ODD_SPACES
+from dra_cli.manifests.syntax_errors import TOO_DEEP
+from dra_cli.manifests.syntax_errors import Warn
+from dra_cli.manifests.syntax_errors import broken_at
+from dra_cli.manifests.syntax_errors import odd_space
+from dra_cli.terminal.kubectl_yaml import Scalar
+from dra_cli.terminal.kubectl_yaml import key_text
+from dra_cli.terminal.kubectl_yaml import tagged_value
 from typing import Any
-
-import yaml
-from yaml.events import (
-    AliasEvent,
-    DocumentStartEvent,
-    MappingEndEvent,
-    MappingStartEvent,
-    ScalarEvent,
-    SequenceEndEvent,
-    StreamEndEvent,
-)
+from yaml.events import AliasEvent
+from yaml.events import DocumentStartEvent
+from yaml.events import MappingEndEvent
+from yaml.events import MappingStartEvent
+from yaml.events import ScalarEvent
+from yaml.events import SequenceEndEvent
+from yaml.events import StreamEndEvent
 from yaml.reader import ReaderError
-
-from dra_cli.manifests.input_limits import MOST_DEPTH, MOST_VALUES_OF_ALIASES
-from dra_cli.manifests.syntax_errors import (
-    ODD_SPACES,
-    TOO_DEEP,
-    BrokenTextError,
-    Warn,
-    broken_at,
-    given_twice,
-    in_our_words,
-    odd_space,
-)
-from dra_cli.terminal.kubectl_yaml import Scalar, key_text, tagged_value
+import re
+import yaml
 
 try:
     from yaml import CSafeLoader as FastestLoader
@@ -55,10 +52,12 @@ def yaml_documents(text: str, plain_value: Callable[[str], Scalar], warn: Warn) 
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         line, column = (1, 1) if mark is None else (mark.line + 1, mark.column + 1)
-        raise broken_at(text, line, column, in_our_words(error.problem or "something else", "YAML")) from error
+        raise broken_at(
+            text, line, column, syntax_errors.in_our_words(error.problem or "something else", "YAML")
+        ) from error
     except ReaderError as error:
         line = text.encode()[: error.position].count(b"\n") + 1
-        raise BrokenTextError(f"line {line}", in_our_words(str(error), "YAML")) from error
+        raise BrokenTextError(f"line {line}", syntax_errors.in_our_words(str(error), "YAML")) from error
 
 
 class _Builder:
@@ -140,7 +139,7 @@ class _Builder:
                 merged = merged.union(more)
                 continue
             if key in found and key not in merged:
-                self._warn(_place(event), given_twice(key))
+                self._warn(_place(event), syntax_errors.given_twice(key))
             found[key] = value
         if len(self._letters) > earlier_letters and _is_stored(found):
             for holder, place, letter in self._letters[earlier_letters:]:

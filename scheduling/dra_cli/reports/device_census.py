@@ -175,8 +175,9 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
         used = min(sum(users.values()), total)
         free = min(max(node.free[resource], 0), total - used)
         faults = {key: [one for one in cluster.faults.pods.get(key, ()) if one.device is None] for key, _ in pods}
+        charged = {key: entry.own.payer.queue for key, _ in pods if book and (entry := book.pods.get(key))}
         holders = (
-            DeviceHolder(key.namespace, "", (key.name,), _pod_queue(key, book), count, bool(faults[key]))
+            DeviceHolder(key.namespace, "", (key.name,), charged.get(key, ""), count, bool(faults[key]))
             for key, count in pods
         )
         yield DeviceEntry(
@@ -204,11 +205,6 @@ def plugin_totals(cluster: Cluster) -> tuple[int, int]:
 def claim_queue(key: ObjectKey, book: ChargeBook | None) -> str:
     """Return the queue that is charged for a claim, if any is."""
     entry = book.claims.get(key) if book else None
-    return entry.own.payer.queue if entry else ""
-
-
-def _pod_queue(key: ObjectKey, book: ChargeBook | None) -> str:
-    entry = book.pods.get(key) if book else None
     return entry.own.payer.queue if entry else ""
 
 

@@ -4,17 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import (
-    FREE,
-    HELD,
-    DeviceCounts,
-    DeviceEntry,
-    added_counts,
-    counts_of,
-    plugin_gpus,
-    pool_devices,
-    results_of,
-)
+from dra_cli.reports import device_census
+from dra_cli.reports.device_census import FREE, HELD, DeviceCounts, DeviceEntry, results_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.resources import CPU
@@ -214,7 +205,7 @@ class DeviceTracker:
             stamp = None if taken is None else taken.stamp
             if not known or known.version is not pool.version or known.stamp is not stamp or key in self._stale_pools:
                 nodes = defaultdict[str, list[DeviceEntry]](list)
-                for entry in pool_devices(cluster, pool, self.claims_in(key), book):
+                for entry in device_census.pool_devices(cluster, pool, self.claims_in(key), book):
                     nodes[entry.node].append(entry)
                 self._set_pool(key, _PoolRecord(pool.version, stamp, nodes))
         self._stale_pools.clear()
@@ -238,7 +229,7 @@ class DeviceTracker:
         cluster, state = self._cluster, self._cluster.nodes.get(name)
         entries = [one for key in sorted(self._pools_on.get(name, ())) for one in self._pools[key].nodes[name]]
         if state is not None:
-            entries += plugin_gpus(cluster, state, book)
+            entries += device_census.plugin_gpus(cluster, state, book)
             for hold in cluster.holds.on(name):
                 entries = [_reserved(one) if one.free and is_reserved_by(hold, one) else one for one in entries]
             for source in {one.driver for one in entries if one.free} & self._needs.keys():
@@ -279,10 +270,10 @@ def node_devices(name: str, entries: Iterable[DeviceEntry]) -> DevicesOfNode:
             counts = [(each.namespace, each.queue, each.amount) for each in one.holders if each.amount]
             for namespace, queue, count in {(*each[:2], 1) for each in counts} if one.device else counts:
                 users[DeviceUser(model, namespace, queue)] += int(count)
-    models = {DeviceModel(*model): counts_of(members) for model, members in by_model.items()}
+    models = {DeviceModel(*model): device_census.counts_of(members) for model, members in by_model.items()}
     holders = (f"{each.namespace}/{name}" for one in own for each in one.holders for name in (each.claim, *each.pods))
     words = " ".join(dict.fromkeys((*map(str, models), *(one.queue for one in users), *holders)))
-    return DevicesOfNode(name, own, added_counts(models.values()), models, users, words)
+    return DevicesOfNode(name, own, device_census.added_counts(models.values()), models, users, words)
 
 
 def _reserved(entry: DeviceEntry) -> DeviceEntry:

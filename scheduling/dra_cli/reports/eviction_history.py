@@ -3,7 +3,7 @@
 The API server drops an Event after an hour, and the others go with their pods, so what has been seen is remembered.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 import msgspec
@@ -107,17 +107,15 @@ class EvictionHistory:
     ) -> None:
         if kind is Pod:
             move_member(self._by_owner, key, _owner_of(before), _owner_of(now))
-        for one in self._read(now):
+        found: Iterable[Eviction] = ()
+        if isinstance(now, Pod) and now.spec.scheduler_name in self._snapshot.arguments.scheduler_names:
+            found = _of_conditions(now, self._snapshot.now)
+        elif isinstance(now, EvictionEvent):
+            found = _of_event(now)
+        elif isinstance(now, BindRequest):
+            found = self._of_promise(now)
+        for one in found:
             self._note(one)
-
-    def _read(self, value: KubernetesObject | None) -> Iterator[Eviction]:
-        if isinstance(value, Pod):
-            if value.spec.scheduler_name in self._snapshot.arguments.scheduler_names:
-                yield from _of_conditions(value, self._snapshot.now)
-        elif isinstance(value, EvictionEvent):
-            yield from _of_event(value)
-        elif isinstance(value, BindRequest):
-            yield from self._of_promise(value)
 
     def _of_promise(self, request: BindRequest) -> Iterator[Eviction]:
         """Yield the victims that the binder has evicted. Until it says so, it may still give up."""

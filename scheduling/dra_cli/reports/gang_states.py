@@ -126,7 +126,8 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
     nodes: dict[str, list[str]] = {}
     for pod in jobs.placed(job):
         nodes.setdefault(jobs.leaf_of(job, pod), []).append(cluster.placements.node_of(pod.key))
-    pods = Counter(jobs.leaf_of(job, pod) for pod in filter(_is_active, jobs.members(job)))
+    active = (pod for pod in jobs.members(job) if not (pod.is_finished or pod.metadata.is_deleting))
+    pods = Counter(jobs.leaf_of(job, pod) for pod in active if not is_stand_in(pod))
     return replace(
         _state(job.key, job, state.reason, state.message),
         owner=next((f"{one.kind}/{one.name}" for one in group.metadata.owner_references), ""),
@@ -136,10 +137,6 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
         tree=None if job.fault else _tree(job.root, pods, nodes),
         faults=tuple(fault_records(cluster, jobs.members(job))) if report.fault else None,
     )
-
-
-def _is_active(pod: Pod) -> bool:
-    return not (pod.is_finished or pod.metadata.is_deleting or is_stand_in(pod))
 
 
 def _tree(group: MemberGroup, pods: Counter[str], nodes: Mapping[str, list[str]]) -> SubgroupState:

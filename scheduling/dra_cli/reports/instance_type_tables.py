@@ -45,28 +45,16 @@ def supply_blocks(explanation: ProvisioningExplanation) -> list[Block]:
         for host in explanation.hosts
     )
     said = tuple(
-        (
-            group.view.node_pool,
-            called(group),
-            price_text(group.view.price),
-            reasons_text(group.reasons) or SERVES,
-        )
-        for group in shown
+        (one.view.node_pool, called(one), price_text(one.view.price), reasons_text(one.reasons) or SERVES)
+        for one in shown
     )
+    counts = ((one.view.node_pool, called(one), *count_cells(count)) for one in shown for count in one.view.requests)
     blocks: list[Block] = [
         Table(headers=("NODECLAIM IN FLIGHT", "REASON"), rows=hosts[:MOST_SHOWN]),
         Table(headers=("POOL", "INSTANCE TYPES", "PRICE/H", "REASON"), rows=said),
-        Table(
-            headers=("POOL", "INSTANCE TYPES", *COUNT_HEADERS),
-            rows=tuple(
-                (group.view.node_pool, called(group), *count_cells(count))
-                for group in shown
-                for count in group.view.requests
-            ),
-        ),
+        Table(headers=("POOL", "INSTANCE TYPES", *COUNT_HEADERS), rows=tuple(counts)),
     ]
-    hidden = own[MOST_SHOWN:]
-    if hidden:
+    if hidden := own[MOST_SHOWN:]:
         types = sum(len(group.names) for group in hidden)
         blocks.append(f"{types} more instance types in {len(hidden)} groups not shown (use -o json)")
     lines = paragraph(_ending_lines(explanation))
@@ -86,14 +74,11 @@ def price_text(price: float | None) -> str:
 def _ending_lines(explanation: ProvisioningExplanation) -> Iterator[str]:
     if explanation.refusals:
         yield f"No new node: {reasons_text(fold(explanation.refusals))}"
-    foreign = {
-        (group.view.node_pool, name) for group in explanation.groups if group.view.is_foreign for name in group.names
-    }
+    foreign = {(one.view.node_pool, name) for one in explanation.groups if one.view.is_foreign for name in one.names}
     for pool in sorted({pool for pool, _ in foreign}):
         names = sorted(name for other, name in foreign if other == pool)
         yield f"NodePool {pool} does not take {shortened(names)}"
-    miss = explanation.nearest_miss
-    if miss is not None:
+    if (miss := explanation.nearest_miss) is not None:
         where = f"instance type {miss.view.name} in NodePool {miss.view.node_pool}"
         yield f"Nearest miss: {where}, {reasons_text(miss.reasons)}"
 

@@ -12,7 +12,7 @@ from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.rules import resource_refusals
-from dra_scheduling.instancetypes import InstanceTypeFault, expand
+from dra_scheduling.instancetypes import expand
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.hosts.evaluation import detours, evaluate_host, volume_variants
@@ -58,14 +58,8 @@ class TypeView(msgspec.Struct, frozen=True, kw_only=True):
         """
         lasting = sum(one.reason not in PASSING for one in self.refusals)
         found = sum(one.found or 0 for one in self.refusals)
-        return (
-            self.is_foreign,
-            len(self.refusals),
-            lasting,
-            missing_of(self.requests),
-            -progress_of(self.requests),
-            -found,
-        )
+        missing, progress = missing_of(self.requests), progress_of(self.requests)
+        return self.is_foreign, len(self.refusals), lasting, missing, -progress, -found
 
 
 class TypeGroup(msgspec.Struct, frozen=True, kw_only=True):
@@ -113,9 +107,8 @@ def explain_provisioning(cluster: Cluster, pod: Pod, now: str) -> ProvisioningEx
     with cluster.statement():
         surveyor = Surveyor(cluster, asked, now)
         views = tuple(view for template in cluster.inventory.templates() for view in surveyor.types_of(template))
-        return ProvisioningExplanation(
-            hosts=tuple(surveyor.hosts()), groups=grouped(views), refusals=surveyor.verdict()
-        )
+        hosts = tuple(surveyor.hosts())
+        return ProvisioningExplanation(hosts=hosts, groups=grouped(views), refusals=surveyor.verdict())
 
 
 class _OneType(InstanceTypesHost):
@@ -144,8 +137,6 @@ class _OneType(InstanceTypesHost):
 
 class Surveyor:
     """The evaluation of all hosts and instance types for one pod. The cluster must not change meanwhile."""
-
-    __slots__ = ("_asked", "_cluster", "_limits", "_planner")
 
     def __init__(self, cluster: Cluster, asked: PendingPod, now: str) -> None:
         self._cluster = cluster
@@ -200,13 +191,8 @@ class Surveyor:
     ) -> TypeView:
         asked, context = self._asked, self._planner.hosts.context
         known = template.requirements.narrowed(machine.requirements)
-        spec = HostSpec(
-            name=f"{template.name}/{bit}",
-            origin=Origin.NEW,
-            table=table,
-            node_pool=template.name,
-            taints=template.taints,
-        )
+        name = f"{template.name}/{bit}"
+        spec = HostSpec(name=name, origin=Origin.NEW, table=table, node_pool=template.name, taints=template.taints)
         node, variant = PlannedNode(spec, known, bit, {}), self._nearest_variant(known)
         host, point = _OneType(node, asked, context), len(context.journal)
         found = list(of_pool)
@@ -246,7 +232,8 @@ class Surveyor:
                 continue
             expanded = expand(written, self._cluster.features)
             if isinstance(expanded, tuple):
-                yield _invalid(template, name, expanded)
+                invalid = _refusal("InvalidInstanceType", f"it is not valid: {expanded[0]}")
+                yield TypeView(node_pool=template.name, name=name, refusals=(invalid,), is_foreign=True)
                 continue
             known = template.requirements
             refusals = tuple(
@@ -287,11 +274,6 @@ def _price(view: TypeView) -> tuple[bool, float, str]:
 
 def _conflict(who: str, wanted: Requirement, other: str, known: Requirement) -> Refusal:
     return _refusal(REQUIREMENTS_CONFLICT, f"{who} {wanted.key} {values_text(wanted)}, {other} {values_text(known)}")
-
-
-def _invalid(template: PoolTemplate, name: str, faults: tuple[InstanceTypeFault, ...]) -> TypeView:
-    refusals = (_refusal("InvalidInstanceType", f"it is not valid: {faults[0]}"),)
-    return TypeView(node_pool=template.name, name=name, refusals=refusals, is_foreign=True)
 
 
 def _refusal(reason: str, message: str, found: int | None = None) -> Refusal:

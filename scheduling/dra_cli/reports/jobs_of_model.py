@@ -29,9 +29,8 @@ def jobs_of_model(snapshot: Snapshot, model: str) -> set[JobKey]:
     resources = {one.driver for _, entries in nodes for one in entries if not one.device}
     devices = {DeviceID(*one[:3]) for _, entries in nodes[:ASKED_NODES] for one in entries}
     names = (next(iter(cluster.nodes), name) if name == NETWORK else name for name, _ in nodes[:ASKED_NODES])
-    pools = [
-        pool for state in filter(None, map(cluster.nodes.get, names)) for pool in cluster.pools.on_node(state.place)
-    ]
+    states = filter(None, map(cluster.nodes.get, names))
+    pools = [pool for state in states for pool in cluster.pools.on_node(state.place)]
     selects = cache(lambda selectors: not devices.isdisjoint(selected_devices(selectors, pools)))
 
     def asks_for_it(pod: Pod) -> bool:

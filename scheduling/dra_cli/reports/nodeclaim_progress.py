@@ -1,7 +1,8 @@
 """What NodeClaims are, and what each of them waits for."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from datetime import datetime
+from itertools import takewhile
 
 import msgspec
 
@@ -18,16 +19,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason
-from dra_scheduling.nodeclaims.conditions_and_steps import (
-    CONSOLIDATABLE,
-    DEVICES_AS_PROMISED,
-    DISRUPTION_REASON,
-    DRAINED,
-    DRIFTED,
-    INITIALIZED,
-    LAUNCHED,
-    REGISTERED,
-)
+from dra_scheduling.nodeclaims import conditions_and_steps as life_cycle
+from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, REGISTERED
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.nodeclaims.launch_failures import in_offerings
@@ -74,7 +67,9 @@ def nodeclaim_progress(claim: NodeClaim, expanded: Expanded | None, around: Node
     labels = claim.metadata.labels
     state = around.cluster.node_of(claim)
     node = None if state is None else state.node
-    missing = tuple(_missing(claim, node, expanded, around.slices))
+    is_gated = not (claim.metadata.is_deleting or _holds(claim, INITIALIZED))
+    drivers = gate_drivers(claim, expanded) if is_gated else ()
+    missing = (one for one in drivers if node is None or gate_reason((one,), node.name, around.slices) is not None)
     return NodeClaimProgress(
         node_claim=claim.name,
         node_pool=labels.get(NODE_POOL_LABEL, ""),
@@ -85,7 +80,7 @@ def nodeclaim_progress(claim: NodeClaim, expanded: Expanded | None, around: Node
         age=age_text(claim.metadata.creation_timestamp, around.now),
         phase=phase_of(claim),
         waits_for=(*_waits(claim, node, expanded, around.slices), *_backoffs(claim, around)),
-        missing_drivers=missing,
+        missing_drivers=tuple(missing),
         disruption=tuple(_disruption(claim)),
         pods=tuple(str(nominee.key) for nominee in nominees_of(claim)),
     )
@@ -107,31 +102,25 @@ def phase_of(claim: NodeClaim) -> str:
         return DELETING
     if has_failed(claim):
         return FAILED
-    reached = PLANNED
-    for kind in PHASES:
-        if not _holds(claim, kind):
-            break
-        reached = kind
-    return reached
+    return [PLANNED, *takewhile(lambda kind: _holds(claim, kind), PHASES)][-1]
 
 
 def _waits(claim: NodeClaim, node: Node | None, expanded: Expanded | None, slices: NodeSlices) -> Iterator[str]:
     if claim.metadata.is_deleting:
-        drained = _holds(claim, DRAINED) or node is None
+        drained = _holds(claim, life_cycle.DRAINED) or node is None
         yield "its machine to be taken away" if drained else f"pods to leave node {claim.status.node_name}"
         return
     phase = next((kind for kind in PHASES if not _holds(claim, kind)), None)
-    promised = claim.condition(DEVICES_AS_PROMISED)
+    promised = claim.condition(life_cycle.DEVICES_AS_PROMISED)
     if phase is None:
         if promised is not None and promised.status == "False":
             yield f"{promised.type}: {promised.reason}: {promised.message}"
         return
     said = claim.condition(phase)
-    is_said = said is not None and bool(said.message)
     if phase == INITIALIZED and node is not None and not (said is not None and said.status == "False"):
         unmet = first_unmet(claim, node, gate_drivers(claim, expanded), slices)
         yield f"{phase}: {NOTHING_MISSING if unmet is None else f'{unmet.reason}: {unmet.message}'}"
-    elif said is not None and is_said:
+    elif said is not None and said.message:
         yield f"{phase}: {said.reason}: {said.message}"
     else:
         yield f"{phase}: {_usual(phase, claim)}"
@@ -143,18 +132,15 @@ def _backoffs(claim: NodeClaim, around: NodeClaimSurroundings) -> Iterator[str]:
     for failure in (one for one in Failure if failed_at(claim, one)):
         for value in around.cluster.inventory.instance_types.values():
             until = value.status.row(failure)[1]
-            if (
-                value.instance_type == kind
-                and value.belongs_to(node_class)
-                and seconds_of(until) > seconds_of(around.now)
-            ):
+            is_own = value.instance_type == kind and value.belongs_to(node_class)
+            if is_own and seconds_of(until) > seconds_of(around.now):
                 whom = " for pods with devices" if failure is Failure.DEVICES else ""
                 where = in_offerings(value.status.failed_offerings(failure))
                 yield f"InstanceType {value.name} rests{where} until {until}{whom}"
 
 
 def _disruption(claim: NodeClaim) -> Iterator[str]:
-    for kind in (DISRUPTION_REASON, DRIFTED, CONSOLIDATABLE):
+    for kind in (life_cycle.DISRUPTION_REASON, life_cycle.DRIFTED, life_cycle.CONSOLIDATABLE):
         said = claim.condition(kind)
         if said is not None and said.is_true:
             yield ": ".join(dict.fromkeys(part for part in (kind, said.reason, said.message) if part))
@@ -162,16 +148,8 @@ def _disruption(claim: NodeClaim) -> Iterator[str]:
 
 def _usual(phase: str, claim: NodeClaim) -> str:
     if phase == LAUNCHED:
-        group = claim.spec.node_class_ref.group
-        return f"no provider of {group} has launched it"
+        return f"no provider of {claim.spec.node_class_ref.group} has launched it"
     return f"no node with its provider id is there{' any more' if phase == INITIALIZED else ''}"
-
-
-def _missing(claim: NodeClaim, node: Node | None, expanded: Expanded | None, slices: NodeSlices) -> Iterable[str]:
-    if claim.metadata.is_deleting or _holds(claim, INITIALIZED):
-        return ()
-    drivers = gate_drivers(claim, expanded)
-    return (one for one in drivers if node is None or gate_reason((one,), node.name, slices) is not None)
 
 
 def _holds(claim: NodeClaim, kind: str) -> bool:

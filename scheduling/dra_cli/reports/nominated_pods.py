@@ -4,14 +4,7 @@ from collections.abc import Iterator
 
 import msgspec
 
-from dra_cli.reports.instance_type_tables import (
-    SERVES,
-    called,
-    group_in_plain_values,
-    price_text,
-    reasons_text,
-    types_of,
-)
+from dra_cli.reports import instance_type_tables as tables
 from dra_cli.reports.instance_type_views import Surveyor, TypeGroup, grouped
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
@@ -42,7 +35,7 @@ def fate_of(cluster: Cluster, claim: NodeClaim, nominee: Nominee, now: str) -> F
         return Fate(pod=name, message=f"is on node {pod.spec.node_name}" if pod.spec.node_name else "is not pending")
     asked = ask(cluster, pod)
     if isinstance(asked, Refusal):
-        return Fate(pod=name, message=reasons_text(fold([asked])))
+        return Fate(pod=name, message=tables.reasons_text(fold([asked])))
     template = cluster.inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
     if template is None:
         return Fate(pod=name, message="the NodePool of the NodeClaim is not there any more")
@@ -54,19 +47,19 @@ def fate_rows(claim: NodeClaim, fate: Fate) -> Iterator[tuple[str, ...]]:
     """Yield the pod, the types, their price, how many of them are listed, and the reason, for each group of types."""
     for group in fate.groups:
         listed = _listed(claim, group)
-        said = reasons_text(group.reasons) or SERVES
+        said = tables.reasons_text(group.reasons) or tables.SERVES
         shown = "all" if len(listed) == len(group.names) else str(len(listed)) if listed else "-"
-        yield fate.pod, called(group), price_text(group.view.price), shown, said
+        yield fate.pod, tables.called(group), tables.price_text(group.view.price), shown, said
 
 
 def fate_in_plain_values(claim: NodeClaim, fate: Fate) -> dict[str, object]:
     """Return the same as JSON has it."""
-    groups = [{**group_in_plain_values(group), "listed": list(_listed(claim, group))} for group in fate.groups]
+    groups = [{**tables.group_in_plain_values(group), "listed": list(_listed(claim, group))} for group in fate.groups]
     return {"pod": fate.pod, "message": fate.message, "instanceTypes": groups}
 
 
 def _listed(claim: NodeClaim, group: TypeGroup) -> tuple[str, ...]:
     """Return the types of the group that the NodeClaim may become; one that is launched is one."""
     launched = claim.metadata.labels.get(INSTANCE_TYPE_LABEL)
-    allowed = types_of(claim) if launched is None else (launched,)
+    allowed = tables.types_of(claim) if launched is None else (launched,)
     return tuple(name for name in group.names if name in allowed)

@@ -91,10 +91,8 @@ def name_differences(
     expected: Mapping[DriverItem, object], there: Mapping[DriverItem, object], what: str
 ) -> Iterator[str]:
     """Yield which of the expected devices or counter sets are missing, and which others are there."""
-    for verb, names in (
-        ("lacks the", expected.keys() - there.keys()),
-        ("also has the", there.keys() - expected.keys()),
-    ):
+    missing, further = expected.keys() - there.keys(), there.keys() - expected.keys()
+    for verb, names in (("lacks the", missing), ("also has the", further)):
         if names:
             yield f"{verb} {what} {in_short(sorted(map(str, names)), MOST_NAMED)}"
 

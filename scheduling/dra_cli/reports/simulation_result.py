@@ -67,16 +67,13 @@ def devices_text(assignment: Assignment, cluster: Cluster) -> str:
 def _devices(assignment: Assignment, cluster: Cluster) -> Iterator[str]:
     for claim in assignment.claims:
         yield f"{claim.name}={_allocation_text(claim.allocation)}"
-    extended = assignment.extended
-    if extended is not None:
+    if (extended := assignment.extended) is not None:
         names = sorted({mapping.resource_name for mapping in extended.container_mappings})
         yield f"{','.join(names)}={_allocation_text(extended.allocation)}"
-    node = cluster.nodes.get(assignment.node)
-    if node is not None:
+    if (node := cluster.nodes.get(assignment.node)) is not None:
         amounts = charge_of(assignment.pod).amounts
-        yield from (
-            f"{name}={amounts[name]}" for name in sorted(node.offered & amounts.keys()) if is_explicit_name(name)
-        )
+        for name in filter(is_explicit_name, sorted(node.offered & amounts.keys())):
+            yield f"{name}={amounts[name]}"
 
 
 def _allocation_text(allocation: AllocationResult) -> str:

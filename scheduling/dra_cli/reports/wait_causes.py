@@ -4,16 +4,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from dra_cli.terminal.output import counted
-from dra_scheduling.allocation.refusals import (
-    CONSTRAINT,
-    COUNTERS,
-    NO_CHOICE,
-    NO_MATCH,
-    NOT_ALL,
-    NOT_ENOUGH,
-    stored_device_reason,
-    without_subject,
-)
+from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.reasons import read_line
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
@@ -32,8 +23,8 @@ class PendingCause(NamedTuple):
     tone: str = "warn"
 
 
-_DEVICES = PendingCause(NOT_ENOUGH, "Too few free devices")
-_NO_MATCH = PendingCause(NO_MATCH, "No device matches", "bad")
+_DEVICES = PendingCause(refusals.NOT_ENOUGH, "Too few free devices")
+_NO_MATCH = PendingCause(refusals.NO_MATCH, "No device matches", "bad")
 _ROOM = PendingCause("InsufficientResource", "Too little CPU or memory")
 _RESERVED = PendingCause(NODE_RESERVED, "Room is reserved for another job")
 _NEW_NODE = PendingCause(NOMINATED, "A new node is coming", "info")
@@ -53,7 +44,7 @@ _OTHERS = (
 )
 _BY_REASON = {
     **{one.reason: one for one in (_DEVICES, _NO_MATCH, _ROOM, _RESERVED, _NEW_NODE, _VICTIMS, _GANG, *_OTHERS)},
-    **dict.fromkeys((COUNTERS, CONSTRAINT, NO_CHOICE, NOT_ALL), _DEVICES),
+    **dict.fromkeys((refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL), _DEVICES),
     **dict.fromkeys(("QueueInvalid", "QueueDoesNotExist", "QueueNotLeaf"), _QUEUE),
     **dict.fromkeys((UNSCHEDULABLE, NOT_SCHEDULED, NO_NEW_NODE), _NO_NODE),
     WAITING_FOR_NODE: _NEW_NODE,
@@ -80,7 +71,7 @@ def cause_of(reason: str, message: str, has_devices: Callable[[], bool]) -> tupl
         return _NO_NODE if unmatched and cause is _NO_MATCH else cause, message
     first, nodes, text = found[0]
     whose = "the gang does not fit; " if cause is _GANG else ""
-    text = text if first is _NO_MATCH else without_subject(text)
+    text = text if first is _NO_MATCH else refusals.without_subject(text)
     return cause if cause is _NEW_NODE else first, f"{whose}on {counted(nodes, 'node')}: {text}"
 
 
@@ -89,4 +80,4 @@ def _cause_on_nodes(message: str) -> PendingCause | None:
         return _RESERVED
     if resource := stored_shortage(message):
         return _DEVICES if "/" in resource else _ROOM if resource in {"cpu", "memory"} else None
-    return _BY_REASON.get(stored_device_reason(message))
+    return _BY_REASON.get(refusals.stored_device_reason(message))

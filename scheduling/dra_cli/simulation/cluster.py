@@ -224,10 +224,8 @@ class SimulatedCluster:
     def launch(self, provider: Provider) -> bool:
         """Let NodeClaims on their way come up, and victims and terminating pods go; return whether there were any."""
         coming = [claim for _, claim in sorted(self.cluster.inventory.claims.items()) if self._may_come_up(claim)]
-        found = [(claim, provider.arrivals(claim)) for claim in coming]
+        found = [(claim, arrivals) for claim in coming if (arrivals := provider.arrivals(claim))]
         for claim, arrivals in found:
-            if not arrivals:
-                continue
             self._made[claim.name] = None
             self._tries.update(nominee.uid for nominee in nominees_of(claim))
             self.bring_up(arrivals)
@@ -235,7 +233,7 @@ class SimulatedCluster:
         ended = [pod for pod in self.api.of(Pod) if pod.metadata.is_deleting]
         for pod in ended:
             self.evictions.end(pod)
-        return bool(ended) or any(arrivals for _, arrivals in found)
+        return bool(ended or found)
 
     def bring_up(self, arrivals: Sequence[Arrival]) -> None:
         """Store the objects of a new node, and start its daemons."""
@@ -306,9 +304,8 @@ class SimulatedCluster:
             if (request := self.api.get(BindRequest, one.pod.key)) is not None:
                 self.api.remove(request)
         for one in (member for group in (*decisions.promises, *decisions.bind_groups) for member in group.members):
-            self._scheduler.observe(
-                BindRequestWrite(one.pod.key, one.pod.metadata.uid, WriteResult.DONE), self.api.time
-            )
+            written = BindRequestWrite(one.pod.key, one.pod.metadata.uid, WriteResult.DONE)
+            self._scheduler.observe(written, self.api.time)
             if one.promise is not None:
                 self.api.write_request(one)
             elif self._is_binding:

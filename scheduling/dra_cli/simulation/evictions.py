@@ -141,17 +141,13 @@ class SimulatedEvictions:
         return list(found.values())
 
     def _stale(self) -> list[PodEviction]:
-        pods = (pod for key, pod in self.stale.items() if self._api.get(Pod, key) == pod)
-        causes = ((pod, self._causes.get(pod.key)) for pod in pods)
-        return [
-            PodEviction(
-                pod=pod,
-                reason=str(one.cause) if one else STALE,
-                time=self._api.time,
-                preemptor=one.preemptor if one else None,
-            )
-            for pod, one in causes
-        ]
+        found = []
+        for key, pod in self.stale.items():
+            if self._api.get(Pod, key) == pod:
+                request = self._causes.get(key)
+                reason, preemptor = (str(request.cause), request.preemptor) if request else (STALE, None)
+                found.append(PodEviction(pod=pod, reason=reason, time=self._api.time, preemptor=preemptor))
+        return found
 
     def _victims(self, requests: Sequence[BindRequest]) -> list[PodEviction]:
         return [

@@ -19,14 +19,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
-from dra_scheduling.nodeclaims.conditions_and_steps import (
-    DISRUPTED_TAINT,
-    DRAINED,
-    TERMINATION,
-    ChangeNode,
-    ChangeStatus,
-    Evict,
-)
+from dra_scheduling.nodeclaims import conditions_and_steps as life_cycle
+from dra_scheduling.nodeclaims.conditions_and_steps import ChangeNode, ChangeStatus, Evict
 from dra_scheduling.nodeclaims.termination import termination_step
 from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.wire import KubernetesObject
@@ -80,7 +74,7 @@ class SimulatedNodes:
             self._api.remove(claim)
 
     def _drain(self, claim: NodeClaim) -> None:
-        api, state, drained = self._api, self._cluster.node_of(claim), claim.condition(DRAINED)
+        api, state, drained = self._api, self._cluster.node_of(claim), claim.condition(life_cycle.DRAINED)
         if state is None or (drained is not None and drained.is_true):
             self._remove(claim, None if state is None else state.node)
             return
@@ -136,11 +130,13 @@ class SimulatedNodes:
 
     def _delete(self, claim: NodeClaim) -> None:
         if (stored := self._api.get(NodeClaim, ObjectKey("", claim.name))) is not None:
-            meta = replace(stored.metadata, deletion_timestamp=time_of(self._api.time), finalizers=(TERMINATION,))
+            meta = replace(
+                stored.metadata, deletion_timestamp=time_of(self._api.time), finalizers=(life_cycle.TERMINATION,)
+            )
             self._api.put(replace(stored, metadata=meta))
 
     def _close(self, name: str, *, is_closed: bool) -> None:
         if (node := self._api.get(Node, ObjectKey("", name))) is not None:
-            others = tuple(one for one in node.spec.taints if one.key != DISRUPTED_TAINT.key)
-            taints = (*others, DISRUPTED_TAINT) if is_closed else others
+            others = tuple(one for one in node.spec.taints if one.key != life_cycle.DISRUPTED_TAINT.key)
+            taints = (*others, life_cycle.DISRUPTED_TAINT) if is_closed else others
             self._api.put(replace(node, spec=replace(node.spec, taints=taints)))

@@ -40,8 +40,6 @@ class Provider:
     `slices` are those that were published before.
     """
 
-    __slots__ = ("_catalogue", "_cluster", "_now", "_slices")
-
     def __init__(self, cluster: Cluster, catalogue: Catalogue, slices: Iterable[ResourceSlice], now: str) -> None:
         self._cluster = cluster
         self._catalogue = catalogue
@@ -53,31 +51,21 @@ class Provider:
     def arrivals(self, claim: NodeClaim) -> tuple[Arrival, ...]:
         """Return what there is once the NodeClaim is an initialized node; nothing where no machine can be had."""
         claim = with_uid(claim)
-        there = self._there(claim)
-        launched = self._launched(claim, there)
-        if launched is None:
+        state = self._cluster.node_of(claim)
+        there = None if state is None else state.node
+        if (launched := self._launched(claim, there)) is None:
             return ()
         claim, expanded = launched
         node = _opened(claim, there) if there is not None else _node(claim, expanded)
-        return (
-            self._up(claim, node.name),
-            node,
-            *self._published(expanded, node),
-            *(self._daemons(node) if there is None else ()),
-        )
-
-    def _there(self, claim: NodeClaim) -> Node | None:
-        state = self._cluster.node_of(claim)
-        return None if state is None else state.node
+        daemons = self._daemons(node) if there is None else ()
+        return (self._up(claim, node.name), node, *self._published(expanded, node), *daemons)
 
     def _launched(self, claim: NodeClaim, node: Node | None) -> tuple[NodeClaim, Expanded | None] | None:
         # As in a plan, the type that was launched counts, whatever the cloud calls the machine.
         labels = claim.metadata.labels if node is None else {**node.metadata.labels, **claim.metadata.labels}
-        named = labels.get(INSTANCE_TYPE_LABEL)
         node_class = claim.spec.node_class_ref.name
-        if named is not None:
-            expanded = self._catalogue.called(named, node_class)
-            if expanded is None:
+        if (named := labels.get(INSTANCE_TYPE_LABEL)) is not None:
+            if (expanded := self._catalogue.called(named, node_class)) is None:
                 return None if node is None else (claim, None)
             return _with_room(claim, expanded), expanded
         nodes = (state.node for state in self._cluster.nodes.values())
@@ -168,12 +156,7 @@ def _opened(claim: NodeClaim, node: Node) -> Node:
 
 def _daemon_pod(daemon: DaemonSet, pod: Pod, node: Node) -> Pod:
     meta = daemon.metadata
-    owner = OwnerReference(
-        api_version="apps/v1",
-        kind="DaemonSet",
-        name=meta.name,
-        uid=meta.uid or uid_of("DaemonSet", meta.namespace, meta.name),
-        controller=True,
-    )
+    uid = meta.uid or uid_of("DaemonSet", meta.namespace, meta.name)
+    owner = OwnerReference("apps/v1", "DaemonSet", meta.name, uid, controller=True)
     metadata = replace(pod.metadata, name=f"{meta.name}-{node.name}", uid="", owner_references=(owner,))
     return replace(pod, metadata=metadata)

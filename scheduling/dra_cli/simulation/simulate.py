@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto
 from math import inf
 
-import msgspec
+from msgspec.structs import replace
 
 from dra_cli.emulation.complete import complete
 from dra_cli.emulation.instance_catalogue import Catalogue
@@ -128,8 +128,7 @@ def _scheduler(settings: SchedulerSettings, reporter: CycleReporter) -> Schedule
 def _objects(manifests: LoadedManifests, whose: Whose) -> Iterator[KubernetesObject]:
     for value in manifests.objects:
         if whose is Whose.EVERYBODYS and isinstance(value, Pod):
-            spec = msgspec.structs.replace(value.spec, scheduler_name=min(manifests.settings.scheduler_names))
-            yield msgspec.structs.replace(value, spec=spec)
+            yield replace(value, spec=replace(value.spec, scheduler_name=min(manifests.settings.scheduler_names)))
         else:
             yield value
 
@@ -144,12 +143,8 @@ def _published(specs: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
     slices = [(PoolKey(value.spec.driver, value.spec.pool.name), value.spec) for value in specs]
     for key, spec in slices:
         newest[key] = max(newest.get(key, 0), spec.pool.generation)
-    return frozenset(
-        DeviceID(*key, device.name)
-        for key, spec in slices
-        if spec.pool.generation == newest[key]
-        for device in spec.devices
-    )
+    current = ((key, spec) for key, spec in slices if spec.pool.generation == newest[key])
+    return frozenset(DeviceID(*key, device.name) for key, spec in current for device in spec.devices)
 
 
 def is_strict(arguments: argparse.Namespace) -> bool:
@@ -163,7 +158,7 @@ def settings_of(
 ) -> SchedulerSettings:
     """Return the scheduler's settings for these manifests, with other `features` or another `profile` if given."""
     own = manifests.settings
-    return msgspec.structs.replace(own, features=features or own.features, profile=profile or own.profile)
+    return replace(own, features=features or own.features, profile=profile or own.profile)
 
 
 def manifests_of(

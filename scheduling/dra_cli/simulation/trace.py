@@ -6,6 +6,7 @@ search would see the same are searched once.
 
 import json
 from collections.abc import Hashable, Sequence
+from dataclasses import dataclass
 from typing import TextIO
 
 from dra_cli.reports.explain.explain_pod import class_of
@@ -51,8 +52,7 @@ class Trace:
         searched: dict[Hashable, str] = {}
         for node, state in sorted(cluster.nodes.items()):
             signature = _signature(pod_class, state, devices)
-            first = searched.get(signature) if signature is not None else None
-            if first is not None:
+            if (first := searched.get(signature)) is not None:
                 found = find_placement(pod_class, state, devices)
                 self.write(event="node", pod=name, node=node, **_verdict(found), searchedAs=first)
                 continue
@@ -89,21 +89,19 @@ class Trace:
         self._stream.write(json.dumps(event, ensure_ascii=False) + "\n")
 
 
+@dataclass(slots=True)
 class _Steps:
-    """Writes the steps of the search on one node."""
+    """The writer of the steps of the search on one node."""
 
-    __slots__ = ("_node", "_pod", "_trace", "count")
-
-    def __init__(self, trace: Trace, pod: str, node: str) -> None:
-        self._trace = trace
-        self._pod = pod
-        self._node = node
-        self.count = 0
+    trace: Trace
+    pod: str
+    node: str
+    count: int = 0
 
     @property
     def left_out(self) -> dict[str, int]:
         """How many steps were not written, if any."""
-        more = self.count - self._trace.most_steps
+        more = self.count - self.trace.most_steps
         return {"leftOut": more} if more > 0 else {}
 
     def took(self, claim: str, request: str, device: DeviceID) -> None:
@@ -121,8 +119,8 @@ class _Steps:
 
     def _step(self, event: str, **fields: object) -> None:
         self.count += 1
-        if self.count <= self._trace.most_steps:
-            self._trace.write(event=event, pod=self._pod, node=self._node, **fields)
+        if self.count <= self.trace.most_steps:
+            self.trace.write(event=event, pod=self.pod, node=self.node, **fields)
 
 
 def _signature(pod_class: PodClass, state: NodeState, devices: ClaimDevices) -> Hashable | None:

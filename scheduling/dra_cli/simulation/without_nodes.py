@@ -1,6 +1,6 @@
 """What if some nodes went away: the library's answer as a table and as JSON."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
@@ -24,15 +24,16 @@ OPTION = "--without-node"
 
 def what_if(cluster: Cluster, nodes: Sequence[str], now: str) -> WhatIf:
     """Return what would become of the pods on these nodes. Raises `UnusableInputError` for a node that is not there."""
-    problems = [
-        InputProblem(OPTION, f"Node {name}", "-", "expected a node that is there")
-        for name in sorted(set(nodes))
-        if name not in cluster.nodes
-    ]
-    if problems:
-        raise UnusableInputError(*problems)
+    refuse_unknown_nodes(nodes, cluster.nodes)
     found = simulate_without(cluster, nodes, WhatIfOptions(now=now))
     return replace(found, stuck=_with_node_refusals(cluster, found)) if found.stuck else found
+
+
+def refuse_unknown_nodes(names: Iterable[str], known: Iterable[str]) -> None:
+    """Raise `UnusableInputError` for the names that are of no known node."""
+    if unknown := sorted(set(names).difference(known)):
+        message = "expected a node that is there"
+        raise UnusableInputError(*(InputProblem(OPTION, f"Node {name}", "-", message) for name in unknown))
 
 
 def _with_node_refusals(cluster: Cluster, found: WhatIf) -> tuple[Stuck, ...]:
@@ -61,14 +62,12 @@ def _explained(cluster: Cluster, stuck: Stuck, asked: PendingPod | Refusal) -> S
 
 def what_if_in_plain_values(found: WhatIf) -> dict[str, object]:
     """Return the answer as JSON has it."""
+    stuck = sorted(found.stuck, key=lambda one: one.pod.key)
     return {
         "nodes": list(found.nodes),
         "possible": found.is_possible,
         "moves": [_move(one) for one in sorted(found.moves, key=lambda move: move.pod.key)],
-        "stuck": [
-            {"pod": str(one.pod.key), "message": one.message}
-            for one in sorted(found.stuck, key=lambda stuck: stuck.pod.key)
-        ],
+        "stuck": [{"pod": str(one.pod.key), "message": one.message} for one in stuck],
         "nodeClaims": [write(claim) for claim in sorted(found.created, key=lambda claim: claim.name)],
         "price": found.price,
     }
@@ -88,6 +87,10 @@ def what_if_blocks(found: WhatIf, cluster: Cluster) -> list[Block]:
     ]
 
 
+def _place(one: Move) -> str:
+    return f"node {one.node}" if one.node else f"NodeClaim {one.node_claim}"
+
+
 def _move(one: Move) -> dict[str, object]:
     return {
         "pod": str(one.pod.key),
@@ -95,7 +98,3 @@ def _move(one: Move) -> dict[str, object]:
         "nodeClaim": one.node_claim,
         "devices": [str(device) for device in one.devices],
     }
-
-
-def _place(one: Move) -> str:
-    return f"node {one.node}" if one.node else f"NodeClaim {one.node_claim}"

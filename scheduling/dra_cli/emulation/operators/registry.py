@@ -44,11 +44,10 @@ class EmulatedOperators:
         if not self.plays(manifest.raw):
             return False
         group, kind = _kind_of(manifest.raw)
-        is_runtime = (group, kind) not in OPERATORS
         meta = read_as(CustomWorkload, {**manifest.raw, "spec": {}}).metadata
         if not meta.name:
             raise InvalidObjectError(f"{kind} without a name", "$.metadata.name", "expected a name")
-        if is_runtime:
+        if (group, kind) not in OPERATORS:
             self._runtimes[kind, "" if kind.startswith(OF_CLUSTER) else meta.namespace, meta.name] = manifest.raw
         else:
             self.workloads.append(manifest)

@@ -12,15 +12,10 @@ from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.storage.volume_controller import bound_pair
 from dra_cli.manifests.names_and_uids import with_uid
 from dra_deprecated.old_members import old_arguments
+from dra_scheduling.model import persistent_volumes
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm
-from dra_scheduling.model.persistent_volumes import (
-    CSIPersistentVolumeSource,
-    PersistentVolume,
-    PersistentVolumeClaim,
-    PersistentVolumeSpec,
-    VolumeNodeAffinity,
-)
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.storage import IMMEDIATE, CSINode, StorageClass
 from dra_scheduling.volumes.topology import one_of
@@ -70,12 +65,12 @@ def _segments(manifests: LoadedManifests, storage_class: StorageClass) -> Iterat
 def _volume(claim: PersistentVolumeClaim, driver: str, segment: TopologySegment) -> PersistentVolume:
     name = f"pvc-{claim.metadata.uid}"
     term = NodeSelectorTerm(tuple(one_of(key, (value,)) for key, value in segment))
-    spec = PersistentVolumeSpec(
+    spec = persistent_volumes.PersistentVolumeSpec(
         capacity=claim.spec.resources.requests,
         access_modes=claim.spec.access_modes,
         storage_class_name=claim.storage_class,
         volume_mode=claim.spec.volume_mode,
-        node_affinity=VolumeNodeAffinity(NodeSelector((term,)) if segment else None),
-        csi=CSIPersistentVolumeSource(driver, name),
+        node_affinity=persistent_volumes.VolumeNodeAffinity(NodeSelector((term,)) if segment else None),
+        csi=persistent_volumes.CSIPersistentVolumeSource(driver, name),
     )
     return with_uid(PersistentVolume(ObjectMeta(name=name), spec))

@@ -9,22 +9,8 @@ from functools import lru_cache
 
 import msgspec
 
-from dra_cli.manifests.api_validation.validators import (
-    DEVICE_EFFECT,
-    DNS_LABEL,
-    DRIVER,
-    OBJECT_NAME,
-    TOLERATION,
-    Faults,
-    Json,
-    all_of,
-    at,
-    at_most,
-    one_of,
-    required,
-    text,
-    unique,
-)
+from dra_cli.manifests.api_validation import validators as valid
+from dra_cli.manifests.api_validation.validators import Faults, Json, all_of, at, at_most, one_of, required, unique
 from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX, NATIVE_DOMAIN, is_explicit_name
 from dra_scheduling.instancetypes.device_checks import is_qualified_name
 from dra_scheduling.model.claims import (
@@ -105,9 +91,8 @@ def requests_with_paths(asked: DeviceClaim, path: str) -> Iterator[tuple[Request
 
 def _request_faults(request: RequestOrAlternative, path: str) -> Faults:
     if request.allocation_mode not in {"", EXACT_COUNT, ALL_DEVICES}:
-        yield WireFault(
-            f"{path}.allocationMode", f"expected {EXACT_COUNT} or {ALL_DEVICES}, got {request.allocation_mode}"
-        )
+        problem = f"expected {EXACT_COUNT} or {ALL_DEVICES}, got {request.allocation_mode}"
+        yield WireFault(f"{path}.allocationMode", problem)
     if request.count < 0:
         yield WireFault(f"{path}.count", f"expected at least 1, got {request.count}")
     elif request.count and request.allocation_mode == ALL_DEVICES:
@@ -139,10 +124,8 @@ def _constraint_faults(asked: DeviceClaim, path: str) -> Faults:
         yield from _reference_faults(constraint.requests, names, here)
         if (constraint.match_attribute is None) == (constraint.distinct_attribute is None):
             yield WireFault(here, "expected exactly one of matchAttribute, distinctAttribute")
-        for field, attribute in (
-            ("matchAttribute", constraint.match_attribute),
-            ("distinctAttribute", constraint.distinct_attribute),
-        ):
+        attributes = {"matchAttribute": constraint.match_attribute, "distinctAttribute": constraint.distinct_attribute}
+        for field, attribute in attributes.items():
             if attribute is not None and "/" not in attribute:
                 expected = f"expected a name with its domain, such as example.com/numa, got {attribute!r}"
                 yield WireFault(f"{here}.{field}", expected)
@@ -166,22 +149,22 @@ def _encoded_size(value: Json) -> int:
 
 
 _PARAMETERS = at("parameters", at_most(MOST_PARAMETER_BYTES, "bytes", _encoded_size))
-_OPAQUE = required("opaque", required("driver", DRIVER), _has_parameters, _PARAMETERS)
+_OPAQUE = required("opaque", required("driver", valid.DRIVER), _has_parameters, _PARAMETERS)
 _CONFIG = at("config", at_most(MOST_OF_A_LIST), at("*", _OPAQUE))
 _SELECTORS = at("selectors", at_most(MOST_OF_A_LIST))
-_ATTRIBUTE = text(is_qualified_name, "a domain and a C identifier, such as example.com/numa")
+_ATTRIBUTE = valid.text(is_qualified_name, "a domain and a C identifier, such as example.com/numa")
 _REQUEST = all_of(
-    required("deviceClassName", OBJECT_NAME),
+    required("deviceClassName", valid.OBJECT_NAME),
     _SELECTORS,
     at("tolerations", at_most(MOST_TOLERATIONS)),
-    at("tolerations.*", TOLERATION, at("operator", one_of("Exists", "Equal")), at("effect", DEVICE_EFFECT)),
+    at("tolerations.*", valid.TOLERATION, at("operator", one_of("Exists", "Equal")), at("effect", valid.DEVICE_EFFECT)),
 )
 CLASS_SPEC = all_of(_SELECTORS, _CONFIG)
 CLAIM_SPEC = at(
     "devices",
     at("requests", at_most(MOST_OF_A_LIST)),
-    at("requests.*", required("name", DNS_LABEL), at("exactly", _REQUEST)),
-    at("requests.*.firstAvailable", at_most(MOST_ALTERNATIVES), at("*", required("name", DNS_LABEL), _REQUEST)),
+    at("requests.*", required("name", valid.DNS_LABEL), at("exactly", _REQUEST)),
+    at("requests.*.firstAvailable", at_most(MOST_ALTERNATIVES), at("*", required("name", valid.DNS_LABEL), _REQUEST)),
     at("constraints", at_most(MOST_OF_A_LIST)),
     at("constraints.*", unique("requests.*"), at("matchAttribute", _ATTRIBUTE), at("distinctAttribute", _ATTRIBUTE)),
     at("config.*", unique("requests.*")),

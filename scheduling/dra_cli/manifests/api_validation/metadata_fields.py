@@ -2,19 +2,8 @@
 
 from collections.abc import Mapping
 
-from dra_cli.manifests.api_validation.validators import (
-    DNS_LABEL,
-    LABEL_VALUE,
-    OBJECT_NAME,
-    Faults,
-    Json,
-    Validator,
-    all_of,
-    at,
-    at_most,
-    keys,
-    text,
-)
+from dra_cli.manifests.api_validation import validators as valid
+from dra_cli.manifests.api_validation.validators import Faults, Json, Validator, all_of, at, at_most, keys, text
 from dra_cli.manifests.names_and_uids import CLUSTER_SCOPED
 from dra_cli.manifests.unknown_fields import type_fault
 from dra_scheduling.wire import WireFault
@@ -26,12 +15,12 @@ GENERATED_FROM = 58
 
 _PATH_SEGMENT = text(lambda name: name not in {".", ".."} and not {"/", "%"} & set(name), "a name without / and %")
 _NAMES: Mapping[str, Validator] = {
-    "v1 Namespace": DNS_LABEL,
-    "v1 Service": DNS_LABEL,
+    "v1 Namespace": valid.DNS_LABEL,
+    "v1 Service": valid.DNS_LABEL,
     "v1 Event": _PATH_SEGMENT,
-    "apps/v1 StatefulSet": DNS_LABEL,
-    "batch/v1 Job": all_of(OBJECT_NAME, at_most(63, "characters")),
-    "batch/v1 CronJob": all_of(OBJECT_NAME, at_most(52, "characters")),
+    "apps/v1 StatefulSet": valid.DNS_LABEL,
+    "batch/v1 Job": all_of(valid.OBJECT_NAME, at_most(63, "characters")),
+    "batch/v1 CronJob": all_of(valid.OBJECT_NAME, at_most(52, "characters")),
     "policy/v1 PodDisruptionBudget": _PATH_SEGMENT,
     "storage.k8s.io/v1 CSIDriver": text(lambda name: has_shape("dns1123Subdomain", name.lower()), "a driver's name"),
 }
@@ -52,7 +41,7 @@ def _bytes_of(notes: Json) -> int:
 
 
 _KEY = "a key such as example.com/rack"
-_LABELS = _typed("{}", keys(text(is_label_key, _KEY)), at("*", _typed("string", LABEL_VALUE)))
+_LABELS = _typed("{}", keys(text(is_label_key, _KEY)), at("*", _typed("string", valid.LABEL_VALUE)))
 _ANNOTATIONS = _typed(
     "{}",
     keys(text(lambda key: is_label_key(key.lower()), _KEY)),
@@ -68,11 +57,11 @@ def metadata_faults(raw: Mapping[str, object]) -> tuple[WireFault, ...]:
     if not isinstance(metadata, Mapping):
         return ()
     found = list(LABELS_AND_ANNOTATIONS(raw, "$"))
-    of_name = _typed("string", _NAMES.get(f"{raw.get('apiVersion')} {kind}", OBJECT_NAME))
+    of_name = _typed("string", _NAMES.get(f"{raw.get('apiVersion')} {kind}", valid.OBJECT_NAME))
     if (name := metadata.get("name")) not in (None, ""):
         found += of_name(name, "$.metadata.name")
     elif isinstance(prefix := metadata.get("generateName"), str) and prefix:
         found += of_name(f"{prefix[:GENERATED_FROM]}xxxxx", "$.metadata.generateName")
     if (namespace := metadata.get("namespace")) not in (None, "") and kind not in CLUSTER_SCOPED:
-        found += _typed("string", DNS_LABEL)(namespace, "$.metadata.namespace")
+        found += _typed("string", valid.DNS_LABEL)(namespace, "$.metadata.namespace")
     return tuple(found)

@@ -2,28 +2,8 @@
 
 from collections.abc import Collection, Container, Iterator, Mapping
 
-from dra_cli.manifests.api_validation.validators import (
-    DNS_LABEL,
-    LABEL_KEY,
-    LABEL_SELECTOR,
-    LABELS,
-    NODE_SELECTOR_TERM,
-    OBJECT_NAME,
-    POSITIVE,
-    TOLERATION,
-    WEIGHT,
-    Faults,
-    Json,
-    Validator,
-    all_of,
-    at,
-    keys,
-    nano_of,
-    one_of,
-    required,
-    text,
-    unique,
-)
+from dra_cli.manifests.api_validation import validators as valid
+from dra_cli.manifests.api_validation.validators import Faults, Json, Validator, all_of, at, one_of, required, text
 from dra_cli.manifests.api_validation.volume_fields import POD_VOLUMES
 from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
 from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
@@ -57,7 +37,7 @@ def _match_label_keys(term: Json, path: str) -> Iterator[tuple[str, str]]:
 
 def _label_keys(term: Json, path: str) -> Faults:
     for field in ("matchLabelKeys", "mismatchLabelKeys"):
-        yield from at(f"{field}.*", LABEL_KEY)(term, path)
+        yield from at(f"{field}.*", valid.LABEL_KEY)(term, path)
         if term.get(field) and term.get("labelSelector") is None:
             yield WireFault(f"{path}.{field}", "expected none without a labelSelector")
 
@@ -80,26 +60,26 @@ def _one_for_each_key(constraints: Json, path: str) -> Faults:
             yield WireFault(f"{path}[{number}]", f"expected one constraint for {key} with {when}, got a second one")
 
 
-_SELECTION = all_of(at("labelSelector", LABEL_SELECTOR), _label_keys)
+_SELECTION = all_of(at("labelSelector", valid.LABEL_SELECTOR), _label_keys)
 _TERM = all_of(
     _SELECTION,
     _not_in_both_lists,
-    required("topologyKey", LABEL_KEY),
-    at("namespaceSelector", LABEL_SELECTOR),
-    at("namespaces.*", DNS_LABEL),
+    required("topologyKey", valid.LABEL_KEY),
+    at("namespaceSelector", valid.LABEL_SELECTOR),
+    at("namespaces.*", valid.DNS_LABEL),
 )
 _CONSTRAINT = all_of(
     _SELECTION,
     required("topologyKey"),
-    required("maxSkew", POSITIVE),
+    required("maxSkew", valid.POSITIVE),
     required("whenUnsatisfiable", one_of("DoNotSchedule", "ScheduleAnyway")),
-    at("minDomains", POSITIVE),
+    at("minDomains", valid.POSITIVE),
     _min_domains_only_if_hard,
     *(at(policy, one_of("Honor", "Ignore")) for policy in ("nodeAffinityPolicy", "nodeTaintsPolicy")),
 )
 POD_TOPOLOGY = all_of(
     *(at(steps, _TERM) for steps in TERMS),
-    *(at(f"{one}.{PREFERRED}.*", WEIGHT, required("podAffinityTerm")) for one in AFFINITIES),
+    *(at(f"{one}.{PREFERRED}.*", valid.WEIGHT, required("podAffinityTerm")) for one in AFFINITIES),
     at("topologySpreadConstraints", _one_for_each_key, at("*", _CONSTRAINT)),
 )
 
@@ -126,9 +106,9 @@ def _used_once(claims: Json, path: str) -> Faults:
 
 def _amounts(amounts: Json, path: str) -> Faults:
     for name, amount in amounts.items():
-        if nano_of(amount) < 0:
+        if valid.nano_of(amount) < 0:
             yield WireFault(f'{path}["{name}"]', f"expected no negative amount, got {amount}")
-        elif is_extended_name(name) and nano_of(amount) % NANO_PER_UNIT:
+        elif is_extended_name(name) and valid.nano_of(amount) % NANO_PER_UNIT:
             yield WireFault(f'{path}["{name}"]', f"expected a whole number, got {amount}")
 
 
@@ -140,9 +120,9 @@ def _within_limits(resources: Json, path: str) -> Faults:
         if limit is None:
             if is_exact:
                 yield WireFault(here, "expected a limit of the same amount: this resource cannot be overcommitted")
-        elif is_exact and nano_of(amount) != nano_of(limit):
+        elif is_exact and valid.nano_of(amount) != valid.nano_of(limit):
             yield WireFault(here, f"expected as much as the limit of {limit}, got {amount}")
-        elif nano_of(amount) > nano_of(limit):
+        elif valid.nano_of(amount) > valid.nano_of(limit):
             yield WireFault(here, f"expected at most the limit of {limit}, got {amount}")
 
 
@@ -159,33 +139,34 @@ def _is_for_containers(name: str) -> bool:
     return _is_for_pods(name) or name == "ephemeral-storage" or "/" in name
 
 
-_OF_CONTAINER = all_of(keys(text(_is_for_containers, "a standard resource or a name with a domain")), _amounts)
-_OF_POD = all_of(keys(text(_is_for_pods, "cpu, memory or hugepages for a whole pod")), _amounts)
+_OF_CONTAINER = all_of(valid.keys(text(_is_for_containers, "a standard resource or a name with a domain")), _amounts)
+_OF_POD = all_of(valid.keys(text(_is_for_pods, "cpu, memory or hugepages for a whole pod")), _amounts)
 _CONTAINER_RESOURCES = all_of(at("requests", _OF_CONTAINER), at("limits", _OF_CONTAINER), _within_limits)
-_PORT = text(lambda port: 0 <= nano_of(port) <= nano_of(65535), "a port up to 65535")
+_PORT = text(lambda port: 0 <= valid.nano_of(port) <= valid.nano_of(65535), "a port up to 65535")
 _CONTAINER = all_of(
-    at("name", DNS_LABEL),
+    at("name", valid.DNS_LABEL),
     at("imagePullPolicy", one_of("Always", "IfNotPresent", "Never")),
     at("ports.*", at("containerPort", _PORT), at("hostPort", _PORT), at("protocol", one_of("TCP", "UDP", "SCTP"))),
 )
 _NAME_IF_ANY = text(lambda name: not name or has_shape("dns1123Subdomain", name), "a DNS subdomain, such as gpu-1")
+_CLAIM_NAMES = all_of(*(at(one, valid.OBJECT_NAME) for one in CLAIM_SOURCES))
 _POD_SPEC = all_of(
     at("containers.*", _CONTAINER),
     at("initContainers.*", _CONTAINER),
     at("restartPolicy", one_of("Always", "OnFailure", "Never")),
     *(at(field, _NAME_IF_ANY) for field in ("nodeName", "priorityClassName", "runtimeClassName", "serviceAccountName")),
-    unique("resourceClaims.*.name"),
-    at("resourceClaims.*", required("name", DNS_LABEL), _one_source, *(at(one, OBJECT_NAME) for one in CLAIM_SOURCES)),
-    unique("containers.*.name", "initContainers.*.name"),
+    valid.unique("resourceClaims.*.name"),
+    at("resourceClaims.*", required("name", valid.DNS_LABEL), _one_source, _CLAIM_NAMES),
+    valid.unique("containers.*.name", "initContainers.*.name"),
     _containers,
     at("resources", at("requests", _OF_POD), at("limits", _OF_POD)),
-    at("tolerations.*", TOLERATION, _key_unless_exists),
+    at("tolerations.*", valid.TOLERATION, _key_unless_exists),
     # Gt and Lt are behind a feature gate, which a cluster may have on.
     at("tolerations.*.operator", one_of("Exists", "Equal", "Gt", "Lt")),
     at("tolerations.*.effect", one_of("NoSchedule", "PreferNoSchedule", "NoExecute")),
-    at("nodeSelector", LABELS),
-    at(f"affinity.nodeAffinity.{REQUIRED}.nodeSelectorTerms.*", NODE_SELECTOR_TERM),
-    at(f"affinity.nodeAffinity.{PREFERRED}.*", WEIGHT, at("preference", NODE_SELECTOR_TERM)),
+    at("nodeSelector", valid.LABELS),
+    at(f"affinity.nodeAffinity.{REQUIRED}.nodeSelectorTerms.*", valid.NODE_SELECTOR_TERM),
+    at(f"affinity.nodeAffinity.{PREFERRED}.*", valid.WEIGHT, at("preference", valid.NODE_SELECTOR_TERM)),
     POD_TOPOLOGY,
     POD_VOLUMES,
 )

@@ -1,24 +1,7 @@
 """Limits and names of a ResourceSlice (pkg/apis/resource/validation of Kubernetes)."""
 
-from dra_cli.manifests.api_validation.validators import (
-    DEVICE_EFFECT,
-    DNS_LABEL,
-    DRIVER,
-    LABEL_KEY,
-    LABEL_VALUE,
-    NODE_SELECTOR_TERM,
-    OBJECT_NAME,
-    Faults,
-    Json,
-    all_of,
-    at,
-    at_most,
-    keys,
-    one_of,
-    required,
-    text,
-    unique,
-)
+from dra_cli.manifests.api_validation import validators as valid
+from dra_cli.manifests.api_validation.validators import Faults, Json, all_of, at, at_most, one_of, required
 from dra_scheduling.instancetypes.device_checks import (
     MOST_NAMED_VALUES,
     MOST_TEXT,
@@ -89,7 +72,7 @@ def _no_empty_list(attribute: Json, path: str) -> Faults:
 
 def _pool_name(name: Json, path: str) -> Faults:
     for part in name.split("/"):
-        yield from OBJECT_NAME(part, path)
+        yield from valid.OBJECT_NAME(part, path)
 
 
 def _node_selection(spec: Json, path: str) -> Faults:
@@ -122,30 +105,31 @@ def _skips_both(operations: Json, path: str) -> Faults:
 
 
 _SHORT = at_most(MOST_TEXT, "bytes", lambda value: len(value.encode()))
-_COUNTERS = required("counters", at_most(MOST_COUNTERS), keys(DNS_LABEL))
+_COUNTERS = required("counters", at_most(MOST_COUNTERS), valid.keys(valid.DNS_LABEL))
 _NODES = all_of(
-    at("nodeName", OBJECT_NAME), at("nodeSelector", _one_term, at("nodeSelectorTerms.*", NODE_SELECTOR_TERM))
+    at("nodeName", valid.OBJECT_NAME),
+    at("nodeSelector", _one_term, at("nodeSelectorTerms.*", valid.NODE_SELECTOR_TERM)),
 )
 _DEVICE = all_of(
-    at("name", DNS_LABEL),
+    at("name", valid.DNS_LABEL),
     at_most(MOST_NAMED_VALUES, "attributes and capacities", _named_values),
     at("attributes", at_most(MOST_ATTRIBUTE_VALUES, "values", _attribute_values)),
     at("attributes.*", _no_empty_list, *(at(one, _SHORT) for one in ("string", "version", "strings.*", "versions.*"))),
     at("capacity.*.requestPolicy.validValues", at_most(MOST_VALID_VALUES)),
     at("taints", at_most(MOST_TAINTS)),
-    at("taints.*", required("key", LABEL_KEY), at("value", LABEL_VALUE), required("effect", DEVICE_EFFECT)),
-    at("consumesCounters", at_most(MOST_CONSUMPTIONS), unique("*.counterSet")),
-    at("consumesCounters.*", required("counterSet", DNS_LABEL), _COUNTERS),
+    at("taints.*", valid.TAINT, required("effect", valid.DEVICE_EFFECT)),
+    at("consumesCounters", at_most(MOST_CONSUMPTIONS), valid.unique("*.counterSet")),
+    at("consumesCounters.*", required("counterSet", valid.DNS_LABEL), _COUNTERS),
     at("consumesCounters.*.compatibilityGroups", at_most(MOST_COMPATIBILITY_GROUPS)),
     _NODES,
 )
 _SLICE_SPEC = all_of(
-    at("driver", DRIVER),
-    at("pool", at("name", _pool_name), at("generation", text(str.isdigit, "0 or more"))),
+    at("driver", valid.DRIVER),
+    at("pool", at("name", _pool_name), at("generation", valid.text(str.isdigit, "0 or more"))),
     _NODES,
     _node_selection,
     _partition_types,
     at("skipNodeOperations", _skips_both, at("*", one_of(PREPARE, UNPREPARE, "*"))),
-    at("sharedCounters", at_most(MOST_COUNTER_SETS), at("*", required("name", DNS_LABEL), _COUNTERS)),
+    at("sharedCounters", at_most(MOST_COUNTER_SETS), at("*", required("name", valid.DNS_LABEL), _COUNTERS)),
     at("devices.*", _DEVICE),
 )

@@ -1,22 +1,7 @@
 """What the API server refuses of the storage fields that scheduling reads (pkg/apis/{core,storage}/validation)."""
 
-from dra_cli.manifests.api_validation.validators import (
-    DNS_LABEL,
-    DRIVER,
-    LABEL_KEY,
-    LABEL_SELECTOR,
-    NODE_SELECTOR_TERM,
-    NOT_NEGATIVE,
-    OBJECT_NAME,
-    POSITIVE,
-    Faults,
-    Json,
-    all_of,
-    at,
-    one_of,
-    required,
-    unique,
-)
+from dra_cli.manifests.api_validation import validators as valid
+from dra_cli.manifests.api_validation.validators import Faults, Json, all_of, at, one_of, required, unique
 from dra_scheduling.wire import WireFault
 
 
@@ -28,7 +13,7 @@ def _once_pod_alone(modes: Json, path: str) -> Faults:
 def _class_name(name: Json, path: str) -> Faults:
     # An empty name asks for a volume without a class.
     if name:
-        yield from OBJECT_NAME(name, path)
+        yield from valid.OBJECT_NAME(name, path)
 
 
 def _local_has_affinity(spec: Json, path: str) -> Faults:
@@ -37,39 +22,43 @@ def _local_has_affinity(spec: Json, path: str) -> Faults:
 
 
 _ACCESS_MODE = one_of("ReadWriteOnce", "ReadOnlyMany", "ReadWriteMany", "ReadWriteOncePod")
-_SIZE = required("storage", POSITIVE)
+_SIZE = required("storage", valid.POSITIVE)
 _CLAIM_OR_VOLUME = all_of(
     required("accessModes", at("*", _ACCESS_MODE), _once_pod_alone),
     at("volumeMode", one_of("Filesystem", "Block")),
     at("storageClassName", _class_name),
 )
 VOLUME_CLAIM = required(
-    "spec", _CLAIM_OR_VOLUME, required("resources", required("requests", _SIZE)), at("selector", LABEL_SELECTOR)
+    "spec", _CLAIM_OR_VOLUME, required("resources", required("requests", _SIZE)), at("selector", valid.LABEL_SELECTOR)
 )
 VOLUME = required(
     "spec",
     _CLAIM_OR_VOLUME,
     required("capacity", _SIZE),
-    at("csi", required("driver", DRIVER), required("volumeHandle")),
-    at("nodeAffinity", required("required", required("nodeSelectorTerms", at("*", NODE_SELECTOR_TERM)))),
+    at("csi", required("driver", valid.DRIVER), required("volumeHandle")),
+    at("nodeAffinity", required("required", required("nodeSelectorTerms", at("*", valid.NODE_SELECTOR_TERM)))),
     _local_has_affinity,
 )
 STORAGE_CLASS = all_of(
     required("provisioner"),
     at("volumeBindingMode", one_of("Immediate", "WaitForFirstConsumer")),
     at("allowedTopologies.*.matchLabelExpressions", unique("*.key")),
-    at("allowedTopologies.*.matchLabelExpressions.*", required("key", LABEL_KEY), required("values")),
+    at("allowedTopologies.*.matchLabelExpressions.*", required("key", valid.LABEL_KEY), required("values")),
 )
 CSI_NODE = at(
-    "spec.drivers", unique("*.name"), at("*", required("name", DRIVER), at("allocatable.count", NOT_NEGATIVE))
+    "spec.drivers",
+    unique("*.name"),
+    at("*", required("name", valid.DRIVER), at("allocatable.count", valid.NOT_NEGATIVE)),
 )
 STORAGE_CAPACITY = all_of(
-    required("storageClassName", OBJECT_NAME), at("nodeTopology", LABEL_SELECTOR), at("capacity", NOT_NEGATIVE)
+    required("storageClassName", valid.OBJECT_NAME),
+    at("nodeTopology", valid.LABEL_SELECTOR),
+    at("capacity", valid.NOT_NEGATIVE),
 )
-VOLUME_ATTACHMENT = required("spec", required("attacher"), required("nodeName", OBJECT_NAME))
+VOLUME_ATTACHMENT = required("spec", required("attacher"), required("nodeName", valid.OBJECT_NAME))
 POD_VOLUMES = all_of(
     unique("volumes.*.name"),
-    at("volumes.*", required("name", DNS_LABEL)),
+    at("volumes.*", required("name", valid.DNS_LABEL)),
     at("volumes.*.persistentVolumeClaim", required("claimName")),
     # The server requires the template, but `dra dump` leaves it out.
     at("volumes.*.ephemeral.volumeClaimTemplate", VOLUME_CLAIM),

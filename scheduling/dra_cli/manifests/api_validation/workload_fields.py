@@ -2,19 +2,10 @@
 
 from collections.abc import Mapping
 
+from dra_cli.manifests.api_validation import validators as valid
 from dra_cli.manifests.api_validation.metadata_fields import LABELS_AND_ANNOTATIONS
 from dra_cli.manifests.api_validation.pod_fields import pod_spec
-from dra_cli.manifests.api_validation.validators import (
-    LABEL_SELECTOR,
-    NOT_NEGATIVE,
-    Faults,
-    Json,
-    Validator,
-    all_of,
-    at,
-    one_of,
-    text,
-)
+from dra_cli.manifests.api_validation.validators import Faults, Json, Validator, all_of, at, one_of, text
 from dra_scheduling.wire import WireFault
 
 
@@ -43,9 +34,9 @@ _ALWAYS = _template(text(lambda policy: policy in {"", "Always"}, "Always"))
 _JOB_SPEC = all_of(
     _template(one_of("Never", "OnFailure")),
     at("completionMode", one_of("NonIndexed", "Indexed")),
-    *(at(field, NOT_NEGATIVE) for field in ("backoffLimit", "activeDeadlineSeconds", "ttlSecondsAfterFinished")),
+    *(at(field, valid.NOT_NEGATIVE) for field in ("backoffLimit", "activeDeadlineSeconds", "ttlSecondsAfterFinished")),
 )
 JOB = at("spec", _JOB_SPEC)
 CRON_JOB = at("spec", at("jobTemplate.spec", _JOB_SPEC), at("concurrencyPolicy", one_of("Allow", "Forbid", "Replace")))
-WITH_SELECTOR = at("spec", at("selector", LABEL_SELECTOR), _selects_its_pods, _ALWAYS)
+WITH_SELECTOR = at("spec", at("selector", valid.LABEL_SELECTOR), _selects_its_pods, _ALWAYS)
 REPLICATION_CONTROLLER = at("spec", _ALWAYS)

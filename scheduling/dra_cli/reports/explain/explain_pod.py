@@ -97,9 +97,8 @@ class Listener:
 
     def in_the_end(self, simulation: Simulation) -> Explanation:
         """Return the explanation once the simulation is over, also of a pod that was never attempted."""
-        found = self.explanation or _with_job(
-            ExplainCache(simulation.cluster), self.pod, self._eviction, simulation.start
-        )
+        cluster = simulation.cluster
+        found = self.explanation or _with_job(ExplainCache(cluster), self.pod, self._eviction, simulation.start)
         evictions = [
             f"is evicted from node {one.pod.spec.node_name} ({one.reason}"
             + (f" for {one.preemptor})" if one.preemptor else ")")
@@ -193,9 +192,7 @@ def _as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None
 def _with_supply(cluster: Cluster, explanation: Explanation, now: str) -> Explanation:
     pod = explanation.pod
     inventory = cluster.inventory
-    is_settled = (
-        bool(explanation.reasons) or any(group.fits for group in explanation.nodes) or not cluster.is_pending(pod)
-    )
+    is_settled = explanation.reasons or any(group.fits for group in explanation.nodes) or not cluster.is_pending(pod)
     if not is_settled and (inventory.pools or inventory.claims):
         nominated = nominated_nodeclaim(cluster, pod)
         outcome = explanation.outcome if nominated is None else f"waits for NodeClaim {nominated.name}"
@@ -293,5 +290,4 @@ def _nearest_miss(cluster: Cluster, pod_class: PodClass, groups: tuple[NodeGroup
 
 def _equivalent(group: NodeGroup) -> Iterator[NodeView]:
     yield group.view
-    others = (name for name in group.names if name != group.view.node)
-    yield from (replace(group.view, node=name) for name in others)
+    yield from (replace(group.view, node=name) for name in group.names if name != group.view.node)

@@ -4,11 +4,12 @@ from collections.abc import Iterator
 
 import msgspec
 
+from dra_cli.reports.device_census import results_of
 from dra_cli.terminal.output import Table
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_keys
+from dra_scheduling.model.pods import Pod, claim_keys
 
 
 class HeldDevice(msgspec.Struct, frozen=True, kw_only=True):
@@ -36,8 +37,7 @@ def held_table(held: tuple[HeldDevice, ...]) -> Table:
 
 def _of_entries(cluster: Cluster, pod: Pod) -> Iterator[HeldDevice]:
     for entry, key in claim_keys(pod).items():
-        devices = [*_devices(cluster.claims.get(key))]
-        for request, device in devices or [("", "")]:
+        for request, device in _devices(cluster.claims.get(key)) or [("", "")]:
             yield HeldDevice(wanted=entry, claim=key.name, request=request, device=device)
 
 
@@ -51,16 +51,11 @@ def _of_resources(cluster: Cluster, pod: Pod) -> Iterator[HeldDevice]:
         return
     for request, device in _devices(claim):
         served = [one for one in status.request_mappings if one.request_name == request]
-        yield HeldDevice(wanted=_called(served) or "-", claim=claim.metadata.name, request=request, device=device)
+        resources = ", ".join(sorted({one.resource_name for one in served}))
+        containers = ", ".join(dict.fromkeys(one.container_name for one in served))
+        wanted = f"{resources} of {containers}" if served else "-"
+        yield HeldDevice(wanted=wanted, claim=claim.metadata.name, request=request, device=device)
 
 
-def _devices(claim: ResourceClaim | None) -> Iterator[tuple[str, str]]:
-    allocation = claim.status.allocation if claim is not None else None
-    for result in allocation.devices.results if allocation is not None else ():
-        yield result.request, str(result.device_id)
-
-
-def _called(served: list[ContainerExtendedResourceRequest]) -> str:
-    resources = sorted({one.resource_name for one in served})
-    containers = list(dict.fromkeys(one.container_name for one in served))
-    return f"{', '.join(resources)} of {', '.join(containers)}" if served else ""
+def _devices(claim: ResourceClaim | None) -> list[tuple[str, str]]:
+    return [] if claim is None else [(result.request, str(result.device_id)) for result in results_of(claim)]

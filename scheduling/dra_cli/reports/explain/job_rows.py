@@ -95,11 +95,9 @@ def promise_text(cluster: Cluster, pod: Pod) -> str:
     held = filter(None, (placements.promise_of(one.metadata.uid) for one in (pod, *other_members(cluster, pod))))
     victims = (victim for one in held if one.assignment.promise for victim in one.assignment.promise.victims)
     left = in_short(sorted(str(one.key) for one in victims if placements.takes_room(one.uid)), SHOWN)
-    terms = own.assignment.promise
+    node, terms = own.assignment.node, own.assignment.promise
     awaited = f"the eviction of {left}" if left else "resources to be released"
-    return (
-        f"Node {own.assignment.node} is promised to it until {terms.expires}; it waits for {awaited} ({terms.reason})"
-    )
+    return f"Node {node} is promised to it until {terms.expires}; it waits for {awaited} ({terms.reason})"
 
 
 def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) -> GangVerdict:

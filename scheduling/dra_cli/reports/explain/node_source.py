@@ -9,16 +9,9 @@ from dra_cli.sources.written_state import written_reason
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning import who_provisions
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight, nominated_nodeclaim
-from dra_scheduling.provisioning.who_provisions import (
-    NO_NEW_NODE,
-    UNSCHEDULABLE,
-    WAITING_FOR_NODE,
-    is_beyond_karpenter,
-    karpenter_pools,
-    may_be_for,
-    suits,
-)
+from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, karpenter_pools, may_be_for, suits
 
 
 class Who(StrEnum):
@@ -59,9 +52,9 @@ def node_source(cluster: Cluster, pod: Pod, supply: ProvisioningExplanation | No
 def _as_written(cluster: Cluster, pod: Pod, reason: str) -> NodeSource:
     if reason == UNSCHEDULABLE:
         return _of_karpenter(cluster, pod, f"the pod shows {reason}")
-    if reason == WAITING_FOR_NODE:
+    if reason == who_provisions.WAITING_FOR_NODE:
         return NodeSource(Who.SCHEDULER, "the pod's node is there, or is about to be launched again")
-    if reason == NO_NEW_NODE:
+    if reason == who_provisions.NO_NEW_NODE:
         return NodeSource(Who.SCHEDULER, "it has no plan now, and Karpenter could not plan for the pod")
     return NodeSource(Who.NOBODY, f"the pod shows {reason}, and Karpenter acts only on {UNSCHEDULABLE}")
 
@@ -71,7 +64,7 @@ def _by_rule(cluster: Cluster, pod: Pod, supply: ProvisioningExplanation) -> Nod
     if own := [one.name for one in pools if one.spec.template.spec.node_class_ref.group == OWN_GROUP]:
         return NodeSource(Who.SCHEDULER, f"NodePool {own[0]} serves the pod, with DRA_NODECLAIMS=own or karpenter")
     theirs = _of_karpenter(cluster, pod, "no NodePool of dra-scheduler serves the pod")
-    if pools and is_beyond_karpenter(cluster, pod):
+    if pools and who_provisions.is_beyond_karpenter(cluster, pod):
         why = f"with DRA_NODECLAIMS=karpenter it plans in NodePool {pools[0].name}; otherwise from {theirs.who}"
         return NodeSource(Who.SCHEDULER, f"{why}: {theirs.why}")
     return theirs

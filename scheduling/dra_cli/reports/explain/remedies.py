@@ -7,9 +7,9 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import nullcontext
 from itertools import chain, islice
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
-import msgspec
+from msgspec.structs import replace
 
 from dra_cli.reports.explain.node_rows import NodeView
 from dra_scheduling.allocation.claims.query import ClaimQuery
@@ -78,6 +78,7 @@ POD_REMEDIES = {
 BUDGET = 10_000
 """Search steps for one trial; where they do not suffice, the change is not named."""
 MOST_HOLDERS = 32
+T = TypeVar("T")
 EVERY_TAINT = Toleration(operator="Exists")
 
 
@@ -189,10 +190,7 @@ def _selectors(trial: ChangeTrial) -> Iterator[str]:
     for place in _places(trial.claims):
         looks_for, chosen = place.alternative.criteria, place.alternative.criteria.selection
         of_class = len(chosen.programs) - len(place.alternative.selectors)
-        texts = [
-            SelectorText(origin, program.source)
-            for origin, program in zip(chosen.origins, chosen.programs, strict=True)
-        ]
+        texts = list(map(SelectorText, chosen.origins, (program.source for program in chosen.programs)))
         for number in range(of_class, len(texts)):
             rest = selection((*texts[:number], *texts[number + 1 :]))
             if trial.serves(place.changed(criteria=device_criteria(rest, looks_for.tolerations, looks_for.capacity))):
@@ -208,7 +206,7 @@ def _constraints(trial: ChangeTrial) -> Iterator[str]:
     for index, claim in enumerate(trial.claims):
         for number, rule in enumerate(claim.rules):
             rules = (*claim.rules[:number], *claim.rules[number + 1 :])
-            if trial.serves(_with(trial.claims, index, msgspec.structs.replace(claim, rules=rules))):
+            if trial.serves(_with(trial.claims, index, replace(claim, rules=rules))):
                 yield f"{subject(claim.title)} goes without {rule.kind.value} {rule.attribute}"
 
 
@@ -216,8 +214,7 @@ def _counts(trial: ChangeTrial) -> Iterator[str]:
     for place in _places(trial.claims):
         wanted = place.alternative.wanted
         fewer = (count for count in range(wanted - 1, 0, -1) if trial.serves(place.changed(wanted=count)))
-        most = next(fewer, 0)
-        if most:
+        if most := next(fewer, 0):
             yield f"{place.called} asks for {most} instead of {wanted}"
 
 
@@ -243,12 +240,10 @@ class _Place(NamedTuple):
 
     def changed(self, **fields: object) -> tuple[ParsedClaim, ...]:
         """Return all claims with these fields of the alternative changed."""
-        alternatives = list(self.asked.alternatives)
-        alternatives[self.position] = msgspec.structs.replace(self.alternative, **fields)
         claim = self.claims[self.claim]
-        requests = list(claim.requests)
-        requests[self.request] = msgspec.structs.replace(self.asked, alternatives=tuple(alternatives))
-        return _with(self.claims, self.claim, msgspec.structs.replace(claim, requests=tuple(requests)))
+        alternatives = _with(self.asked.alternatives, self.position, replace(self.alternative, **fields))
+        requests = _with(claim.requests, self.request, replace(self.asked, alternatives=alternatives))
+        return _with(self.claims, self.claim, replace(claim, requests=requests))
 
 
 def _places(claims: tuple[ParsedClaim, ...]) -> Iterator[_Place]:
@@ -258,5 +253,5 @@ def _places(claims: tuple[ParsedClaim, ...]) -> Iterator[_Place]:
                 yield _Place(claims, index, number, position)
 
 
-def _with(claims: tuple[ParsedClaim, ...], index: int, claim: ParsedClaim) -> tuple[ParsedClaim, ...]:
-    return (*claims[:index], claim, *claims[index + 1 :])
+def _with(items: Sequence[T], index: int, item: T) -> tuple[T, ...]:
+    return (*items[:index], item, *items[index + 1 :])

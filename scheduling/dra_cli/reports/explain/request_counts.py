@@ -11,7 +11,6 @@ from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.pod_class import PodClass
@@ -155,21 +154,13 @@ def _kept(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> Counter[str]:
     """Count the usable devices that the request cannot have now, by what keeps them."""
     criteria, kept = ask.alternative.criteria, Counter[str]()
     for _, pool, free_devices in board.pools:
-        kept += _kept_in(
-            pool, free_devices, ledger, pool.verdict(criteria).usable & ~pool.available_for(criteria, free_devices)
-        )
-    return kept
-
-
-def _kept_in(pool: PoolOnNode, free_devices: FreeDevices, ledger: Ledger, mask: int) -> Counter[str]:
-    kept = Counter[str]()
-    taken = ledger.taken(pool.key)
-    for number in members(mask):
-        name, is_shareable = pool.device(number).name, pool.shareable >> number & 1
-        if taken is not None and (name in taken.dedicated or (name in taken.shared and not is_shareable)):
-            kept[TAKEN] += 1
-        else:
-            kept[NO_ROOM if free_devices.free >> number & 1 else NO_COUNTERS] += 1
+        taken = ledger.taken(pool.key)
+        for number in members(pool.verdict(criteria).usable & ~pool.available_for(criteria, free_devices)):
+            name, is_shareable = pool.device(number).name, pool.shareable >> number & 1
+            if taken is not None and (name in taken.dedicated or (name in taken.shared and not is_shareable)):
+                kept[TAKEN] += 1
+            else:
+                kept[NO_ROOM if free_devices.free >> number & 1 else NO_COUNTERS] += 1
     return kept
 
 

@@ -32,9 +32,8 @@ class ExplainCache:
         reads = frozenset(one for some in read for one in some or () if one[0] == "attributes")
         if not reads <= self._states.reads:
             both = reads | self._states.reads
-            self._states = DeviceStates(
-                self.cluster.pools, self.cluster.ledger, both if len(both) <= MOST_READ else reads
-            )
+            reads = both if len(both) <= MOST_READ else reads
+            self._states = DeviceStates(self.cluster.pools, self.cluster.ledger, reads)
         return self._states
 
 

@@ -1,6 +1,6 @@
 """The pods that somebody means by a workload, a group or labels."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import CONTROLLERS
@@ -29,13 +29,9 @@ class WorkloadIndex:
     def __init__(self, snapshot: Snapshot, cluster: Cluster) -> None:
         self._source = snapshot.source
         self._cluster = cluster
-        self._metadata: Mapping[ManifestSubject, ObjectMeta] = {
-            **{ManifestSubject(one.kind, one.key): one.metadata for one in snapshot.workloads},
-            **{subject_of(value): value.metadata for value in snapshot.objects},
-        }
-        self._pods: dict[ManifestSubject, list[Pod]] = {
-            ManifestSubject(one.kind, one.key): [] for one in snapshot.workloads
-        }
+        workloads = {ManifestSubject(one.kind, one.key): one.metadata for one in snapshot.workloads}
+        self._metadata = workloads | {subject_of(value): value.metadata for value in snapshot.objects}
+        self._pods: dict[ManifestSubject, list[Pod]] = {subject: [] for subject in workloads}
         for value in snapshot.objects:
             if isinstance(value, (*CONTROLLERS, CronJob)):
                 self._pods[subject_of(value)] = []
@@ -55,9 +51,8 @@ class WorkloadIndex:
 
     def metadata_around(self, pod: Pod) -> dict[ManifestSubject, ObjectMeta]:
         """Return the metadata of the pod, and of what is known of all that is `above` it."""
-        return {
-            one: self._metadata[one] for one in (subject_of(pod), *sorted(self.above(pod))) if one in self._metadata
-        }
+        around = (subject_of(pod), *sorted(self.above(pod)))
+        return {one: self._metadata[one] for one in around if one in self._metadata}
 
     def named(self, word: str, name: str, namespace: str | None) -> tuple[ManifestSubject, list[Pod]]:
         """Return the workload of this type and name, with its pods. Raises `UnusableInputError`."""
@@ -66,7 +61,8 @@ class WorkloadIndex:
         if len({one.key for one in found}) == 1:
             return found[0], list({pod.key: pod for one in found for pod in self._pods[one]}.values())
         similar = found or self._near(ObjectKey(namespace or "", name), of_type) or of_type
-        message = f"expected {'one' if found else 'a'} workload that is there{_such_as(similar)}"
+        such_as = f", such as {in_short(list(map(str, similar)), SHOWN)}" if similar else ""
+        message = f"expected {'one' if found else 'a'} workload that is there{such_as}"
         subject = f"{of_type[0].kind if of_type else word} {ObjectKey(namespace or '', name)}"
         raise UnusableInputError(InputProblem(self._source, subject, "-", message))
 
@@ -95,8 +91,3 @@ class WorkloadIndex:
         metadata = self._metadata.get(subject)
         for owner in metadata.owner_references if metadata is not None else ():
             yield ManifestSubject(owner.kind, ObjectKey(subject.key.namespace, owner.name))
-
-
-def _such_as(subjects: Iterable[ManifestSubject]) -> str:
-    names = [str(one) for one in subjects]
-    return f", such as {in_short(names, SHOWN)}" if names else ""

@@ -10,8 +10,9 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.admission import HOSTNAME
 from dra_cli.manifests.load import Manifest, RawManifests
-from dra_cli.manifests.names_and_uids import with_uid
+from dra_cli.manifests.names_and_uids import metadata_of, with_uid
 from dra_cli.simulation.job_replay.options import AmountChange
+from dra_cli.simulation.without_nodes import refuse_unknown_nodes
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -43,8 +44,8 @@ def overlaid(base: RawManifests, overlay: RawManifests, namespace: str) -> RawMa
     """Return the manifests of both. One of the overlay replaces one of the same kind and name."""
 
     def identity(manifest: Manifest) -> str:
-        metadata = manifest.raw.get("metadata")
-        if not isinstance(metadata, Mapping) or not metadata.get("name"):
+        metadata = metadata_of(manifest.raw)
+        if not metadata.get("name"):
             return str(id(manifest))
         return repr((manifest.raw.get("kind"), metadata.get("namespace") or namespace, metadata.get("name")))
 
@@ -80,9 +81,7 @@ def without_workloads(objects: Objects, *, keeps_running: bool) -> list[Kubernet
 def without_nodes(objects: Objects, names: Iterable[str]) -> list[KubernetesObject]:
     """Return the objects without these nodes and what is on them. Raises `UnusableInputError` for an unknown one."""
     gone = set(names)
-    if unknown := sorted(gone.difference(one.name for one in objects if isinstance(one, Node))):
-        message = "expected a node that is there"
-        raise UnusableInputError(*(InputProblem("--without-node", f"Node {name}", "-", message) for name in unknown))
+    refuse_unknown_nodes(gone, (one.name for one in objects if isinstance(one, Node)))
     return [one for one in objects if _node_of(one) not in gone]
 
 

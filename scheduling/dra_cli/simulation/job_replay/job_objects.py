@@ -11,26 +11,13 @@ from dra_cli.simulation.job_replay.job_shapes import JobShapes, PodSize
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
+from dra_scheduling.model import claims
+from dra_scheduling.model import pods as core
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.claims import (
-    EXACT_COUNT,
-    DeviceClaim,
-    DeviceRequest,
-    ExactDeviceRequest,
-    ResourceClaimSpec,
-    ResourceClaimTemplate,
-    ResourceClaimTemplateSpec,
-)
+from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup, PodGroupSpec
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import (
-    Container,
-    ContainerResourceClaim,
-    Pod,
-    PodResourceClaim,
-    PodSpec,
-    ResourceRequirements,
-)
+from dra_scheduling.model.pods import Container, Pod, PodResourceClaim, PodSpec
 from dra_scheduling.model.workloads import BatchJob, BatchJobSpec
 from dra_scheduling.wire import KubernetesObject
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Family, Quantity
@@ -95,10 +82,10 @@ class JobObjects:
         }
         limits = {device_class: Quantity(size.gpus * NANO_PER_UNIT)} if is_explicit_name(device_class) else {}
         templates = (f"{device_class}-{size.gpus}",) if device_class and not limits else ()
-        resources = ResourceRequirements(
+        resources = core.ResourceRequirements(
             requests={name: amount for name, amount in requests.items() if amount.nano} | limits,
             limits=limits,
-            claims=tuple(ContainerResourceClaim(CLAIM) for _ in templates),
+            claims=tuple(core.ContainerResourceClaim(CLAIM) for _ in templates),
         )
         return PodSpec(
             scheduler_name=min(self._api.cluster.scheduler_names),
@@ -112,7 +99,9 @@ class JobObjects:
 
 
 def _template(key: ObjectKey, device_class: str, count: int) -> ResourceClaimTemplate:
-    exactly = ExactDeviceRequest(device_class_name=device_class, allocation_mode=EXACT_COUNT, count=count)
-    spec = ResourceClaimSpec(devices=DeviceClaim(requests=(DeviceRequest(name="gpu", exactly=exactly),)))
+    exactly = claims.ExactDeviceRequest(device_class_name=device_class, allocation_mode=claims.EXACT_COUNT, count=count)
+    spec = claims.ResourceClaimSpec(
+        devices=claims.DeviceClaim(requests=(claims.DeviceRequest(name="gpu", exactly=exactly),))
+    )
     meta = ObjectMeta(name=key.name, namespace=key.namespace)
-    return with_uid(ResourceClaimTemplate(meta, ResourceClaimTemplateSpec(spec=spec)))
+    return with_uid(ResourceClaimTemplate(meta, claims.ResourceClaimTemplateSpec(spec=spec)))

@@ -47,7 +47,8 @@ class JobShapes:
         """By what the table calls them."""
         with_gpus = _by((one for one in rows if one.gpus), "device_class")
         self.classes = {name: self._class(name, own) for name, own in with_gpus.items()}
-        self._check_sizes(rows)
+        if huge := [one for one in rows if self._count(one) > MOST_PODS]:
+            self._refuse(huge, "", f"expected a job of at most {MOST_PODS:,} pods, got {self._count(huge[0]):,}")
         if self._problems:
             raise UnusableInputError(*self._problems)
         self.tolerations = _tolerations(cluster)
@@ -81,10 +82,6 @@ class JobShapes:
     def _gpus_per_pod(self, row: JobRow) -> int:
         return self._options.gpus_per_pod or self._offered.get(self.classes[row.device_class]) or row.gpus
 
-    def _check_sizes(self, rows: Sequence[JobRow]) -> None:
-        if huge := [one for one in rows if self._count(one) > MOST_PODS]:
-            self._refuse(huge, "", f"expected a job of at most {MOST_PODS:,} pods, got {self._count(huge[0]):,}")
-
     def _queue(self, name: str, rows: Sequence[JobRow]) -> str:
         tree = self._cluster.queues
         if not tree:
@@ -108,9 +105,8 @@ class JobShapes:
             return found
         expected = "a DeviceClass or extended resource that some node has"
         if not there:
-            self._refuse(
-                rows, "gpus", f"expected {expected}, and found none: are DeviceClasses and ResourceSlices missing?"
-            )
+            advice = "are DeviceClasses and ResourceSlices missing?"
+            self._refuse(rows, "gpus", f"expected {expected}, and found none: {advice}")
         elif name.casefold() in given:
             message = f"expected {expected} ({_choices(wanted, there)}), got {wanted!r}"
             self._problems.append(InputProblem(CLASS_FLAG, "", "", message))

@@ -4,6 +4,7 @@ import heapq
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import count
 from math import inf
 
 from msgspec.structs import replace
@@ -88,7 +89,7 @@ class PlayedJobs:
         self._by_pod: dict[ObjectKey, _Job] = {}
         self._timers: list[tuple[float, int, int, int, Callable[[_Job], None]]] = []
         """Time, ticket, job, its stops by then, and what to do."""
-        self._tickets = 0
+        self._tickets = count()
         self.outcomes: dict[int, JobOutcome] = {}
         self.evictions: list[JobEviction] = []
         self.failures: list[GpuFailure] = []
@@ -243,9 +244,8 @@ class PlayedJobs:
         if (outage := job.outage) is not None:
             gpus = sum(size.gpus for key, size in job.pods.items() if key not in job.unbound)
             failure = self.failures[outage.failure]
-            self.failures[outage.failure] = replace(
-                failure, idle=failure.idle + gpus * (self._api.time - outage.counted)
-            )
+            idle = failure.idle + gpus * (self._api.time - outage.counted)
+            self.failures[outage.failure] = replace(failure, idle=idle)
             outage.counted = self._api.time
 
     def _end_outage(self, job: _Job) -> None:
@@ -352,8 +352,7 @@ class PlayedJobs:
         self.revision += 1
 
     def _at(self, time: float, job: _Job, action: Callable[[_Job], None]) -> None:
-        self._tickets += 1
-        heapq.heappush(self._timers, (time, self._tickets, job.index, job.stops, action))
+        heapq.heappush(self._timers, (time, next(self._tickets), job.index, job.stops, action))
 
     def _is_current(self, index: int, stops: int) -> bool:
         return index in self._live and self._live[index].stops == stops

@@ -1,6 +1,6 @@
 """What came of a replay. Times are seconds from the first arrival, work is in GPU seconds, and a use is from 0 to 1."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from math import ceil, inf
 
 import msgspec
@@ -195,13 +195,10 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def waits_by_size(self) -> dict[str, WaitTimes]:
         """The waits in each of the `SIZES` that has jobs, the smallest first."""
-        return {name: waits_of(jobs) for name, jobs in self._by_size() if jobs}
-
-    def _by_size(self) -> Iterator[tuple[str, list[JobOutcome]]]:
-        least: float = 0
-        for name, most in SIZES:
-            yield name, [one for one in self.jobs if least <= one.gpus <= most]
-            least = most + 1
+        found: dict[str, list[JobOutcome]] = {name: [] for name, _ in SIZES}
+        for one in self.jobs:
+            found[next(name for name, most in SIZES if one.gpus <= most)].append(one)
+        return {name: waits_of(jobs) for name, jobs in found.items() if jobs}
 
 
 def run_seconds(row: JobRow) -> float:

@@ -124,6 +124,7 @@ class _Dump:
         estimate = time_terms(pod.metadata.annotations).over(time_terms(meta.annotations)).estimate
         limits = (estimate, pod.spec.active_deadline_seconds, job.spec.active_deadline_seconds)
         labels = {**pod.metadata.labels, **meta.labels}
+        priority_class = labels.get("priorityClassName") or pod.spec.priority_class_name
         duration = self._duration(job, rest, pods)
         row = JobRow(
             name=str(key_of(job)),
@@ -133,9 +134,7 @@ class _Dump:
             queue=labels.get(QUEUE_LABEL) or labels.get("project", ""),
             # A replay ends a job at its limit, and this one has outlived it.
             time_limit=min((max(one, duration) for one in limits if one), default=None),
-            priority=self._priorities.get(
-                labels.get("priorityClassName") or pod.spec.priority_class_name, pod.spec.priority
-            ),
+            priority=self._priorities.get(priority_class, pod.spec.priority),
             cpu=count * requests.get("cpu") / 1000,
             memory=count * requests.get("memory"),
             nodes=count,
@@ -148,11 +147,8 @@ class _Dump:
 
     def _duration(self, job: BatchJob, rest: _Rest, pods: list[Pod]) -> float:
         subject = f"Job {key_of(job)}"
-        starts = [
-            _seconds(f"Pod {pod.key}", "$.status.startTime", pod.status.start_time)
-            for pod in pods
-            if pod.status.start_time
-        ]
+        started = (pod for pod in pods if pod.status.start_time)
+        starts = [_seconds(f"Pod {pod.key}", "$.status.startTime", pod.status.start_time) for pod in started]
         if not starts and (pods or not job.status.start_time):
             raise _LeftOutError("that never ran")
         if not starts:

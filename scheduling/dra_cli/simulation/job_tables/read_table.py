@@ -42,9 +42,8 @@ def read_job_table(file: str, date_order: str = "", decimal: str = "", gpu: Devi
     first, middle, last = rows[0], rows[len(rows) // 2], rows[-1]
     if (days := (last.submit - first.submit) / DAY) > MOST_DAYS:
         odd, other = (first, last) if middle.submit - first.submit > last.submit - middle.submit else (last, first)
-        message = (
-            f"expected all arrivals within {MOST_DAYS:,} days, got {days:,.0f} days between this and {other.place}"
-        )
+        got = f"{days:,.0f} days between this and {other.place}"
+        message = f"expected all arrivals within {MOST_DAYS:,} days, got {got}"
         raise UnusableInputError(InputProblem(file, odd.place, "", message))
     without = () if any(row.gpus for row in rows) else ("no job asks for a GPU",)
     return replace(table, rows=tuple(rows), notes=(*table.notes, *without))

@@ -7,12 +7,11 @@ from collections.abc import Callable, Iterator
 from typing import TypeVar
 
 from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobField
-from dra_cli.simulation.job_tables.date_cells import DateReader, is_date
-from dra_cli.simulation.job_tables.duration_cells import seconds_in
 from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
 from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobRow, JobTable, broken_limit
 from dra_cli.simulation.job_tables.sheet import JobSheet, SheetRow
 from dra_cli.simulation.job_tables.slurm_tres import TresAmounts, tres_amounts
+from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, seconds_in
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 
@@ -177,9 +176,8 @@ class _RowReader:
             return self._read(JobField.DURATION, self._span)
         start, end = self._read(JobField.START, self._moment), self._read(JobField.END, self._moment)
         if end < start:
-            raise _RowError(
-                JobField.END, str(expected("an end that is not before the start", self._text(JobField.END)))
-            )
+            error = expected("an end that is not before the start", self._text(JobField.END))
+            raise _RowError(JobField.END, str(error))
         return end - start
 
     def _amounts(self) -> TresAmounts:

@@ -47,14 +47,11 @@ def answers(question: WhatIfQuestion, loaded: RawManifests) -> Iterator[WhatIfAn
     manifests = _manifests(question, loaded)
     if problems := [one for one in manifests.problems if one.file == PASTED]:
         raise UnusableInputError(*problems)
-    own, waiting = [], []
+    own, waiting, schedulers = [], [], manifests.settings.scheduler_names
     for pod in manifests.of(Pod):
         if manifests.files.get(subject_of(pod)) == PASTED:
             own.append(pod)
-        elif (
-            not (pod.spec.node_name or pod.is_finished)
-            and pod.spec.scheduler_name in manifests.settings.scheduler_names
-        ):
+        elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in schedulers:
             waiting.append(pod)
     if own and waiting:
         yield _Played(manifests, own, waiting).answer(WhatIfDepth.AHEAD, len(waiting))
@@ -79,8 +76,7 @@ class _Played:
 
     def __init__(self, manifests: LoadedManifests, own: Sequence[Pod], passed_over: Sequence[Pod] = ()) -> None:
         self._manifests, self._own = manifests, own
-        self.simulation = simulate(manifests, passed_over=passed_over)
-        found = self.simulation
+        self.simulation = found = simulate(manifests, passed_over=passed_over)
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}
 

@@ -1,4 +1,4 @@
-"""Dates as people and spreadsheets write them. One without a time zone is read as UTC."""
+"""Durations and dates as people, spreadsheets and Slurm write them. A date without a time zone is read as UTC."""
 
 import re
 from collections.abc import Iterable
@@ -6,7 +6,17 @@ from datetime import UTC, datetime, timedelta, timezone
 from functools import cached_property
 from typing import NamedTuple
 
-from dra_cli.simulation.job_tables.number_cells import CellError, expected
+from dra_cli.simulation.job_tables.columns import TIME_UNITS
+from dra_cli.simulation.job_tables.number_cells import NUMBER, CellError, NumberReader, expected
+
+_DURATION_CLOCK = re.compile(
+    r"(?:([0-9]+)(?:-|\.| ?d(?:ays?)?,? ?))?([0-9]+):([0-5][0-9])(?::([0-5][0-9](?:[.,][0-9]+)?))?"
+)
+"""`1-02:03:04` of Slurm, `1.02:03:04` of .NET, `1 day, 2:03:04` of Python."""
+_PART = re.compile(rf"({NUMBER}) ?([a-z]+),? ?(?:and )?")
+_ISO = re.compile(r"p((?:[0-9.,]+[wd])*)(?:t((?:[0-9.,]+[hms])+))?")
+_A_DURATION = "a duration such as 5400, 1:30:00 or 1h30m"
+_MINUTE, _HOUR, _DAY = 60, 3_600, 86_400
 
 DATE_ORDERS = {"dmy": "the day", "mdy": "the month"}
 _MONTHS = "january february march april may june july august september october november december".split()  # noqa: SIM905  one line
@@ -21,11 +31,40 @@ _YEAR_FIRST = re.compile(r"(?P<year>[0-9]{4})[-/.] ?(?P<month>[0-9]{1,2})[-/.] ?
 _YEAR_LAST = re.compile(
     r"(?P<first>[0-9]{1,2})(?P<mark>[-/.]) ?(?P<second>[0-9]{1,2})(?P=mark) ?(?P<year>[0-9]{4}|(?<!-)[0-9]{2})"
 )
-_DAY, _NAME, _YEAR = "(?P<day>[0-9]{1,2})(?:st|nd|rd|th)?", "(?P<month>[a-z]{3,9})", "(?P<year>[0-9]{4}|[0-9]{2})"
-_NAMED = [re.compile("[-/., ]+".join(parts)) for parts in ((_DAY, _NAME, _YEAR), (_NAME, _DAY, _YEAR))]
+_NTH, _NAME, _YEAR = "(?P<day>[0-9]{1,2})(?:st|nd|rd|th)?", "(?P<month>[a-z]{3,9})", "(?P<year>[0-9]{4}|[0-9]{2})"
+_NAMED = [re.compile("[-/., ]+".join(parts)) for parts in ((_NTH, _NAME, _YEAR), (_NAME, _NTH, _YEAR))]
 _COMPACT = re.compile(r"[0-9]{8}T[0-9]{4}")
-_WHAT = "a time such as 2026-03-14 08:00:00 or 2026-03-14T08:00+01:00"
+_A_TIME = "a time such as 2026-03-14 08:00:00 or 2026-03-14T08:00+01:00"
 _CENTURY, _LAST_MONTH, _NOON = 2_000, 12, 12
+
+
+def seconds_in(text: str, unit: float, numbers: NumberReader, *, is_sacct: bool) -> float:
+    """Return the seconds of a cell; a bare number has the column's unit, or else is seconds. Raises `CellError`."""
+    lower = text.lower()
+    if (clock := _DURATION_CLOCK.fullmatch(lower)) is not None:
+        return _of_clock(clock, _MINUTE if is_sacct else unit)
+    if (iso := _ISO.fullmatch(lower)) is not None:
+        lower = iso[1] + (iso[2] or "")
+    if not lower[-1:].isalpha():
+        return numbers.amount(text, {}, unit or 1, _A_DURATION)
+    seconds, position = 0.0, 0
+    while position < len(lower):
+        part = _PART.match(lower, position)
+        if part is None or part[2] not in TIME_UNITS:
+            raise expected(_A_DURATION, text)
+        seconds, position = seconds + numbers.number(part[1]) * TIME_UNITS[part[2]], part.end()
+    return seconds
+
+
+def _of_clock(clock: re.Match[str], unit: float) -> float:
+    days, first, second, third = clock.groups()
+    if days or third:
+        seconds = float((third or "0").replace(",", "."))
+        return int(days or 0) * _DAY + int(first) * _HOUR + int(second) * _MINUTE + seconds
+    if unit not in {_MINUTE, _HOUR}:
+        advice = "write h:mm:ss, or end the column's name with (h:mm) or (mm:ss)"
+        raise CellError(f'"{clock[0]}" is h:mm or mm:ss: {advice}')
+    return int(first) * unit + int(second) * unit / _MINUTE
 
 
 class DatedMoment(NamedTuple):
@@ -60,7 +99,7 @@ class DateReader:
         hour = int(clock["hour"])
         if clock["half"]:
             if hour > _NOON:
-                raise expected(_WHAT, text)
+                raise expected(_A_TIME, text)
             hour = hour % _NOON + (_NOON if clock["half"] == "p" else 0)
         offset = timedelta(hours=int(clock["hours"] or 0), minutes=int(clock["minutes"] or 0))
         zone = timezone(-offset if clock["sign"] == "-" else offset) if clock["zone"].strip() else None
@@ -78,7 +117,7 @@ class DateReader:
             for month, name in enumerate(_MONTHS, start=1):
                 if name.startswith(found["month"]):
                     return _year(found), month, int(found["day"])
-        raise expected(_WHAT, text)
+        raise expected(_A_TIME, text)
 
     def _order_of(self, date: re.Match[str]) -> str:
         order, source = (self._given, "--date-order says") if self._given else self._shown
