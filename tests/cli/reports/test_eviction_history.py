@@ -31,15 +31,15 @@ def promise(victim, phase=""):
     return BindRequest(ObjectMeta(name="urgent", namespace="b"), spec, BindRequestStatus(phase))
 
 
-class Told(list):
-    tell = list.append
+class Reported(list):
+    report = list.append
 
 
 def event_of(victim):
     """The Event that the binder writes."""
-    told = Told()
-    EventReport(told).evicted(promise(victim), WINNER, victim, "Reclaim")
-    one = told[0]
+    reported = Reported()
+    EventReport(reported).evicted(promise(victim), WINNER, victim, "Reclaim")
+    one = reported[0]
     metadata = ObjectMeta(name=one.name, namespace="a", annotations=one.annotations)
     return EvictionEvent(metadata, InvolvedObject("Pod", *victim.key, one.regarding.uid), one.reason, one.message, NOW)
 

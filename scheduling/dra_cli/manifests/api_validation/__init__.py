@@ -2,12 +2,23 @@
 
 from collections.abc import Mapping
 
-from dra_cli.manifests.api_validation import validators as valid
 from dra_cli.manifests.api_validation import volume_fields, workload_fields
 from dra_cli.manifests.api_validation.claim_fields import CLAIM_SPEC, CLASS_SPEC, claim_faults, class_faults
 from dra_cli.manifests.api_validation.pod_fields import pod_spec
 from dra_cli.manifests.api_validation.slice_fields import slice_faults
-from dra_cli.manifests.api_validation.validators import Faults, Json, Validator, at, one_of, required, text
+from dra_cli.manifests.api_validation.validators import (
+    LABEL_KEY,
+    LABEL_SELECTOR,
+    LABEL_VALUE,
+    LABELS,
+    Faults,
+    Json,
+    Validator,
+    at,
+    one_of,
+    required,
+    text,
+)
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.pods import Pod
@@ -35,7 +46,7 @@ VALIDATORS: Mapping[str, Validator] = {
     "CSINode": volume_fields.CSI_NODE,
     "CSIStorageCapacity": volume_fields.STORAGE_CAPACITY,
     "VolumeAttachment": volume_fields.VOLUME_ATTACHMENT,
-    "Service": at("spec.selector", valid.LABELS),
+    "Service": at("spec.selector", LABELS),
     "ReplicaSet": workload_fields.WITH_SELECTOR,
     "StatefulSet": workload_fields.WITH_SELECTOR,
     "Deployment": workload_fields.WITH_SELECTOR,
@@ -43,9 +54,11 @@ VALIDATORS: Mapping[str, Validator] = {
     "ReplicationController": workload_fields.REPLICATION_CONTROLLER,
     "BatchJob": workload_fields.JOB,
     "CronJob": workload_fields.CRON_JOB,
-    "PodDisruptionBudget": at("spec.selector", valid.LABEL_SELECTOR),
+    "PodDisruptionBudget": at("spec.selector", LABEL_SELECTOR),
     "DeviceTaintRule": at("spec.taint", required("effect", text(EFFECTS.__contains__, f"one of {', '.join(EFFECTS)}"))),
-    "Node": at("spec.taints.*", valid.TAINT, required("effect", one_of(*NODE_EFFECTS))),
+    "Node": at(
+        "spec.taints.*", required("key", LABEL_KEY), at("value", LABEL_VALUE), required("effect", one_of(*NODE_EFFECTS))
+    ),
 }
 
 

@@ -110,6 +110,9 @@ _NODES = all_of(
     at("nodeName", valid.OBJECT_NAME),
     at("nodeSelector", _one_term, at("nodeSelectorTerms.*", valid.NODE_SELECTOR_TERM)),
 )
+_TAINT = all_of(
+    required("key", valid.LABEL_KEY), at("value", valid.LABEL_VALUE), required("effect", valid.DEVICE_EFFECT)
+)
 _DEVICE = all_of(
     at("name", valid.DNS_LABEL),
     at_most(MOST_NAMED_VALUES, "attributes and capacities", _named_values),
@@ -117,7 +120,7 @@ _DEVICE = all_of(
     at("attributes.*", _no_empty_list, *(at(one, _SHORT) for one in ("string", "version", "strings.*", "versions.*"))),
     at("capacity.*.requestPolicy.validValues", at_most(MOST_VALID_VALUES)),
     at("taints", at_most(MOST_TAINTS)),
-    at("taints.*", valid.TAINT, required("effect", valid.DEVICE_EFFECT)),
+    at("taints.*", _TAINT),
     at("consumesCounters", at_most(MOST_CONSUMPTIONS), valid.unique("*.counterSet")),
     at("consumesCounters.*", required("counterSet", valid.DNS_LABEL), _COUNTERS),
     at("consumesCounters.*.compatibilityGroups", at_most(MOST_COMPATIBILITY_GROUPS)),

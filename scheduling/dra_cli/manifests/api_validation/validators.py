@@ -143,7 +143,6 @@ def _expressions(*operators: str) -> Validator:
 
 
 TOLERATION = all_of(at("key", LABEL_KEY), at("value", LABEL_VALUE), _no_value_if_exists)
-TAINT = all_of(required("key", LABEL_KEY), at("value", LABEL_VALUE))
 NODE_SELECTOR_TERM = _expressions("Gt", "Lt")
 LABELS = all_of(keys(LABEL_KEY), at("*", LABEL_VALUE))
 LABEL_SELECTOR = all_of(at("matchLabels", LABELS), _expressions(), at("matchExpressions.*.values.*", LABEL_VALUE))
