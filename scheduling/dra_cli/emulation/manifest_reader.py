@@ -1,26 +1,19 @@
 """Takes in manifests one by one, as an API server would: names, decodes and validates each, and sorts it by kind."""
 
 from collections import Counter
-from collections.abc import Iterator
-from collections.abc import Mapping
-from contextlib import contextmanager
-from contextlib import suppress
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
+from enum import Enum, auto
+
 from dra_cli.emulation.absent_owners import absent_owners
-from dra_cli.emulation.admission import Policies
-from dra_cli.emulation.admission import registered_node
+from dra_cli.emulation.admission import Policies, registered_node
 from dra_cli.emulation.gang_labels import is_custom_workload
-from dra_cli.emulation.loaded_manifests import ManifestSubject
-from dra_cli.emulation.loaded_manifests import UnknownField
-from dra_cli.emulation.loaded_manifests import subject_of
-from dra_cli.emulation.operators.child_manifests import Copies
-from dra_cli.emulation.operators.child_manifests import UnknownPodsError
-from dra_cli.emulation.operators.registry import EmulatedOperators
-from dra_cli.emulation.operators.registry import with_pod_group
-from dra_cli.emulation.storage.volume_claim_templates import VolumeTemplates
-from dra_cli.emulation.storage.volume_claim_templates import ephemeral_templates
+from dra_cli.emulation.loaded_manifests import ManifestSubject, UnknownField, subject_of
+from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError
+from dra_cli.emulation.operators.registry import EmulatedOperators, with_pod_group
+from dra_cli.emulation.storage.volume_claim_templates import VolumeTemplates, ephemeral_templates
 from dra_cli.emulation.storage.volume_controller import with_default_mode
-from dra_cli.emulation.workload_pods import Workload
-from dra_cli.emulation.workload_pods import workload_of
+from dra_cli.emulation.workload_pods import Workload, workload_of
 from dra_cli.manifests.api_validation import refused
 from dra_cli.manifests.api_validation.metadata_fields import metadata_faults
 from dra_cli.manifests.api_validation.required_fields import missing_fields
@@ -28,10 +21,8 @@ from dra_cli.manifests.crd_schema import refused_by_schema
 from dra_cli.manifests.input_limits import MOST_PODS
 from dra_cli.manifests.load import Manifest
 from dra_cli.manifests.misspelt_kinds import misspelling
-from dra_cli.manifests.names_and_uids import Names
-from dra_cli.manifests.names_and_uids import metadata_of
-from dra_cli.manifests.unknown_fields import built_in_kinds
-from dra_cli.manifests.unknown_fields import schema_faults
+from dra_cli.manifests.names_and_uids import Names, metadata_of
+from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
 from dra_cli.terminal.problems import InputProblem
 from dra_scheduling import wire
 from dra_scheduling.model.base import ObjectMeta
@@ -41,18 +32,15 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.model.workloads import BatchJob
-from dra_scheduling.model.workloads import DaemonSet
-from dra_scheduling.model.workloads import Deployment
-from dra_scheduling.model.workloads import ReplicaSet
-from dra_scheduling.model.workloads import ReplicationController
-from dra_scheduling.model.workloads import StatefulSet
-from dra_scheduling.wire import InvalidObjectError
-from dra_scheduling.wire import KubernetesObject
-from dra_scheduling.wire import UnknownKindError
-from dra_scheduling.wire import WireFault
-from enum import Enum
-from enum import auto
+from dra_scheduling.model.workloads import (
+    BatchJob,
+    DaemonSet,
+    Deployment,
+    ReplicaSet,
+    ReplicationController,
+    StatefulSet,
+)
+from dra_scheduling.wire import InvalidObjectError, KubernetesObject, UnknownKindError, WireFault
 
 CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
 """The kinds that the scheduler reads and that also create pods."""

@@ -3,31 +3,26 @@
 PyYAML's own loader first builds a node with two marks for every value, which takes many times the memory of the result.
 """
 
-from collections.abc import Callable
-from collections.abc import Iterator
-from dra_cli.manifests import syntax_errors
-from dra_cli.manifests.input_limits import MOST_DEPTH
-from dra_cli.manifests.input_limits import MOST_VALUES_OF_ALIASES
-from dra_cli.manifests.syntax_errors import BrokenTextError
-from dra_cli.manifests.syntax_errors import ODD_SPACES
-from dra_cli.manifests.syntax_errors import TOO_DEEP
-from dra_cli.manifests.syntax_errors import Warn
-from dra_cli.manifests.syntax_errors import broken_at
-from dra_cli.manifests.syntax_errors import odd_space
-from dra_cli.terminal.kubectl_yaml import Scalar
-from dra_cli.terminal.kubectl_yaml import key_text
-from dra_cli.terminal.kubectl_yaml import tagged_value
-from typing import Any
-from yaml.events import AliasEvent
-from yaml.events import DocumentStartEvent
-from yaml.events import MappingEndEvent
-from yaml.events import MappingStartEvent
-from yaml.events import ScalarEvent
-from yaml.events import SequenceEndEvent
-from yaml.events import StreamEndEvent
-from yaml.reader import ReaderError
 import re
+from collections.abc import Callable, Iterator
+from typing import Any
+
 import yaml
+from yaml.events import (
+    AliasEvent,
+    DocumentStartEvent,
+    MappingEndEvent,
+    MappingStartEvent,
+    ScalarEvent,
+    SequenceEndEvent,
+    StreamEndEvent,
+)
+from yaml.reader import ReaderError
+
+from dra_cli.manifests import syntax_errors
+from dra_cli.manifests.input_limits import MOST_DEPTH, MOST_VALUES_OF_ALIASES
+from dra_cli.manifests.syntax_errors import ODD_SPACES, TOO_DEEP, BrokenTextError, Warn, broken_at, odd_space
+from dra_cli.terminal.kubectl_yaml import Scalar, key_text, tagged_value
 
 try:
     from yaml import CSafeLoader as FastestLoader

@@ -10,12 +10,6 @@ def _once_pod_alone(modes: Json, path: str) -> Faults:
         yield WireFault(path, "expected no other access mode beside ReadWriteOncePod")
 
 
-def _class_name(name: Json, path: str) -> Faults:
-    # An empty name asks for a volume without a class.
-    if name:
-        yield from valid.OBJECT_NAME(name, path)
-
-
 def _local_has_affinity(spec: Json, path: str) -> Faults:
     if spec.get("local") is not None and spec.get("nodeAffinity") is None:
         yield WireFault(f"{path}.nodeAffinity", "expected one for a local volume, got nothing")
@@ -26,7 +20,8 @@ _SIZE = required("storage", valid.POSITIVE)
 _CLAIM_OR_VOLUME = all_of(
     required("accessModes", at("*", _ACCESS_MODE), _once_pod_alone),
     at("volumeMode", one_of("Filesystem", "Block")),
-    at("storageClassName", _class_name),
+    # An empty name asks for a volume without a class.
+    at("storageClassName", lambda name, path: valid.OBJECT_NAME(name, path) if name else iter(())),
 )
 VOLUME_CLAIM = required(
     "spec", _CLAIM_OR_VOLUME, required("resources", required("requests", _SIZE)), at("selector", valid.LABEL_SELECTOR)

@@ -126,12 +126,10 @@ class JobReplay:
             self._usage.sample()
             if watch is not None:
                 watch(self)
-            if following == inf or (jobs.are_all_waiting and self._is_over(following)):
+            is_stalled = not jobs.waiting or following > jobs.changed + self._longest_stall
+            if following == inf or (is_stalled and jobs.are_all_waiting):
                 return self._result()
             self.api.time = min(following, self._usage.next_time()) if jobs.waiting else following
-
-    def _is_over(self, following: float) -> bool:
-        return not self._jobs.waiting or following > self._jobs.changed + self._longest_stall
 
     def _result(self) -> ReplayResult:
         jobs, rows = self._jobs, self.rows

@@ -4,13 +4,12 @@ import re
 import unicodedata
 from collections import Counter
 from collections.abc import Callable, Iterator
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobField
 from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
 from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobRow, JobTable, broken_limit
 from dra_cli.simulation.job_tables.sheet import JobSheet, SheetRow
-from dra_cli.simulation.job_tables.slurm_tres import TresAmounts, tres_amounts
 from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, seconds_in
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -31,6 +30,17 @@ _SERIAL_DAYS = range(40_000, 60_000)
 _DIGIT_DATE = re.compile(r"20[0-9]{2}(?:0[1-9]|1[0-2])[0-3][0-9](?:[0-9]{4,6})?")
 _LATEST_SECOND = 10**11
 _NEVER_RAN, _NO_END, _REPEATED = "that never ran", "without an end or a run time", "repeated from an earlier row"
+_TRES_AMOUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]+)?)([kmgtp]?)")
+_GPU = "gres/gpu"
+
+
+class TresAmounts(NamedTuple):
+    """What a whole job has; memory is in bytes."""
+
+    gpus: int
+    cpu: float
+    memory: int
+    nodes: int
 
 
 class _RowError(Exception):
@@ -251,3 +261,19 @@ class _RowReader:
 def _plain(text: str) -> str:
     """Return the text with plain digits, letters and spaces in place of full-width and no-break ones."""
     return text if text.isascii() else unicodedata.normalize("NFKC", text).replace("\u2212", "-").strip()
+
+
+def tres_amounts(text: str) -> TresAmounts:
+    """Return the amounts of a TRES list of Slurm: `cpu=8,gres/gpu:a100=2,gres/gpu=2,mem=62.50G`. Raises `CellError`."""
+    amounts: dict[str, float] = {}
+    for entry in text.lower().split(","):
+        name, equals, value = entry.strip().partition("=")
+        if equals and name not in {"cpu", "mem", "node"} and name.partition(":")[0] != _GPU:
+            continue
+        if (found := _TRES_AMOUNT.fullmatch(value)) is None:
+            raise expected("a resource such as gres/gpu=2 or mem=64G", entry)
+        # Slurm counts memory in MiB, and its prefixes are powers of 1024.
+        amounts[name] = float(found[1]) * 1024 ** " kmgtp".index(found[2] or ("m" if name == "mem" else " "))
+    # GPUs that are tracked by type appear twice.
+    gpus = amounts.get(_GPU, sum(count for name, count in amounts.items() if name.startswith(f"{_GPU}:")))
+    return TresAmounts(int(gpus), amounts.get("cpu", 0.0), round(amounts.get("mem", 0)), int(amounts.get("node", 0)))
