@@ -9,7 +9,7 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
 from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.conditions_and_steps import is_own
+from dra_scheduling.nodeclaims.conditions import is_own
 
 FINALIZER = "dra-scheduler.dev/instance"
 """On NodeClaims that have a machine, or are about to: it is taken away before they go."""

@@ -29,7 +29,7 @@ from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
-from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
+from dra_scheduling.nodeclaims.conditions import LAUNCHED
 from dra_scheduling.wire import KubernetesObject
 
 WORKERS = 16

@@ -17,7 +17,7 @@ from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
-from dra_scheduling.nodeclaims.conditions_and_steps import DRAINED, LAUNCHED, MACHINE_DRIFTED, TERMINATION
+from dra_scheduling.nodeclaims.conditions import DRAINED, LAUNCHED, MACHINE_DRIFTED, TERMINATION
 
 MACHINE_DELETED = "MachineDeleted"
 MACHINE_NOT_FOUND = "MachineNotFound"

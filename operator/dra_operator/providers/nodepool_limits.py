@@ -23,7 +23,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.model.slices import DeviceClass
-from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.wire import KubernetesObject, key_of
 

@@ -15,7 +15,7 @@ from dra_scheduling.inventory.capacity_reservations import machines_in_use
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.cheapest_offering import NOTHING_IN_USE, chosen
-from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
+from dra_scheduling.nodeclaims.conditions import LAUNCHED
 
 NO_CAPACITY = "InsufficientCapacity"
 NO_PROVIDER = "ProviderNotRunning"

@@ -19,7 +19,7 @@ from dra_scheduling.model.conditions import Condition, with_condition, without_c
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
-from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
+from dra_scheduling.nodeclaims.conditions import LAUNCHED
 from dra_scheduling.wire import write_value
 from kube_cel.quantity import Quantity
 

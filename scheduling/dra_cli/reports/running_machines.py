@@ -14,7 +14,7 @@ from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import CounterSet, Device, DeviceAttribute
 from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, NOTHING, OPERATING_SYSTEM
-from dra_scheduling.nodeclaims.initialization_gate import EMPTY, newest_slices, pool_state
+from dra_scheduling.nodeclaims.initialization import EMPTY, newest_slices, pool_state
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 from kube_cel.quantity import Quantity
 

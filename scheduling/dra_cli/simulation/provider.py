@@ -25,7 +25,7 @@ from dra_scheduling.model.storage import CSINode
 from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason
 from dra_scheduling.nodeclaims.cheapest_offering import chosen
-from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.provisioning.launched_node import launched_node
 
 PROVIDER = "simulated://"

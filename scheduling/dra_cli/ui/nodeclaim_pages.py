@@ -11,7 +11,7 @@ from dra_cli.ui.queue_pages import queue_test
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, REGISTERED
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, REGISTERED
 
 STEPS = (PLANNED, LAUNCHED, REGISTERED, INITIALIZED)
 ROWS, POD_ROWS = 50, 10

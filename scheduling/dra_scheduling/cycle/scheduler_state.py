@@ -27,7 +27,7 @@ from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.provisioning.expected_devices import VanishedPool
+from dra_scheduling.provisioning.pending_changes import VanishedPool
 from dra_scheduling.state.assignments import Assignment, Promise
 
 

@@ -17,7 +17,7 @@ from dra_scheduling.inventory.replacements import REPLACES, is_to_go
 from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT, INITIALIZED, is_own
+from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT, INITIALIZED, is_own
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes, gang_of
 
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"

@@ -20,17 +20,9 @@ from dra_scheduling.disruption.next_decision import has_expired
 from dra_scheduling.model.conditions import Condition, with_condition, without_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.nodeclaims.conditions_and_steps import (
-    CONSOLIDATABLE,
-    DISRUPTION_REASON,
-    INITIALIZED,
-    LAUNCHED,
-    TERMINATION,
-    ChangeStatus,
-    Step,
-    Wait,
-)
-from dra_scheduling.nodeclaims.conditions_and_steps import DRIFTED as DRIFTED_CONDITION
+from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, DISRUPTION_REASON, INITIALIZED, LAUNCHED, TERMINATION
+from dra_scheduling.nodeclaims.conditions import DRIFTED as DRIFTED_CONDITION
+from dra_scheduling.nodeclaims.steps import ChangeStatus, Step, Wait
 
 REASONS = frozenset({DRIFTED, EMPTY, EXPIRED, UNDERUTILIZED})
 EVENT_SECONDS = 10.0

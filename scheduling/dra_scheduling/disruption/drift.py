@@ -8,7 +8,7 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.nodeclaims.conditions_and_steps import MACHINE_DRIFTED
+from dra_scheduling.nodeclaims.conditions import MACHINE_DRIFTED
 from dra_scheduling.provisioning.nodeclaim_builder import HASH, HASH_VERSION, pool_hash
 
 POOL_DRIFTED = "NodePoolDrifted"

@@ -22,7 +22,7 @@ from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
-from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT, INITIALIZED, is_own
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, is_own
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_failed
 
 EXPIRED = "Expired"

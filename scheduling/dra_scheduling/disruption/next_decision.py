@@ -19,7 +19,7 @@ from dra_scheduling.disruption.nodepool_budgets import tallies
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
-from dra_scheduling.nodeclaims.conditions_and_steps import is_own
+from dra_scheduling.nodeclaims.conditions import is_own
 
 CALM = NodeActivity()
 METHODS = (

@@ -12,7 +12,7 @@ from dra_scheduling.inventory.replacements import is_to_go
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import DisruptionBudget, NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL
-from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, READY
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, READY
 
 WHOLE = 100
 NAMES = {

@@ -11,7 +11,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
+from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 
 
 def is_protected(metadata: ObjectMeta) -> bool:

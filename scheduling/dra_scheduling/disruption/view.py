@@ -16,9 +16,8 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import is_drained_from
-from dra_scheduling.provisioning.expected_devices import VanishedPool
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.pending_changes import PendingChanges, replanned
+from dra_scheduling.provisioning.pending_changes import PendingChanges, VanishedPool, replanned
 from dra_scheduling.state.claim_book import claim_source
 from dra_scheduling.template_devices import Replanning
 

@@ -11,9 +11,8 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement
 from dra_scheduling.instancetypes import Expanded, expand
-from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, requested_by, takes_devices
+from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, DaemonSets, requested_by, takes_devices
 from dra_scheduling.inventory.delegation import is_delegated
-from dra_scheduling.inventory.known_daemonsets import DaemonSets
 from dra_scheduling.inventory.machine import Machine, machine_of
 from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of

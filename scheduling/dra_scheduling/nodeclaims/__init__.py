@@ -2,7 +2,13 @@
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.inventory.nodepool_validation import pool_faults
-from dra_scheduling.nodeclaims.conditions_and_steps import (
+from dra_scheduling.nodeclaims.conditions import is_own
+from dra_scheduling.nodeclaims.initialization import gate_reason, published_devices
+from dra_scheduling.nodeclaims.karpenter_nodeclaims import gate_step
+from dra_scheduling.nodeclaims.lifecycle import Deadlines, NodeClaimSituation, next_step
+from dra_scheduling.nodeclaims.node_slices import NodeSlices
+from dra_scheduling.nodeclaims.nodepool_status import pool_status
+from dra_scheduling.nodeclaims.steps import (
     ChangeNode,
     ChangeStatus,
     ChangeType,
@@ -13,13 +19,7 @@ from dra_scheduling.nodeclaims.conditions_and_steps import (
     Release,
     Step,
     Wait,
-    is_own,
 )
-from dra_scheduling.nodeclaims.initialization_gate import gate_reason, published_devices
-from dra_scheduling.nodeclaims.karpenter_nodeclaims import gate_step
-from dra_scheduling.nodeclaims.lifecycle import Deadlines, NodeClaimSituation, next_step
-from dra_scheduling.nodeclaims.node_slices import NodeSlices
-from dra_scheduling.nodeclaims.nodepool_status import pool_status
 from dra_scheduling.nodeclaims.termination import termination_step
 
 __all__ = [

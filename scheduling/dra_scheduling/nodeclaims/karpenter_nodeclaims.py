@@ -17,20 +17,8 @@ from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Node, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import (
-    DRIVERS_TAINT,
-    INITIALIZED,
-    LAUNCHED,
-    REGISTERED,
-    ChangeNode,
-    ChangeStatus,
-    ChangeType,
-    Delete,
-    Notice,
-    Step,
-    Wait,
-)
-from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, gate_reason
+from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, INITIALIZED, LAUNCHED, REGISTERED
+from dra_scheduling.nodeclaims.initialization import TIMEOUT, gate_reason
 from dra_scheduling.nodeclaims.launch_failures import (
     LAUNCH_TIMEOUT,
     MISSING,
@@ -44,6 +32,7 @@ from dra_scheduling.nodeclaims.launch_failures import (
     succeeded,
 )
 from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, Deadlines, NodeClaimSituation, gate_begins
+from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, ChangeType, Delete, Notice, Step, Wait
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
 
 KARPENTER_REGISTRATION_SECONDS = 900.0

@@ -13,7 +13,8 @@ from dra_scheduling.jobs.members.membership import group_key
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT, ChangeNode
+from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
+from dra_scheduling.nodeclaims.steps import ChangeNode
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
 
 PROTECTED = "dra-scheduler.dev/protected"

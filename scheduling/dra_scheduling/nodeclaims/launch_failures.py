@@ -15,16 +15,10 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.slices import Device
-from dra_scheduling.nodeclaims.conditions_and_steps import (
-    DEVICES_AS_PROMISED,
-    INITIALIZED,
-    LAUNCHED,
-    REGISTERED,
-    ChangeType,
-    Notice,
-)
-from dra_scheduling.nodeclaims.initialization_gate import published_devices
+from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, INITIALIZED, LAUNCHED, REGISTERED
+from dra_scheduling.nodeclaims.initialization import published_devices
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
+from dra_scheduling.nodeclaims.steps import ChangeType, Notice
 
 MISSING = "DevicesMissing"
 UNEXPECTED = "DevicesUnexpected"

@@ -21,7 +21,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import REGISTERED_LABEL, Node
 from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, OPERATING_SYSTEM
-from dra_scheduling.nodeclaims.conditions_and_steps import (
+from dra_scheduling.nodeclaims.conditions import (
     DEVICES_AS_PROMISED,
     DRIVERS_TAINT,
     INITIALIZED,
@@ -32,16 +32,8 @@ from dra_scheduling.nodeclaims.conditions_and_steps import (
     REGISTERED,
     TERMINATION,
     UNREGISTERED_TAINT,
-    ChangeNode,
-    ChangeStatus,
-    Delete,
-    Notice,
-    Protect,
-    Step,
-    Wait,
 )
-from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
-from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, gate_reason
+from dra_scheduling.nodeclaims.initialization import TIMEOUT, first_unmet, gate_drivers, gate_reason
 from dra_scheduling.nodeclaims.launch_failures import (
     LAUNCH_TIMEOUT,
     MISSING,
@@ -55,6 +47,7 @@ from dra_scheduling.nodeclaims.launch_failures import (
 )
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 from dra_scheduling.nodeclaims.nodepool_status import validation
+from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Delete, Notice, Protect, Step, Wait
 
 NOT_FOUND = "NodeNotFound"
 SEVERAL = "MultipleNodesFound"

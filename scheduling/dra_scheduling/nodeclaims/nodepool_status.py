@@ -11,7 +11,7 @@ from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
-from dra_scheduling.nodeclaims.conditions_and_steps import READY
+from dra_scheduling.nodeclaims.conditions import READY
 from kube_cel.quantity import Quantity
 
 VALID = "ValidationSucceeded"

@@ -9,18 +9,8 @@ from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import (
-    DISRUPTED_TAINT,
-    DO_NOT_DISRUPT,
-    DRAINED,
-    TERMINATION,
-    ChangeNode,
-    ChangeStatus,
-    Evict,
-    Release,
-    Step,
-    Wait,
-)
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, DO_NOT_DISRUPT, DRAINED, TERMINATION
+from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict, Release, Step, Wait
 
 DRAINING = "Draining"
 ELAPSED = "TerminationGracePeriodElapsed"

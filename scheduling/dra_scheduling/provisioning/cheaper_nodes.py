@@ -16,7 +16,7 @@ from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.fit.plugins.taint_toleration import is_tolerated
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.inventory import Inventory
-from dra_scheduling.inventory.machine_room import MachineRoom
+from dra_scheduling.inventory.machine_table import MachineRoom
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Toleration
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pending_pod import PendingPod

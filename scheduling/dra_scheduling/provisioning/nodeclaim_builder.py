@@ -19,7 +19,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimResources, 
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, TERMINATION
+from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, TERMINATION
 from dra_scheduling.provisioning.hosts.labels import pinned
 from dra_scheduling.provisioning.planned_node import PlannedNode
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Family, Quantity

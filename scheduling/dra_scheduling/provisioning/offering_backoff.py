@@ -13,7 +13,7 @@ from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import MachineTable
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, FailedOffering, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.conditions_and_steps import is_own
+from dra_scheduling.nodeclaims.conditions import is_own
 from dra_scheduling.nodeclaims.launch_failures import FIRST_PAUSE, failed, has_failed, in_offerings
 
 MOST_NAMED = 3

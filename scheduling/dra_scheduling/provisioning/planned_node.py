@@ -20,7 +20,7 @@ from dra_scheduling.devices import PoolIndex
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
-from dra_scheduling.inventory.machine_room import MachineRoom
+from dra_scheduling.inventory.machine_table import MachineRoom
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.daemonset_devices import DaemonSetDevices, Reserved

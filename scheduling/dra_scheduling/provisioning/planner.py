@@ -25,9 +25,7 @@ from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.cheaper_nodes import Joined, Parts, cheaper_parts, price_of
-from dra_scheduling.provisioning.expected_devices import ExpectedDevices
-from dra_scheduling.provisioning.gangs.domains import NEW_HOST, Confinement
-from dra_scheduling.provisioning.gangs.plan import NOT_ON_ONE_NODE, GangPlan
+from dra_scheduling.provisioning.gangs.plan import NEW_HOST, NOT_ON_ONE_NODE, Confinement, GangPlan
 from dra_scheduling.provisioning.gangs.waiting import by_priority, early_members, gang_of, gangs_of
 from dra_scheduling.provisioning.hosts.existing_hosts import ExistingNodes, Hosts, KnownHosts
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
@@ -38,7 +36,7 @@ from dra_scheduling.provisioning.hosts.spec import Origin
 from dra_scheduling.provisioning.loop_guard import awaits_tainted_node, would_repeat_failure
 from dra_scheduling.provisioning.nodeclaim_builder import delegated, extended, nodeclaim_of
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.pending_changes import PendingChanges
+from dra_scheduling.provisioning.pending_changes import ExpectedDevices, PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.queue_limits import within_limits

@@ -9,7 +9,7 @@ from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.disruption.protection import stays_until
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, EVICTION_REFUSED
-from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
+from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees

@@ -13,7 +13,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims import ChangeStatus, Delete, Step, Wait
-from dra_scheduling.nodeclaims.conditions_and_steps import Notice
+from dra_scheduling.nodeclaims.steps import Notice
 
 QUIET = "2026-01-01T00:10:00Z"
 """So long after `BORN` nodes of the pool below may be consolidated."""

@@ -30,7 +30,7 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
 from dra_scheduling.provisioning import plan
 
 LATER = "2026-01-02T00:02:00Z"

@@ -7,7 +7,7 @@ from dra_cases.gpu_clusters import objects
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices, gate_reason, published_devices
-from dra_scheduling.nodeclaims.initialization_gate import EMPTY, NOT_PUBLISHED
+from dra_scheduling.nodeclaims.initialization import EMPTY, NOT_PUBLISHED
 
 NODE = "n1"
 

@@ -3,7 +3,7 @@
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import INITIALIZED_LABEL, REGISTERED_LABEL
-from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
+from dra_scheduling.nodeclaims.conditions import UNREGISTERED_TAINT
 from dra_scheduling.provisioning.launched_node import launched_node
 from dra_scheduling.wire import read_as
 

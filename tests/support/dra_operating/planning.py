@@ -14,7 +14,7 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
-from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
+from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 
 POOL_LABEL = {"karpenter.sh/nodepool": "general"}
 

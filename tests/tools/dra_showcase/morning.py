@@ -29,7 +29,7 @@ from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
-from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, REGISTERED
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, REGISTERED
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE

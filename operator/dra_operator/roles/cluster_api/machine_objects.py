@@ -9,7 +9,7 @@ from dra_kube.api import Json
 from dra_operator.api.cluster_api_kinds import CORE_VERSION, TEMPLATE
 from dra_operator.providers import MachineOrder
 from dra_operator.roles.cluster_api.machine_deployments import KUBEADM, MachinePattern, PatternTemplate, Traits
-from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
+from dra_scheduling.nodeclaims.conditions import UNREGISTERED_TAINT
 
 WORKLOAD_LABEL = "dra-scheduler.dev/workload-cluster"
 CLAIM_ANNOTATION = "dra-scheduler.dev/nodeclaim"

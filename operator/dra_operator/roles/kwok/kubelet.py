@@ -11,7 +11,7 @@ from dra_operator.roles.kwok.objects import running_status, stopped_status, succ
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED, REGISTERED
+from dra_scheduling.nodeclaims.conditions import LAUNCHED, REGISTERED
 
 BAD_ANNOTATION = "BadAnnotation"
 NAME_TAKEN = "NodeNameTaken"

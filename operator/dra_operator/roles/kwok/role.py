@@ -31,7 +31,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims.conditions_and_steps import is_own
+from dra_scheduling.nodeclaims.conditions import is_own
 from dra_scheduling.wire import KubernetesObject
 
 WORKERS = 16

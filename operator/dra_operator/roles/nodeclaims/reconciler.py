@@ -24,7 +24,8 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType, Delete, Evict, Protect, Release, Step, Wait
-from dra_scheduling.nodeclaims.conditions_and_steps import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED, Notice
+from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED, DRAINED, INITIALIZED, REGISTERED
+from dra_scheduling.nodeclaims.steps import Notice
 from dra_scheduling.wire import KubernetesObject
 
 RECHECK_SECONDS = 1.0

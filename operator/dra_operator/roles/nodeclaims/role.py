@@ -32,7 +32,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import ChangeType, Step, is_own
-from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, OWN_GROUP
+from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, OWN_GROUP
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 

@@ -27,7 +27,7 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType
-from dra_scheduling.nodeclaims.conditions_and_steps import READY, TERMINATION
+from dra_scheduling.nodeclaims.conditions import READY, TERMINATION
 from dra_scheduling.nodeclaims.nodepool_status import VALID
 from dra_scheduling.wire import write_value
 

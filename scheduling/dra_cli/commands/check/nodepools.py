@@ -17,7 +17,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import pool_faults
-from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
+from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 from dra_scheduling.provisioning.hosts.refusals import values_text
 from dra_scheduling.provisioning.nodepool_limits import Limits
 

@@ -20,7 +20,7 @@ from dra_operator.roles.cluster_api import machine_deployments
 from dra_operator.roles.cluster_api.machine_deployments import MachinePattern, Templates, UnusablePatternError
 from dra_operator.settings import Role, Settings
 from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
-from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
+from dra_scheduling.nodeclaims.conditions import UNREGISTERED_TAINT
 from dra_scheduling.wire import InvalidObjectError, read_as
 
 AUTOSCALED = "cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size"

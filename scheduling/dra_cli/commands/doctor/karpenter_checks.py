@@ -25,7 +25,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.workloads import DaemonSet
 from dra_scheduling.nodeclaims import Deadlines, is_own
-from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, INITIALIZED
+from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, INITIALIZED
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.settings.table import NodeClaimsMode
 

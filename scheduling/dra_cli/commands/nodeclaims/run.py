@@ -15,7 +15,7 @@ from dra_cli.terminal.output import Block, Table, paragraph
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, REGISTERED
+from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, REGISTERED
 
 HEADERS = ("NODECLAIM", "POOL", "TYPE", "ZONE", "NODE", "AGE", "PHASE", "WAITS FOR", "PODS")
 MOST_PODS = 3

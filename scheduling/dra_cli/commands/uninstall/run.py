@@ -18,7 +18,7 @@ from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS
-from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
+from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 
 COLLECTED = frozenset({"foregroundDeletion", "orphan"})
 """The finalizers that the garbage collector removes."""

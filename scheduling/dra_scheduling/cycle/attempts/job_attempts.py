@@ -42,7 +42,7 @@ from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim, plan_in_steps
-from dra_scheduling.provisioning.expected_devices import ExpectedDevices
+from dra_scheduling.provisioning.pending_changes import ExpectedDevices
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable, Waiting
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.preemptor import next_step, refused_among

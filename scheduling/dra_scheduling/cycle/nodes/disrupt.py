@@ -21,7 +21,7 @@ from dra_scheduling.disruption import DisruptionView, Ineligible, Stay, Step, Wh
 from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.model.base import Value
-from dra_scheduling.provisioning.expected_devices import VanishedPool
+from dra_scheduling.provisioning.pending_changes import VanishedPool
 
 CARRY_SECONDS = 1.0
 """The interval at which decisions that are under way are continued."""

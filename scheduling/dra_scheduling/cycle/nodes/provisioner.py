@@ -43,9 +43,9 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning import Nomination, PlanOptions, ProvisioningResult, nominated_nodeclaim, plan_in_steps
-from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.gangs.waiting import gang_of, has_node_for_victims, needing_victims
 from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
+from dra_scheduling.provisioning.pending_changes import ExpectedDevices
 from dra_scheduling.provisioning.result import unplaced
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.state.assignments import Nominated, Outcome, Refused

@@ -17,7 +17,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
+from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.wire import KubernetesObject
 
 NEW_RANK = ClusterEvent.VICTIMS | RELEASED | ClusterEvent.DOMAINS

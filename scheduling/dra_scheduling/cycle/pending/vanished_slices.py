@@ -12,7 +12,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.provisioning.expected_devices import VanishedPool
+from dra_scheduling.provisioning.pending_changes import VanishedPool
 
 
 class VanishedSlices(LoopPart):

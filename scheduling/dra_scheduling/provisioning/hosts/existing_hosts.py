@@ -18,7 +18,7 @@ from dra_scheduling.inventory.replacements import is_replacement
 from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
+from dra_scheduling.nodeclaims.conditions import LAUNCHED
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host, known_refusal
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import planned_nodes
 from dra_scheduling.provisioning.hosts.refusals import RefusalSource, TriedHosts

@@ -15,7 +15,7 @@ from dra_scheduling.inventory.replacements import is_replacement, is_to_go
 from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, is_own
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, is_own
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin

@@ -13,7 +13,7 @@ from dra_operator.roles.nodeclaims.writer import StepWriter
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeClassRef
 from dra_scheduling.nodeclaims import ChangeNode, Delete, Evict, Wait
-from dra_scheduling.nodeclaims.conditions_and_steps import Notice as ToTell
+from dra_scheduling.nodeclaims.steps import Notice as ToTell
 from dra_scheduling.wire import read_as, write
 
 CLAIM = "/apis/karpenter.sh/v1/nodeclaims/c1"

@@ -22,7 +22,7 @@ from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
 from dra_scheduling.wire import key_of, write, write_value
 
 DISRUPTING = "Disrupting"

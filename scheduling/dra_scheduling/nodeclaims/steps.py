@@ -1,40 +1,12 @@
-"""Names and steps of the life of a NodeClaim: conditions, taints, finalizers, and what is to be written."""
+"""The steps of a NodeClaim's life cycle: each is one write to the API, or a wait."""
 
 import msgspec
 
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure
-from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim, NodeClaimStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaimStatus
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import INITIALIZED_LABEL, Pod
-
-__all__ = ["INITIALIZED_LABEL", "OWN_GROUP"]
-
-LAUNCHED = "Launched"
-REGISTERED = "Registered"
-INITIALIZED = "Initialized"
-READY = "Ready"
-DRAINED = "Drained"
-DEVICES_AS_PROMISED = "DevicesAsPromised"
-LABELS_AS_PROMISED = "LabelsAsPromised"
-DRIFTED = "Drifted"
-MACHINE_DRIFTED = "MachineDrifted"
-"""The provider's word that it would make the machine differently now. `Drifted` follows from it."""
-CONSOLIDATABLE = "Consolidatable"
-DISRUPTION_REASON = "DisruptionReason"
-
-DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
-TERMINATION = "karpenter.sh/termination"
-
-UNREGISTERED_TAINT = Taint(key="karpenter.sh/unregistered", effect="NoExecute")
-DISRUPTED_TAINT = Taint(key="karpenter.sh/disrupted", effect="NoSchedule")
-DRIVERS_TAINT = "dra-scheduler.dev/drivers-not-ready"
-"""The key of a start-up taint that is taken off a node once its DRA drivers have published."""
-
-
-def is_own(claim: NodeClaim) -> bool:
-    """Whether the NodeClaim's life is ours to look after."""
-    return claim.spec.node_class_ref.group == OWN_GROUP
+from dra_scheduling.model.pods import Pod
 
 
 class Notice(msgspec.Struct, frozen=True, kw_only=True):

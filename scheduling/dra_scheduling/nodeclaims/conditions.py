@@ -1,0 +1,37 @@
+"""The conditions of a NodeClaim, and the taints, annotation and finalizer that go with its life cycle."""
+
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
+from dra_scheduling.model.node_selectors import Taint
+from dra_scheduling.model.pods import INITIALIZED_LABEL
+
+__all__ = ["INITIALIZED_LABEL", "OWN_GROUP"]
+
+LAUNCHED = "Launched"
+REGISTERED = "Registered"
+INITIALIZED = "Initialized"
+READY = "Ready"
+DRAINED = "Drained"
+DEVICES_AS_PROMISED = "DevicesAsPromised"
+LABELS_AS_PROMISED = "LabelsAsPromised"
+DRIFTED = "Drifted"
+MACHINE_DRIFTED = "MachineDrifted"
+"""The provider's word that it would make the machine differently now. `Drifted` follows from it."""
+CONSOLIDATABLE = "Consolidatable"
+DISRUPTION_REASON = "DisruptionReason"
+
+DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
+TERMINATION = "karpenter.sh/termination"
+
+UNREGISTERED_TAINT = Taint(key="karpenter.sh/unregistered", effect="NoExecute")
+DISRUPTED_TAINT = Taint(key="karpenter.sh/disrupted", effect="NoSchedule")
+DRIVERS_TAINT = "dra-scheduler.dev/drivers-not-ready"
+"""The key of a start-up taint that is taken off a node once its DRA drivers have published."""
+
+
+def is_own(claim: NodeClaim) -> bool:
+    """Whether the NodeClaim's life is ours to look after."""
+    return claim.spec.node_class_ref.group == OWN_GROUP
+
+
+keep_old_names(__name__)
