@@ -51,7 +51,9 @@ def node_of(
     healthy = (_heartbeat(kind, "False", reason) for kind, reason in HEALTHY.items())
     node: Json = write(launched_node(claim, labels, provider_id(claim), declared, is_initialized=False))
     node["metadata"]["annotations"] = {CLAIM_UID: claim.metadata.uid}
-    node.setdefault("status", {}).update(
+    node["spec"]["taints"] = list(node["spec"]["taints"])
+    node["status"] = {"capacity": {}, "allocatable": {}} | node.get("status", {})
+    node["status"].update(
         addresses=[
             {"type": "InternalIP", "address": address("10", claim.name)},
             {"type": "Hostname", "address": claim.name},

@@ -117,3 +117,10 @@ def test_a_node_has_the_copies_of_its_zone_label_that_plans_expect() -> None:
     labels = node_of(launched, is_ready=True)["metadata"]["labels"]
 
     assert labels["topology.gke.io/zone"] == labels["failure-domain.beta.kubernetes.io/zone"] == "a"
+
+
+def test_a_node_is_plain_json_and_has_its_resource_lists_even_if_they_are_empty() -> None:
+    node = node_of(claim(), is_ready=True)
+
+    assert node["spec"]["taints"] == [{"key": "karpenter.sh/unregistered", "effect": "NoExecute"}]
+    assert node["status"]["capacity"] == node["status"]["allocatable"] == {}
