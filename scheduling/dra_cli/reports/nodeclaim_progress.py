@@ -2,40 +2,29 @@
 
 from collections.abc import Iterator
 from datetime import datetime
+from itertools import takewhile
+
+import msgspec
+
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.reports.instance_type_tables import types_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.instancetypes import Expanded
-from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
-from dra_scheduling.instancetypes import NODE_POOL_LABEL
-from dra_scheduling.instancetypes import ZONE_LABEL
+from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, NODE_POOL_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.inventory import nominees_of
-from dra_scheduling.model.crds.instancetypes import Failure
-from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims import NodeSlices
-from dra_scheduling.nodeclaims import conditions_and_steps as life_cycle
-from dra_scheduling.nodeclaims import gate_reason
-from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE
-from dra_scheduling.nodeclaims.conditions import DEVICES_AS_PROMISED
-from dra_scheduling.nodeclaims.conditions import DISRUPTION_REASON
-from dra_scheduling.nodeclaims.conditions import DRAINED
-from dra_scheduling.nodeclaims.conditions import DRIFTED
-from dra_scheduling.nodeclaims.conditions import INITIALIZED
-from dra_scheduling.nodeclaims.conditions import LAUNCHED
-from dra_scheduling.nodeclaims.conditions import REGISTERED
-from dra_scheduling.nodeclaims.initialization import first_unmet
-from dra_scheduling.nodeclaims.initialization import gate_drivers
+from dra_scheduling.nodeclaims import NodeSlices, gate_reason
+from dra_scheduling.nodeclaims import conditions as life_cycle
+from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, REGISTERED
+from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.nodeclaims.launch_failures import in_offerings
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_failed
-from itertools import takewhile
-import msgspec
 
 PHASES = (LAUNCHED, REGISTERED, INITIALIZED)
 PLANNED, FAILED, DELETING = "Planned", "Failed", "Deleting"

@@ -1,41 +1,29 @@
 """Nodes over simulated time: NodeClaims come up after a while, and disrupted ones are drained and removed."""
 
-from collections.abc import Mapping
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from math import inf
+
+from msgspec.structs import replace
+
 from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.provider import Provider
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import DisruptionWrites
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.disruption import AbandonDecision
-from dra_scheduling.disruption import Close
-from dra_scheduling.disruption import Create
-from dra_scheduling.disruption import MarkNodeClaim
-from dra_scheduling.disruption import Remove
-from dra_scheduling.disruption import Reopen
-from dra_scheduling.disruption import Stay
-from dra_scheduling.disruption import Step
+from dra_scheduling.disruption import AbandonDecision, Close, Create, MarkNodeClaim, Remove, Reopen, Stay, Step
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
-from dra_scheduling.nodeclaims import conditions_and_steps as life_cycle
-from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
-from dra_scheduling.nodeclaims.conditions import DRAINED
-from dra_scheduling.nodeclaims.conditions import TERMINATION
-from dra_scheduling.nodeclaims.steps import ChangeNode
-from dra_scheduling.nodeclaims.steps import ChangeStatus
-from dra_scheduling.nodeclaims.steps import Evict
+from dra_scheduling.nodeclaims import conditions as life_cycle
+from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict
 from dra_scheduling.nodeclaims.termination import termination_step
 from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.wire import KubernetesObject
-from math import inf
-from msgspec.structs import replace
 
 DRAIN = "NodeRemoval"
 DRAIN_SECONDS = 30.0

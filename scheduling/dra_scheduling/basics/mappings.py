@@ -65,3 +65,12 @@ def plus(left: Mapping[Key, int], right: "SupportsItems[Key, int]", times: int =
         if not count:
             del total[key]
     return total
+
+
+def summed(parts: Iterable[Mapping[Key, int]]) -> dict[Key, int]:
+    """Return the sum of each key's amounts."""
+    total: dict[Key, int] = {}
+    for part in parts:
+        for key, amount in part.items():
+            total[key] = total.get(key, 0) + amount
+    return total

@@ -37,7 +37,7 @@ from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import PACK, Profile
-from dra_scheduling.inventory import Inventory
+from dra_scheduling.inventory import Inventory, nominees_of
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
@@ -234,6 +234,13 @@ class Cluster:
         machine = claim.status.provider_id
         names = self._by_machine.get(machine) if machine else self._by_owner.get(claim.name)
         return self.nodes[min(names)] if names else None
+
+    def nominated_pods(self, claim: NodeClaim) -> Iterator[Pod]:
+        """Yield the pods that the NodeClaim names and that still exist, in the order of their planning."""
+        for nominee in nominees_of(claim):
+            pod = self.pod(nominee.key)
+            if pod is not None and pod.metadata.uid == nominee.uid:
+                yield pod
 
     def nodes_made_for(self, pod: Pod) -> Iterator[tuple[NodeClaim, NodeState]]:
         """Yield the NodeClaims that name the pod and have become nodes, with these."""

@@ -12,7 +12,6 @@ from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_o
 from dra_scheduling.disruption.protection import gang_protection, is_protected, pod_protection
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
-from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
 from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
@@ -61,9 +60,9 @@ class Candidate(msgspec.Struct, frozen=True, kw_only=True):
 
     def is_quiet(self, now: float) -> bool:
         """Whether nothing has changed on it for as long as its pool demands before it is consolidated."""
-        rest = consolidate_after(self.pool)
+        after = consolidate_after(self.pool)
         is_watched = now >= self.watched_since + SETTLING_SECONDS
-        return is_watched and rest is not None and now >= self.quiet_since + rest
+        return is_watched and after is not None and now >= self.quiet_since + after
 
     def is_consolidated(self, now: float) -> bool:
         """Whether its pool demands that it goes if it is not needed, and it was not used a moment ago."""
@@ -95,11 +94,10 @@ def survey(view: DisruptionView, now: float, activity: NodeActivity) -> Iterator
 
     `now` is in seconds since 1970.
     """
-    for name in sorted(view.cluster.inventory.claims):
-        claim = view.cluster.inventory.claims[name]
+    for _, claim in sorted(view.cluster.inventory.claims.items()):
         pool = view.cluster.inventory.pools.get(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
         if pool is not None and pool.spec.replicas is None and not pool.metadata.is_deleting:
-            found = _look_at(view, claim, pool, now, activity)
+            found = _evaluate(view, claim, pool, now, activity)
             if found is not None:
                 yield found
 
@@ -128,12 +126,11 @@ def still_replaced(cluster: Cluster, claim: NodeClaim) -> frozenset[str]:
     return frozenset(record.node_claims).intersection(cluster.inventory.claims) if record is not None else frozenset()
 
 
-def _look_at(
+def _evaluate(
     view: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, activity: NodeActivity
 ) -> Candidate | Ineligible | None:
     state = view.cluster.nodes.get(claim.status.node_name)
-    initialized = claim.condition(INITIALIZED)
-    if not is_own(claim) or is_to_go(claim) or state is None or initialized is None or not initialized.is_true:
+    if not is_own(claim) or is_to_go(claim) or state is None or not claim.holds(INITIALIZED):
         return None
     if state.node.is_being_set_up or state.node.metadata.is_deleting:
         return None
@@ -147,13 +144,12 @@ def _look_at(
 
 def _candidate(view: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, activity: NodeActivity) -> Candidate:
     node = view.cluster.nodes[claim.status.node_name].node
-    initialized = claim.condition(INITIALIZED)
     pods = view.pods_on(node.name)
     moved = view.moving_from(node.name)
     times = [seconds_of(pod.metadata.creation_timestamp) for pod in moved]
     # Somebody may wait for the room of pods that end.
     times += [seconds_of(pod.metadata.deletion_timestamp) for pod in pods]
-    known = (initialized.last_transition_time if initialized is not None else "", claim.status.last_pod_event_time)
+    known = (claim.since(INITIALIZED), claim.status.last_pod_event_time)
     return Candidate(
         claim=claim,
         node=node,
@@ -181,9 +177,8 @@ def awaited_use(view: DisruptionView, claim: NodeClaim, node: Node, now: float) 
     """Return in words who counts on the node besides the pods that run on it, empty if nobody does."""
     if is_being_bound_to(view, node.name):
         return "a pod is being bound to it"
-    for nominee in nominees_of(claim):
-        pod = view.cluster.pod(nominee.key)
-        if pod is not None and pod.metadata.uid == nominee.uid and _waits_for(view.cluster, pod, claim, now):
+    for pod in view.cluster.nominated_pods(claim):
+        if _waits_for(view.cluster, pod, claim, now):
             return f"pod {pod.key} is nominated to it"
     if view.awaits_slices(node.name):
         return "ResourceSlices are expected to be published again"

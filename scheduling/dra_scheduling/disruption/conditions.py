@@ -20,7 +20,14 @@ from dra_scheduling.disruption.next_decision import has_expired
 from dra_scheduling.model.conditions import Condition, with_condition, without_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, DISRUPTION_REASON, INITIALIZED, LAUNCHED, TERMINATION
+from dra_scheduling.nodeclaims.conditions import (
+    CONSOLIDATABLE,
+    DISRUPTION_REASON,
+    INITIALIZED,
+    LAUNCHED,
+    TERMINATION,
+    stamped,
+)
 from dra_scheduling.nodeclaims.conditions import DRIFTED as DRIFTED_CONDITION
 from dra_scheduling.nodeclaims.steps import ChangeStatus, Step, Wait
 
@@ -31,7 +38,7 @@ MOST_WORDS = 1_000
 
 
 class ConditionInputs(msgspec.Struct, frozen=True, kw_only=True):
-    """All that the conditions of a NodeClaim depend on.
+    """The inputs of the disruption conditions of a NodeClaim.
 
     `pool` is None where it is gone or going: its NodeClaims go with it as they are. `last_pod_event` is when a pod came
     to its node or went, as far as that was seen (seconds since 1970); `now` is RFC 3339 text.
@@ -46,12 +53,11 @@ class ConditionInputs(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def quiet_at(self) -> float | None:
         """From when on the node may be consolidated if no pod comes or goes before, None for never."""
-        initialized = self.claim.condition(INITIALIZED)
-        if self.pool is None or self.pool.spec.replicas is not None or initialized is None or not initialized.is_true:
+        if self.pool is None or self.pool.spec.replicas is not None or not self.claim.holds(INITIALIZED):
             return None
-        rest = consolidate_after(self.pool)
-        since = (seconds_of(initialized.last_transition_time), self.last_pod_event, self.written)
-        return None if rest is None else max(since) + rest
+        after = consolidate_after(self.pool)
+        since = (seconds_of(self.claim.since(INITIALIZED)), self.last_pod_event, self.written)
+        return None if after is None else max(since) + after
 
     @property
     def written(self) -> float:
@@ -80,7 +86,7 @@ def deletion_reason_step(claim: NodeClaim, now: str) -> ChangeStatus | None:
         reason = Condition(type=DISRUPTION_REASON, status="True", reason=EXPIRED, message=message)
     if reason is None:
         return None
-    conditions = with_condition(claim.status.conditions, _stamped(reason, claim, now))
+    conditions = with_condition(claim.status.conditions, stamped(reason, claim, now))
     return ChangeStatus(status=replace(claim.status, conditions=conditions))
 
 
@@ -91,7 +97,7 @@ def _shown(at: ConditionInputs) -> ChangeStatus | Wait:
         if found is None:
             conditions = without_condition(conditions, kind)
         else:
-            conditions = with_condition(conditions, _stamped(found, at.claim, at.now))
+            conditions = with_condition(conditions, stamped(found, at.claim, at.now))
     status = replace(at.claim.status, conditions=conditions)
     # Only whoever consolidates wants to know.
     is_unwritten = quiet_at is not None and at.last_pod_event > at.written
@@ -108,9 +114,8 @@ def _found(at: ConditionInputs, *, is_quiet: bool) -> Iterator[tuple[str, Condit
     yield DISRUPTION_REASON, _reason(at.claim)
     if at.pool is None:
         return
-    launched = at.claim.condition(LAUNCHED)
     drifted = None
-    if at.difference is not None and launched is not None and launched.is_true:
+    if at.difference is not None and at.claim.holds(LAUNCHED):
         reason, message = at.difference.reason, at.difference.message
         drifted = Condition(type=DRIFTED_CONDITION, status="True", reason=reason, message=message)
     yield DRIFTED_CONDITION, drifted
@@ -127,13 +132,7 @@ def _reason(claim: NodeClaim) -> Condition | None:
 
 
 def _due(at: ConditionInputs) -> float:
-    initialized = at.claim.condition(INITIALIZED)
-    since = seconds_of(initialized.last_transition_time) if initialized is not None else 0.0
-    return max(at.written, since) + EVENT_SECONDS
-
-
-def _stamped(condition: Condition, claim: NodeClaim, now: str) -> Condition:
-    return replace(condition, last_transition_time=now, observed_generation=claim.metadata.generation)
+    return max(at.written, seconds_of(at.claim.since(INITIALIZED))) + EVENT_SECONDS
 
 
 keep_old_names(__name__)

@@ -17,12 +17,11 @@ from dra_scheduling.disruption.next_decision import expired
 from dra_scheduling.disruption.protection import is_protected
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
 from dra_scheduling.disruption.view import DisruptionView
-from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
-from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, is_own
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, has_taint, is_own
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_failed
 
 EXPIRED = "Expired"
@@ -103,7 +102,7 @@ def first_steps(decision: Decision, now: str) -> tuple[Step, ...]:
 
 
 def is_under_way(cluster: Cluster) -> bool:
-    """Whether any decision is to be carried on, so that `next_steps` may have something to say before the next look."""
+    """Whether any decision is to be carried on, so that `next_steps` may have steps before the next evaluation."""
     return any(
         (DISRUPTION in claim.metadata.annotations and not claim.metadata.is_deleting) or still_replaced(cluster, claim)
         for claim in cluster.inventory.claims.values()
@@ -119,8 +118,7 @@ def next_steps(view: DisruptionView, options: WhatIfOptions) -> tuple[Step, ...]
         for claim in expired(view.cluster, now)
     ]
     done = {step.claim.name for step in found if isinstance(step, Remove)}
-    for name in sorted(view.cluster.inventory.claims):
-        claim = view.cluster.inventory.claims[name]
+    for name, claim in sorted(view.cluster.inventory.claims.items()):
         if is_own(claim) and not claim.metadata.is_deleting and name not in done:
             found += _steps_of(view, claim, options, now)
     return tuple(found)
@@ -132,13 +130,13 @@ def _steps_of(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, no
         return
     node = _node_of(view, claim)
     if node is not None and _is_surplus(view, claim) and _is_unused(view, claim, node, options):
-        # Closed first, so that no pod arrives between the last look and the deletion.
-        if _is_closed(node):
+        # Closed first, so that no pod arrives between the last check and the deletion.
+        if has_taint(node, DISRUPTED_TAINT):
             yield Remove(claim=claim, reason=GIVEN_UP, notice="its NodePool is over its limits, and it is unused")
         else:
             yield Close(node=node.name, uid=node.metadata.uid)
         return
-    if node is not None and _is_closed(node) and not _is_to_run_empty(view, claim, node, now):
+    if node is not None and has_taint(node, DISRUPTED_TAINT) and not _is_to_run_empty(view, claim, node, now):
         yield Reopen(node=node.name, uid=node.metadata.uid)
     if REPLACES in claim.metadata.annotations:
         yield from _left_over(view, claim, now)
@@ -151,10 +149,10 @@ def _carried_on(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, 
         yield from _given_up(view, claim, record, problem, now)
         return
     node = _node_of(view, claim)
-    if node is not None and not _is_closed(node):
-        yield Close(node=node.name, uid=node.metadata.uid)
-    elif node is None:
+    if node is None:
         yield _remove(claim, record)
+    elif not has_taint(node, DISRUPTED_TAINT):
+        yield Close(node=node.name, uid=node.metadata.uid)
     elif _are_ready(view, record) and not is_being_bound_to(view, node.name) and not _awaits_slices(view, record):
         problem = _objection(view, claim, node, record, options)
         if problem:
@@ -276,9 +274,8 @@ def _pool_of(claim: NodeClaim) -> str:
 def _are_ready(view: DisruptionView, record: DecisionRecord) -> bool:
     for name in record.replacements:
         claim = view.cluster.inventory.claims.get(name)
-        initialized = claim.condition(INITIALIZED) if claim is not None else None
-        state = view.cluster.nodes.get(claim.status.node_name) if claim is not None else None
-        if initialized is None or not initialized.is_true or state is None or state.node.is_being_set_up:
+        node = _node_of(view, claim) if claim is not None and claim.holds(INITIALIZED) else None
+        if node is None or node.is_being_set_up:
             return False
     return True
 
@@ -289,14 +286,7 @@ def _awaits_slices(view: DisruptionView, record: DecisionRecord) -> bool:
 
 def _is_useful(view: DisruptionView, claim: NodeClaim) -> bool:
     """Whether the NodeClaim is a node by now, or pods wait for it: what else becomes of it is decided as for any."""
-    initialized = claim.condition(INITIALIZED)
-    if initialized is not None and initialized.is_true:
-        return True
-    for nominee in nominees_of(claim):
-        pod = view.cluster.pod(nominee.key)
-        if pod is not None and pod.metadata.uid == nominee.uid and view.cluster.is_pending(pod):
-            return True
-    return False
+    return claim.holds(INITIALIZED) or any(map(view.cluster.is_pending, view.cluster.nominated_pods(claim)))
 
 
 def _staying_node(view: DisruptionView, name: str) -> str:
@@ -307,11 +297,6 @@ def _staying_node(view: DisruptionView, name: str) -> str:
 def _node_of(view: DisruptionView, claim: NodeClaim) -> Node | None:
     state = view.cluster.nodes.get(claim.status.node_name)
     return state.node if state is not None else None
-
-
-def _is_closed(node: Node) -> bool:
-    wanted = (DISRUPTED_TAINT.key, DISRUPTED_TAINT.effect)
-    return any((taint.key, taint.effect) == wanted for taint in node.spec.taints)
 
 
 def _mark(claim: NodeClaim, record: DecisionRecord) -> MarkNodeClaim:

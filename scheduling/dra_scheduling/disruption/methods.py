@@ -67,7 +67,7 @@ class Allowance:
 class Search(msgspec.Struct, frozen=True, kw_only=True):
     """The input of all methods. `first` is where the search among single nodes begins, `most` how far it goes.
 
-    `tell` is told why single nodes that were looked at stay.
+    `tell` is called with the reason why single nodes that were looked at stay.
     """
 
     view: DisruptionView
@@ -98,11 +98,8 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
 def empty_nodes(search: Search) -> Decision | None:
     """Return the nodes without pods, all that budgets allow."""
     allowance = search.allowance(EMPTY)
-    found = [
-        one
-        for one in search.candidates
-        if not one.moved and not one.protection and one.is_quiet(search.now) and allowance.take(one)
-    ]
+    empty = (one for one in search.candidates if not one.moved and not one.protection)
+    found = [one for one in empty if one.is_quiet(search.now) and allowance.take(one)]
     return _decision(EMPTY, "no pod needs it", found) if found else None
 
 
@@ -115,7 +112,7 @@ def drifted_nodes(search: Search) -> Decision | None:
     kinds = {one.instance_type for one in search.view.cluster.inventory.instance_types.values()}
     drift = Drift(kinds.__contains__)
     drifted = [(one, why) for one in search.candidates if (why := drift.of(one.claim, one.pool)) is not None]
-    for one, why in _turned(search, drifted):
+    for one, why in _next_slice(search, drifted):
         is_free = not one.protection or bool(one.claim.spec.termination_grace_period)
         if is_free and allowance.left(one) and not search.is_late:
             with simulation(search.view, [one.node.name], search.options) as scenario:
@@ -143,7 +140,7 @@ def several_nodes(search: Search) -> Decision | None:
 def single_node(search: Search) -> Decision | None:
     """Return the first node that goes for nothing or for a cheaper one."""
     allowance = search.allowance(UNDERUTILIZED)
-    for one in _turned(search, _underutilized(search)):
+    for one in _next_slice(search, _underutilized(search)):
         if allowance.left(one) and not search.is_late:
             decision = consolidation(search.view, [one], search.options, search.idle)
             if isinstance(decision, Decision):
@@ -223,7 +220,7 @@ def _underutilized(search: Search) -> tuple[Candidate, ...]:
     return tuple(sorted(found, key=lambda one: (one.cost, one.claim.name)))
 
 
-def _turned(search: Search, candidates: Sequence[T]) -> tuple[T, ...]:
+def _next_slice(search: Search, candidates: Sequence[T]) -> tuple[T, ...]:
     """Return as many candidates as are looked at in one go, another part each time."""
     if len(candidates) <= search.most:
         return tuple(candidates)

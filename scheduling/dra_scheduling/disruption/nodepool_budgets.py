@@ -1,6 +1,6 @@
 """How many nodes of a NodePool may be taken away at once: the smallest of its budgets that count now."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from datetime import UTC, datetime
 from functools import lru_cache
 
@@ -64,8 +64,7 @@ def tallies(cluster: Cluster) -> dict[str, Tally]:
     """Return the tally of every pool that has nodes. A node counts once it is initialized."""
     found: dict[str, Tally] = {}
     for claim in cluster.inventory.claims.values():
-        initialized = claim.condition(INITIALIZED)
-        if initialized is not None and initialized.is_true:
+        if claim.holds(INITIALIZED):
             pool = claim.metadata.labels.get(NODE_POOL_LABEL, "")
             before = found.get(pool, Tally())
             found[pool] = Tally(before.nodes + 1, before.disrupted + _is_disrupted(cluster, claim))
@@ -78,14 +77,9 @@ def allowed(pool: NodePool, reason: str, tally: Tally, now: float) -> int:
     A percentage is of all nodes, rounded up. Nodes that go or are not ready use the budget up. A budget that cannot be
     read allows nothing.
     """
-    most = min((_value(budget, tally.nodes) for budget in _counting(pool, reason, now)), default=tally.nodes)
+    budgets = (one for one in pool.spec.disruption.budgets if not one.reasons or reason in one.reasons)
+    most = min((_value(budget, tally.nodes) for budget in budgets if _is_active(budget, now)), default=tally.nodes)
     return max(most - tally.disrupted, 0)
-
-
-def _counting(pool: NodePool, reason: str, now: float) -> Iterable[DisruptionBudget]:
-    for budget in pool.spec.disruption.budgets:
-        if (not budget.reasons or reason in budget.reasons) and _is_active(budget, now):
-            yield budget
 
 
 def _is_active(budget: DisruptionBudget, now: float) -> bool:
@@ -120,24 +114,17 @@ def schedule_of(text: str) -> Schedule | None:
     if len(fields) != FIELDS:
         return None
     try:
-        minutes, hours, days, months, weekdays = (
-            _values(fields[0], 0, 59),
-            _values(fields[1], 0, 23),
-            _values(fields[2], 1, 31),
-            _values(fields[3], 1, 12, MONTHS, first=1),
-            _values(fields[4], 0, 7, DAYS),
+        return Schedule(
+            minutes=_values(fields[0], 0, 59),
+            hours=_values(fields[1], 0, 23),
+            days=_values(fields[2], 1, 31),
+            months=_values(fields[3], 1, 12, MONTHS),
+            weekdays=frozenset(number % 7 for number in _values(fields[4], 0, 7, DAYS)),
+            any_day=fields[2][0] in "*?",
+            any_weekday=fields[4][0] in "*?",
         )
     except ValueError:
         return None
-    return Schedule(
-        minutes=minutes,
-        hours=hours,
-        days=days,
-        months=months,
-        weekdays=frozenset(number % 7 for number in weekdays),
-        any_day=fields[2][0] in "*?",
-        any_weekday=fields[4][0] in "*?",
-    )
 
 
 def is_open(schedule: Schedule, duration: float, now: float) -> bool:
@@ -161,7 +148,7 @@ def _begins(schedule: Schedule, now: float, duration: float) -> Iterator[int]:
                 yield last
 
 
-def _values(field: str, least: int, most: int, names: tuple[str, ...] = (), first: int = 0) -> frozenset[int]:
+def _values(field: str, least: int, most: int, names: tuple[str, ...] = ()) -> frozenset[int]:
     found: set[int] = set()
     for part in field.lower().split(","):
         bounds, has_step, step_text = part.partition("/")
@@ -170,9 +157,9 @@ def _values(field: str, least: int, most: int, names: tuple[str, ...] = (), firs
         if bounds in {"*", "?"}:
             begin, end = least, most
         else:
-            begin = _number(low, names, first)
+            begin = _number(low, names, least)
             # `5/10` means from 5 on, every 10.
-            end = _number(high, names, first) if is_range else most if has_step else begin
+            end = _number(high, names, least) if is_range else most if has_step else begin
         if step < 1 or not least <= begin <= end <= most:
             raise ValueError(field)
         found.update(range(begin, end + 1, step))

@@ -19,8 +19,6 @@ from dra_scheduling.template_devices import Replanning
 class OldOutlook:
     """Deprecated methods of `DisruptionView`, from when it was `Outlook`."""
 
-    __slots__ = ()
-
     def without(self: Any, nodes: frozenset[str], moved: Iterable[Pod]) -> PendingChanges:
         """Return how a plan sees the cluster if these nodes go and these pods are placed anew."""
         warn("DisruptionView", "without", "take_away")

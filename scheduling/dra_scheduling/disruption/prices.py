@@ -1,8 +1,11 @@
 """What nodes cost, and how a planned node is held to something cheaper."""
 
 from collections.abc import Iterable, Mapping
+from functools import reduce
+from operator import or_
 
 from dra_scheduling.basics.requirements import Requirement, Requirements
+from dra_scheduling.devices.bits import members
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, offering_requirements
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.provisioning.planned_node import PlanContext, PlannedNode
@@ -46,15 +49,10 @@ def keep_cheaper(host: PlannedNode, limit: float, context: PlanContext, *, but_n
     Capacity types in `but_not` are taken away. One under which no type is cheap enough goes as well, or else a node
     could come out that costs more than the one that it replaces.
     """
-    kept: dict[str, int] = {}
-    for value in sorted(_capacity_types(host).difference(but_not)):
-        cheaper = _cheaper(host, value, limit)
-        if cheaper:
-            kept[value] = cheaper
-    types = 0
-    for mask in kept.values():
-        types |= mask
-    requirements = host.requirements.narrowed((Requirement(key=CAPACITY_TYPE_LABEL, values=frozenset(kept)),))
+    cheaper = {value: _cheaper(host, value, limit) for value in _capacity_types(host).difference(but_not)}
+    kept = frozenset(value for value, mask in cheaper.items() if mask)
+    types = reduce(or_, cheaper.values(), 0)
+    requirements = host.requirements.narrowed((Requirement(key=CAPACITY_TYPE_LABEL, values=kept),))
     return bool(types) and host.narrow(types, requirements, context)
 
 
@@ -71,10 +69,5 @@ def _capacity_types(host: PlannedNode) -> set[str]:
 
 def _cheaper(host: PlannedNode, capacity_type: str, limit: float) -> int:
     within = host.requirements.narrowed((Requirement(key=CAPACITY_TYPE_LABEL, values=frozenset((capacity_type,))),))
-    mask = 0
-    for number, machine in enumerate(host.spec.table.machines):
-        if host.types >> number & 1:
-            price = machine.price_within(within)
-            if price is not None and price < limit:
-                mask |= 1 << number
-    return mask
+    prices = {number: host.spec.table.machines[number].price_within(within) for number in members(host.types)}
+    return sum(1 << number for number, price in prices.items() if price is not None and price < limit)

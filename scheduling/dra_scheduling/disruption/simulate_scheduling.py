@@ -102,7 +102,7 @@ def simulation(
 
 
 class SchedulingSimulation:
-    """One question: the pods of some nodes, placed anew in order of their priority and size, while a statement is open.
+    """A simulation that places the pods of some nodes anew, by priority and size, while a statement is open.
 
     `relied_on` are the initialized nodes that would take pods of these or of others that are going.
     """

@@ -25,18 +25,6 @@ from dra_scheduling.template_devices import Replanning
 class DisruptionView(OldOutlook):
     """An index for simulations: the pods of each node, the users of each claim, and the changes under way."""
 
-    __slots__ = (
-        "_awaited_drivers",
-        "_awaited_nodes",
-        "_claims",
-        "_held",
-        "_ready",
-        "cluster",
-        "limits",
-        "prices",
-        "situation",
-    )
-
     def __init__(self, cluster: Cluster, awaited: Iterable[VanishedPool] = ()) -> None:
         self.cluster = cluster
         self.situation = PendingChanges.of(cluster)

@@ -1,11 +1,13 @@
 """Attributes whose value is not known before the node runs, and the devices that will agree on them."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import count
 
 import msgspec
 
 from dra_scheduling.devices.attributes import values_of
-from dra_scheduling.instancetypes.device_checks import MOST_NAMED_VALUES, is_qualified_name, qualified
+from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.instancetypes.device_checks import MOST_NAMED_VALUES, is_qualified_name
 from dra_scheduling.instancetypes.device_groups import INDEX, DriverPool, at_index
 from dra_scheduling.instancetypes.faults import Findings
 from dra_scheduling.model.crds.instancetypes import AttributeBinding, BoundDevices, InstanceDevices
@@ -64,18 +66,11 @@ def _members(
     return frozenset(found)
 
 
-def _names(bound: BoundDevices, devices: InstanceDevices) -> Iterator[str]:
+def _names(bound: BoundDevices, devices: InstanceDevices) -> list[str]:
     if INDEX not in bound.name:
-        yield bound.name
-        return
-    indexes: Sequence[int] = bound.indexes
-    if not indexes:
-        equivalent = [
-            group.count for group in devices.groups if (group.driver, group.name) == (bound.driver, bound.name)
-        ]
-        indexes = range(max(equivalent, default=0))
-    for index in indexes:
-        yield at_index(bound.name, index)
+        return [bound.name]
+    counts = (group.count for group in devices.groups if (group.driver, group.name) == (bound.driver, bound.name))
+    return [at_index(bound.name, index) for index in bound.indexes or range(max(counts, default=0))]
 
 
 def _check_members(
@@ -108,15 +103,12 @@ def _joined(
 
 
 def _texts(attribute: str) -> Iterator[str]:
-    number = 0
-    while True:
-        yield f"pci0000:{number:02x}" if attribute == PCIE_ROOT else f"shared-{number}"
-        number += 1
+    return (f"pci0000:{number:02x}" if attribute == PCIE_ROOT else f"shared-{number}" for number in count())
 
 
 def _check_numbers(found: Sequence[BoundAttribute], known: Mapping[DeviceID, Device], findings: Findings) -> None:
     for id_, device in known.items():
-        added = {qualified(bound.attribute, id_.driver) for bound in found if id_ in bound.devices}
+        added = {full_name(bound.attribute, id_.driver) for bound in found if id_ in bound.devices}
         total = len(device.attributes) + len(device.capacity) + len(added)
         if total > MOST_NAMED_VALUES:
             message = f"{id_.device} has {total} attributes and capacities, expected {MOST_NAMED_VALUES} at most"

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Mapping
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN
 from dra_scheduling.basics.resources import PODS
 from dra_scheduling.devices.consumable_capacity import full_name
@@ -115,7 +116,7 @@ def _check_attributes(group: DeviceGroup, path: str, findings: Findings) -> None
     for field, names in (("attributes", group.attributes), ("attributesByIndex", group.attributes_by_index)):
         for name in names:
             here = f'{path}.{field}["{name}"]'
-            other = seen.setdefault(qualified(name, group.driver), here)
+            other = seen.setdefault(full_name(name, group.driver), here)
             if not is_qualified_name(name):
                 findings.fault(here, "is no name, expected a C identifier, with a domain and / or without")
             if other != here:
@@ -169,11 +170,6 @@ def is_qualified_name(name: str) -> bool:
     """Whether drivers may call an attribute or a capacity so."""
     domain, slash, identifier = name.rpartition("/")
     return IDENTIFIER.fullmatch(identifier) is not None and (not slash or DOMAIN.fullmatch(domain) is not None)
-
-
-def qualified(name: str, driver: str) -> str:
-    """Return the attribute's name with its domain, which is the driver where none is written."""
-    return name if "/" in name else f"{driver}/{name}"
 
 
 def check_binding_conditions(group: DeviceGroup | Device, path: str, findings: Findings) -> None:
@@ -291,3 +287,6 @@ def _step_faults(span: CapacityRange, step: Quantity, default: Quantity, whole: 
     for name, amount in (("default", default), ("max", span.max)):
         if amount is not None and (amount.nano - span.min.nano) % step.nano:
             yield f"{name} is {amount}, no multiple of {step} from {span.min}"
+
+
+keep_old_names(__name__)

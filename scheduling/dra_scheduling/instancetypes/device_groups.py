@@ -73,5 +73,5 @@ def at_index(text: str, index: int) -> str:
 
 
 def _attributes(group: DeviceGroup, numbered: set[str], index: int) -> dict[str, DeviceAttribute]:
-    told = {name: DeviceAttribute(string=at_index(group.attributes[name].string or "", index)) for name in numbered}
-    return {**group.attributes, **told, **{name: values[index] for name, values in group.attributes_by_index.items()}}
+    filled = {name: DeviceAttribute(string=at_index(group.attributes[name].string or "", index)) for name in numbered}
+    return {**group.attributes, **filled, **{name: values[index] for name, values in group.attributes_by_index.items()}}

@@ -1,4 +1,4 @@
-"""Expands InstanceTypes into devices and slices, for planning and for fake drivers."""
+"""Expands InstanceTypes into devices and slices, for planning and for simulated drivers."""
 
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
@@ -150,7 +150,8 @@ def _expanded(content: _Content[InstanceTypeSpec], features: Features) -> Expand
     name, spec = content.name, content.value
     findings = Findings()
     requirements = type_requirements(name, spec, findings)
-    _check_launch_timeout(spec.launch_timeout, findings)
+    if (timeout := spec.launch_timeout) and not 1 <= (duration_of(timeout) or 0) <= LONGEST_LAUNCH:
+        findings.fault("spec.launchTimeout", f"is {timeout!r}, expected a duration from 1s to 24h, such as 45m")
     capacity = {PODS: USUAL_PODS, **spec.capacity}
     offered = _offered(spec, capacity, findings)
     devices = _devices(_Content("", spec.devices), features)
@@ -198,11 +199,6 @@ def _devices(content: _Content[InstanceDevices], features: Features) -> Expanded
 @lru_cache(maxsize=MOST_KEPT)
 def _published_pools(devices: ExpandedDevices) -> tuple[DriverPool, ...]:
     return tuple(with_values(pool, devices.bound) for pool in devices.pools)
-
-
-def _check_launch_timeout(text: str, findings: Findings) -> None:
-    if text and not 1 <= (duration_of(text) or 0) <= LONGEST_LAUNCH:
-        findings.fault("spec.launchTimeout", f"is {text!r}, expected a duration from 1s to 24h, such as 45m")
 
 
 def _offered(spec: InstanceTypeSpec, capacity: Mapping[str, Quantity], findings: Findings) -> dict[str, Quantity]:

@@ -15,14 +15,11 @@ class InstanceTypeFault(msgspec.Struct, frozen=True, order=True):
         return f"{self.path}: {self.message}"
 
 
-class Findings:
+class Findings(msgspec.Struct, eq=False):
     """Faults, which make a type unusable, and warnings, which do not; in the order in which they were found."""
 
-    __slots__ = ("faults", "warnings")
-
-    def __init__(self) -> None:
-        self.faults: list[InstanceTypeFault] = []
-        self.warnings: list[InstanceTypeFault] = []
+    faults: list[InstanceTypeFault] = msgspec.field(default_factory=list)
+    warnings: list[InstanceTypeFault] = msgspec.field(default_factory=list)
 
     def fault(self, path: str, message: str) -> None:
         """Note what makes the type unusable."""

@@ -44,11 +44,7 @@ def type_requirements(name: str, spec: InstanceTypeSpec, findings: Findings) -> 
 
 def certain_labels(requirements: Requirements) -> dict[str, str]:
     """Return the labels that can have one value only."""
-    return {
-        key: next(iter(one.values))
-        for key, one in sorted(requirements.by_key.items())
-        if not one.excludes and not one.may_be_absent and len(one.values) == 1
-    }
+    return {key: next(iter(one.values)) for key, one in sorted(requirements.by_key.items()) if one.is_one_value}
 
 
 def _own_requirements(name: str, spec: InstanceTypeSpec, findings: Findings) -> Requirements:

@@ -31,10 +31,10 @@ def template_slices(pools: Iterable[DriverPool]) -> tuple[ResourceSlice, ...]:
     return tuple(
         ResourceSlice(
             metadata=ObjectMeta(name=f"{part.driver.lower()}-{number:04}"),
-            spec=_spec(part, ResourcePool(name=TEMPLATE_POOL, resource_slice_count=count), node_name=""),
+            spec=_spec(part, ResourcePool(name=TEMPLATE_POOL, resource_slice_count=len(parts)), node_name=""),
         )
-        for pool in pools
-        for number, count, part in _numbered(_parts(pool))
+        for parts in (list(_parts(pool)) for pool in pools)
+        for number, part in enumerate(parts)
     )
 
 
@@ -44,15 +44,15 @@ def published_slices(pools: Iterable[DriverPool], owner: OwnerReference, generat
     return tuple(
         ResourceSlice(
             metadata=ObjectMeta(name=f"{node}-{part.driver.lower()}-{number}", owner_references=(owner,)),
-            spec=_spec(part, ResourcePool(name=node, generation=generation, resource_slice_count=count), node),
+            spec=_spec(part, ResourcePool(name=node, generation=generation, resource_slice_count=len(parts)), node),
         )
-        for pool in pools
-        for number, count, part in _numbered(_parts(pool))
+        for parts in (list(_parts(pool)) for pool in pools)
+        for number, part in enumerate(parts)
     )
 
 
 def with_values(pool: DriverPool, bound: Sequence[BoundAttribute]) -> DriverPool:
-    """Return the pool with the values that a made-up driver publishes for attributes that are only bound."""
+    """Return the pool with the values that a simulated driver publishes for attributes that are only bound."""
     known: dict[DeviceID, dict[str, DeviceAttribute]] = {}
     for one in bound:
         for id_ in one.devices:
@@ -73,12 +73,6 @@ def _spec(part: Part, pool: ResourcePool, node_name: str) -> SliceSpec:
         devices=part.devices,
         shared_counters=part.counter_sets,
     )
-
-
-def _numbered(parts: Iterable[Part]) -> Iterator[tuple[int, int, Part]]:
-    every = tuple(parts)
-    for number, part in enumerate(every):
-        yield number, len(every), part
 
 
 def _parts(pool: DriverPool) -> Iterator[Part]:

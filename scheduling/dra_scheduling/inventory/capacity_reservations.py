@@ -72,6 +72,5 @@ def _without(machine: Machine, gone: frozenset[OfferingKey]) -> Machine:
 
 
 def _key_of(labels: Mapping[str, str]) -> OfferingKey | None:
-    values = [labels.get(key) for key in (INSTANCE_TYPE_LABEL, ZONE_LABEL, CAPACITY_TYPE_LABEL)]
-    machine, zone, capacity_type = values
+    machine, zone, capacity_type = map(labels.get, (INSTANCE_TYPE_LABEL, ZONE_LABEL, CAPACITY_TYPE_LABEL))
     return None if machine is None or zone is None or capacity_type is None else (machine, zone, capacity_type)

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 import msgspec
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged, on_new_nodes, under_present_name
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
@@ -63,11 +64,7 @@ def overhead_of(daemon: DaemonSet, living: Pod | None) -> DaemonSetOverhead:
 
 def requested_by(daemons: Iterable[DaemonSetOverhead]) -> Mapping[str, int]:
     """Return what a pod of each of these requests together, in base units."""
-    total: dict[str, int] = {}
-    for daemon in daemons:
-        for name, amount in daemon.requests.items():
-            total[name] = total.get(name, 0) + amount
-    return total
+    return summed(daemon.requests for daemon in daemons)
 
 
 def takes_devices(daemon: DaemonSet, allocatable: Mapping[str, int]) -> bool:
@@ -79,10 +76,7 @@ def takes_devices(daemon: DaemonSet, allocatable: Mapping[str, int]) -> bool:
 
 def _terms_of(pod: Pod) -> Iterator[Term]:
     """Yield what nodes must be like, one way after the other, beyond what every made node is like."""
-    own = [
-        under_present_name(Requirement(key=key, values=frozenset((value,))))
-        for key, value in pod.spec.node_selector.items()
-    ]
+    own = tuple(map(under_present_name, Requirements.of_labels(pod.spec.node_selector).by_key.values()))
     selector = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
     # The DaemonSet controller pins its pods by name, which its template does not.
     terms = [()] if selector is None else [on_new_nodes(term) for term in selector.node_selector_terms]
@@ -146,22 +140,17 @@ def _age(pod: Pod) -> tuple[str, str]:
 class DaemonSets:
     """DaemonSets by name. What changes something answers whether nodes to come have another overhead now."""
 
-    __slots__ = ("_overheads", "_pods", "_sets")
+    __slots__ = ("_overheads", "_pods", "by_key")
 
     def __init__(self) -> None:
-        self._sets: dict[ObjectKey, DaemonSet] = {}
+        self.by_key: dict[ObjectKey, DaemonSet] = {}
         self._pods = DaemonSetPods()
         self._overheads: dict[ObjectKey, DaemonSetOverhead] = {}
 
-    @property
-    def by_key(self) -> Mapping[ObjectKey, DaemonSet]:
-        """All DaemonSets by name; a live view."""
-        return self._sets
-
     def apply(self, value: DaemonSet) -> bool:
         """Add a DaemonSet or take over its new state."""
-        before = self._sets.get(value.key)
-        self._sets[value.key] = value
+        before = self.by_key.get(value.key)
+        self.by_key[value.key] = value
         if before is not None and before.spec == value.spec:
             return False
         self._overheads[value.key] = overhead_of(value, self._pods.newest(value.key))
@@ -170,15 +159,15 @@ class DaemonSets:
     def remove(self, key: ObjectKey) -> bool:
         """Forget a DaemonSet."""
         self._overheads.pop(key, None)
-        return self._sets.pop(key, None) is not None
+        return self.by_key.pop(key, None) is not None
 
     def apply_pod(self, pod: Pod) -> bool:
         """Take over the state of a pod, whoever owns it."""
-        return self._look_again(self._pods.apply(pod))
+        return self._update_overheads(self._pods.apply(pod))
 
     def remove_pod(self, key: ObjectKey) -> bool:
         """Forget a pod, whoever owned it."""
-        return self._look_again(self._pods.remove(key))
+        return self._update_overheads(self._pods.remove(key))
 
     def overhead(self, key: ObjectKey) -> DaemonSetOverhead:
         """Return what the pods of a DaemonSet that is there will take."""
@@ -186,7 +175,7 @@ class DaemonSets:
 
     def expected_pod(self, key: ObjectKey) -> Pod:
         """Return what the next pod of a DaemonSet that is there will be like: its newest one, unless that has less."""
-        pod, living = self._sets[key].pod, self._pods.newest(key)
+        pod, living = self.by_key[key].pod, self._pods.newest(key)
         if living is None or pod_requests(living).amounts != self._overheads[key].requests:
             return pod
         seen = living.spec
@@ -205,10 +194,10 @@ class DaemonSets:
         overheads = (self._overheads[key] for key in sorted(self._overheads))
         return tuple(one for one in overheads if one.tolerates(refusing) and one.may_run(requirements))
 
-    def _look_again(self, keys: Iterable[ObjectKey]) -> bool:
+    def _update_overheads(self, keys: Iterable[ObjectKey]) -> bool:
         is_new = False
         for key in keys:
-            daemon = self._sets.get(key)
+            daemon = self.by_key.get(key)
             if daemon is not None:
                 found = overhead_of(daemon, self._pods.newest(key))
                 is_new |= found != self._overheads[key]

@@ -10,18 +10,14 @@ from msgspec.structs import replace
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement
-from dra_scheduling.instancetypes import Expanded, expand
+from dra_scheduling.instancetypes import Expanded, attribute_bindings, expand
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, DaemonSets, requested_by, takes_devices
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.machine import Machine, machine_of
 from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of
 from dra_scheduling.inventory.nodepool_validation import pool_faults
-from dra_scheduling.inventory.nominations import (
-    REQUESTED_DRIVERS,
-    nominees_of,
-    with_nominees,
-)
+from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominees_of, with_nominees
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -69,28 +65,6 @@ class TaintedDevices:
 class Inventory:
     """NodePools, InstanceTypes, DaemonSets with the templates of their claims, and NodeClaims by name."""
 
-    __slots__ = (
-        "_bindings",
-        "_by_machine",
-        "_by_node",
-        "_claim_templates",
-        "_daemons",
-        "_delegates",
-        "_expanded",
-        "_features",
-        "_groups",
-        "_known",
-        "_nominated",
-        "_offers",
-        "_pending",
-        "_pools",
-        "_tables",
-        "_tainted",
-        "_templates",
-        "_types",
-        "claims",
-    )
-
     def __init__(
         self, features: Features = DEFAULT_FEATURES, groups: frozenset[str] | None = None, *, delegates: bool = False
     ) -> None:
@@ -101,11 +75,11 @@ class Inventory:
         self._delegates = delegates
         self._features = features
         self._groups = groups
-        self._pools: dict[str, NodePool] = {}
-        self._types: dict[str, InstanceType] = {}
+        self.pools: dict[str, NodePool] = {}
+        self.instance_types: dict[str, InstanceType] = {}
         self._expanded: dict[str, Expanded] = {}
         self._daemons = DaemonSets()
-        self._claim_templates: dict[ObjectKey, ResourceClaimTemplate] = {}
+        self.claim_templates: dict[ObjectKey, ResourceClaimTemplate] = {}
         self.claims: dict[str, NodeClaim] = {}
         """All NodeClaims by name, those included that were only decided."""
         self._nominated: dict[str, dict[str, None]] = {}
@@ -131,22 +105,22 @@ class Inventory:
                 return self._forget_answers() if self._daemons.apply(value) else ClusterEvent.NOTHING
             case ResourceClaimTemplate():
                 key = ObjectKey(value.metadata.namespace, value.metadata.name)
-                known = self._claim_templates.get(key)
-                self._claim_templates[key] = value
+                known = self.claim_templates.get(key)
+                self.claim_templates[key] = value
                 return ClusterEvent.NOTHING if known is not None and known.spec == value.spec else self._of_daemons(key)
             case NodeClaim():
                 return self._apply_claim(value)
 
     def remove(self, kind: type, key: ObjectKey) -> ClusterEvent:
         """Forget an object; return what kind of pending pods this could help."""
-        if kind is NodePool and self._pools.pop(key.name, None) is not None:
+        if kind is NodePool and self.pools.pop(key.name, None) is not None:
             return self._forget_answers()
-        if kind is InstanceType and self._types.pop(key.name, None) is not None:
+        if kind is InstanceType and self.instance_types.pop(key.name, None) is not None:
             self._expanded.pop(key.name, None)
             return self._forget_answers()
         if kind is DaemonSet and self._daemons.remove(key):
             return self._forget_answers()
-        if kind is ResourceClaimTemplate and self._claim_templates.pop(key, None) is not None:
+        if kind is ResourceClaimTemplate and self.claim_templates.pop(key, None) is not None:
             return self._of_daemons(key)
         if kind is NodeClaim:
             return self._remove_claim(key.name)
@@ -190,7 +164,7 @@ class Inventory:
         group does only if it is delegated to, and while Karpenter says that it is ready.
         """
         if self._templates is None:
-            usable = [pool for pool in self._pools.values() if self._may_grow(pool)]
+            usable = [pool for pool in self.pools.values() if self._may_grow(pool)]
             usable.sort(key=lambda pool: (-pool.spec.weight, pool.name))
             self._templates = tuple(map(self._template_of, usable))
         return self._templates
@@ -206,7 +180,7 @@ class Inventory:
 
     def template(self, name: str) -> PoolTemplate | None:
         """Return what a NodePool starts from, whether or not it may still grow."""
-        pool = self._pools.get(name)
+        pool = self.pools.get(name)
         if pool is None:
             return None
         return next((one for one in self.templates() if one.name == name), None) or self._template_of(pool)
@@ -216,11 +190,8 @@ class Inventory:
         found = self._tables.get(template.name)
         if found is None:
             node_class = template.pool.spec.template.spec.node_class_ref.name
-            own = (
-                (machine_of(name, one, self._tainted.of(one.candidate)), template)
-                for name, one in self._of_class(node_class)
-            )
-            machines = (self._less_daemons(_with_labels(*each), template) for each in own)
+            own = (machine_of(name, one, self._tainted.of(one.candidate)) for name, one in self._of_class(node_class))
+            machines = (self._less_daemons(_with_labels(one, template), template) for one in own)
             usable = (one for one in machines if template.requirements.conflict(one.requirements) is None)
             found = self._tables[template.name] = MachineTable(usable)
         return found
@@ -228,14 +199,9 @@ class Inventory:
     def bindings(self) -> AttributeBindings:
         """Return which devices of which types will share attributes, in every pool."""
         if self._bindings is None:
-            self._bindings = AttributeBindings(
-                {
-                    scope: groups
-                    for name, pool in sorted(self._pools.items())
-                    for _, one in self._of_class(pool.spec.template.spec.node_class_ref.name)
-                    for scope, groups in one.bindings(name).items()
-                }
-            )
+            classes = {name: pool.spec.template.spec.node_class_ref.name for name, pool in sorted(self.pools.items())}
+            types = {name: [one for _, one in self._of_class(node_class)] for name, node_class in classes.items()}
+            self._bindings = attribute_bindings(types)
         return self._bindings
 
     def expanded(self, name: str) -> Expanded | None:
@@ -244,7 +210,7 @@ class Inventory:
 
     def instance_type(self, name: str) -> InstanceType | None:
         """Return an instance type as it is written."""
-        return self._types.get(name)
+        return self.instance_types.get(name)
 
     @property
     def offers(self) -> frozenset[frozenset[str]]:
@@ -255,16 +221,6 @@ class Inventory:
                 frozenset(name for name, amount in one.allocatable.items() if amount > 0) for one in machines
             )
         return self._offers
-
-    @property
-    def instance_types(self) -> Mapping[str, InstanceType]:
-        """All instance types by name."""
-        return self._types
-
-    @property
-    def pools(self) -> Mapping[str, NodePool]:
-        """All NodePools by name."""
-        return self._pools
 
     @property
     def daemon_sets(self) -> Mapping[ObjectKey, DaemonSet]:
@@ -279,11 +235,6 @@ class Inventory:
         """Return what the next pod of a DaemonSet will be like."""
         return self._daemons.expected_pod(daemon)
 
-    @property
-    def claim_templates(self) -> Mapping[ObjectKey, ResourceClaimTemplate]:
-        """All ResourceClaimTemplates by name."""
-        return self._claim_templates
-
     def nominated_to(self, pod: Pod) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims that name the pod, by name: of several all but one have failed or are going."""
         names = self._nominated.get(pod.metadata.uid)
@@ -297,8 +248,8 @@ class Inventory:
         return tuple(dict.fromkeys((*self._by_node.get(node.name, ()), *machine, *unlaunched)))
 
     def _apply_pool(self, pool: NodePool) -> ClusterEvent:
-        before = self._pools.get(pool.name)
-        self._pools[pool.name] = pool
+        before = self.pools.get(pool.name)
+        self.pools[pool.name] = pool
         if (
             before is not None
             and _written_from(before) == _written_from(pool)
@@ -308,8 +259,8 @@ class Inventory:
         return self._forget_answers()
 
     def _apply_type(self, value: InstanceType) -> ClusterEvent:
-        before = self._types.get(value.name)
-        self._types[value.name] = value
+        before = self.instance_types.get(value.name)
+        self.instance_types[value.name] = value
         if before is not None and before.spec == value.spec:
             if before.metadata.labels != value.metadata.labels:
                 return self._forget_answers()
@@ -366,7 +317,7 @@ class Inventory:
         seen: set[str] = set()
         for name in sorted(self._expanded):
             one = self._expanded[name]
-            if one.name not in seen and self._types[name].belongs_to(node_class):
+            if one.name not in seen and self.instance_types[name].belongs_to(node_class):
                 seen.add(one.name)
                 yield name, one
 
@@ -374,8 +325,8 @@ class Inventory:
         """Return what nodes of the pool start from: labels that its types speak of may be whatever those say."""
         template = template_of(pool, is_delegated=self.is_delegated(pool))
         types = self._of_class(pool.spec.template.spec.node_class_ref.name)
-        told = frozenset(key for _, one in types for key in one.requirements.by_key)
-        opened = replace(template.requirements, open_keys=template.requirements.open_keys | told)
+        keys = frozenset(key for _, one in types for key in one.requirements.by_key)
+        opened = replace(template.requirements, open_keys=template.requirements.open_keys | keys)
         return replace(template, requirements=opened)
 
     def _less_daemons(self, machine: Machine, template: PoolTemplate) -> Machine:

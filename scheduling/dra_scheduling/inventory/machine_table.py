@@ -29,7 +29,7 @@ Idle = tuple[tuple[ObjectKey, int], ...]
 
 
 class MachineRoom:
-    """What each machine of a table has for pods, in base units; sets of machines are bits."""
+    """The room that each machine of a table has for pods, in base units; sets of machines are bits."""
 
     __slots__ = ("_amounts", "_at_least", "_everything")
 
@@ -43,7 +43,9 @@ class MachineRoom:
         mask = self._everything
         for name, amount in needs.items():
             if amount > 0:
-                mask &= self._having(name, amount)
+                amounts, masks = self._steps(name)
+                place = bisect_left(amounts, amount)
+                mask &= masks[place] if place < len(masks) else 0
         return mask
 
     def most(self, name: str, mask: int) -> int:
@@ -59,11 +61,6 @@ class MachineRoom:
                 if mask >> number & 1:
                     own.update({name: own[name] + amount for name, amount in more.items() if name in own})
         return MachineRoom(amounts)
-
-    def _having(self, name: str, amount: int) -> int:
-        amounts, masks = self._steps(name)
-        place = bisect_left(amounts, amount)
-        return masks[place] if place < len(masks) else 0
 
     def _steps(self, name: str) -> tuple[list[int], list[int]]:
         known = self._at_least.get(name)
@@ -129,7 +126,7 @@ class DaemonSetLoad:
     def _idle_under(self, requirements: Requirements) -> Idle:
         if not self._unsettled:
             return ()
-        asked = frozenset(requirements.by_key.values()), requirements.open_keys
+        asked = _key_of(requirements)
         found = self._idle.get(asked)
         if found is None:
             found = tuple(self._find_idle(requirements))
@@ -140,10 +137,7 @@ class DaemonSetLoad:
 
     def _find_idle(self, requirements: Requirements) -> Iterable[tuple[ObjectKey, int]]:
         for key, (daemon, machines) in self._unsettled.items():
-            idle = 0
-            for number, machine in enumerate(self._machines):
-                if machines >> number & 1 and not machine.runs(daemon, requirements):
-                    idle |= 1 << number
+            idle = sum(1 << one for one in members(machines) if not self._machines[one].runs(daemon, requirements))
             if idle:
                 yield key, idle
 
@@ -222,11 +216,7 @@ class MachineTable(OldMachineTable):
 
     def running(self, daemon: ObjectKey) -> int:
         """Return the machines that a DaemonSet will take devices of."""
-        mask = 0
-        for one in self.machine_class:
-            if daemon in one.first.device_daemons:
-                mask |= one.members
-        return mask
+        return sum(one.members for one in self.machine_class if daemon in one.first.device_daemons)
 
     def holding_port(
         self, wanted: Collection[HostPort], requirements: Requirements
@@ -270,7 +260,7 @@ class MachineTable(OldMachineTable):
         return found
 
     def classes_in(self, mask: int) -> Iterator[MachineClass]:
-        """Yield the kinds that machines of a set are of."""
+        """Yield the classes that machines of a set are of."""
         return (one for one in self.machine_class if one.members & mask)
 
     def with_devices_of(self, names: Iterable[str]) -> int:
@@ -388,14 +378,11 @@ class MachineTable(OldMachineTable):
 
 
 def _classes_of(machines: Sequence[Machine]) -> Iterator[MachineClass]:
-    firsts: dict[tuple[Hashable, ...], Machine] = {}
-    masks: dict[tuple[Hashable, ...], int] = {}
+    masks: dict[Hashable, int] = {}
     for number, machine in enumerate(machines):
-        kind: tuple[Hashable, ...] = (machine.equivalent, machine.device_daemons)
-        firsts.setdefault(kind, machine)
-        masks[kind] = masks.get(kind, 0) | 1 << number
-    for kind, first in firsts.items():
-        yield MachineClass(first=first, members=masks[kind])
+        key = machine.equivalent, machine.device_daemons
+        masks[key] = masks.get(key, 0) | 1 << number
+    return (MachineClass(first=machines[next(members(mask))], members=mask) for mask in masks.values())
 
 
 def _price_list(prices: Sequence[float]) -> Callable[[int], float]:

@@ -24,13 +24,14 @@ CRON_PART = re.compile(r"(\*|[0-9]+(-[0-9]+)?)(/[0-9]+)?|[A-Za-z]{3}(-[A-Za-z]{3
 
 def pool_faults(pool: NodePool) -> tuple[InstanceTypeFault, ...]:
     """Return all that is wrong with the pool, each with its path."""
-    return (
-        *_name_faults(pool),
-        *_requirement_faults(pool),
-        *_duration_faults(pool),
-        *_budget_faults(pool),
-        *_limit_faults(pool),
-    )
+    faults = [*_requirement_faults(pool), *_duration_faults(pool), *_budget_faults(pool)]
+    if len(pool.name) > MOST_CHARACTERS:
+        message = f"is the value of a label, expected {MOST_CHARACTERS} characters at most"
+        faults.insert(0, InstanceTypeFault("metadata.name", message))
+    for name, amount in pool.spec.limits.items():
+        if amount.nano < 0:
+            faults.append(InstanceTypeFault(f'spec.limits["{name}"]', f"{amount} is below zero"))
+    return tuple(faults)
 
 
 def requirement_faults(
@@ -49,13 +50,6 @@ def requirement_faults(
             yield InstanceTypeFault(f"{path}[{number}]", f"contradicts what is before it: {one.key} cannot be both")
         else:
             known[wanted.key] = both
-
-
-def _name_faults(pool: NodePool) -> Iterator[InstanceTypeFault]:
-    if len(pool.name) > MOST_CHARACTERS:
-        yield InstanceTypeFault(
-            "metadata.name", f"is the value of a label, expected {MOST_CHARACTERS} characters at most"
-        )
 
 
 def _requirement_faults(pool: NodePool) -> Iterator[InstanceTypeFault]:
@@ -79,8 +73,8 @@ def _own_faults(one: NodeRequirement, path: str) -> Iterator[InstanceTypeFault]:
     elif len(one.values) != 1 or (number := whole_number(one.values[0])) is None or number < 0:
         yield InstanceTypeFault(f"{path}.values", f"operator {one.operator} needs one whole number")
     if one.min_values is not None and one.operator == "In" and one.min_values > len(set(one.values)):
-        told = f"asks for {one.min_values} values, there are {len(set(one.values))}"
-        yield InstanceTypeFault(f"{path}.minValues", told)
+        message = f"asks for {one.min_values} values, there are {len(set(one.values))}"
+        yield InstanceTypeFault(f"{path}.minValues", message)
 
 
 def _duration_faults(pool: NodePool) -> Iterator[InstanceTypeFault]:
@@ -113,12 +107,6 @@ def _schedule_faults(budget: DisruptionBudget, path: str) -> Iterator[InstanceTy
     problem = _cron_problem(budget.schedule) if budget.schedule else ""
     if problem:
         yield InstanceTypeFault(f"{path}.schedule", f"{budget.schedule!r} is no schedule: {problem}")
-
-
-def _limit_faults(pool: NodePool) -> Iterator[InstanceTypeFault]:
-    for name, amount in pool.spec.limits.items():
-        if amount.nano < 0:
-            yield InstanceTypeFault(f'spec.limits["{name}"]', f"{amount} is below zero")
 
 
 def _cron_problem(text: str) -> str:

@@ -26,7 +26,7 @@ class Nominee(msgspec.Struct, frozen=True, order=True):
 
     @classmethod
     def of(cls, pod: Pod) -> "Nominee":
-        """Return the pod's."""
+        """Return the name and uid of the pod."""
         return cls(pod.key, pod.metadata.uid)
 
 
@@ -44,7 +44,7 @@ def nominees_of(claim: NodeClaim) -> tuple[Nominee, ...]:
 
 
 def place_in(claim: NodeClaim, pod: Pod) -> int:
-    """Return the pod's turn among those that the NodeClaim names, from 0 on; 0 as well where it is not named."""
+    """Return the pod's position among those that the NodeClaim names, from 0 on; 0 as well where it is not named."""
     uids = [one.uid for one in nominees_of(claim)]
     return uids.index(pod.metadata.uid) if pod.metadata.uid in uids else 0
 

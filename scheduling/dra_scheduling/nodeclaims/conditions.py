@@ -1,9 +1,11 @@
 """The conditions of a NodeClaim, and the taints, annotation and finalizer that go with its life cycle."""
 
-from dra_deprecated.old_places import keep_old_names
+from msgspec.structs import replace
+
+from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import INITIALIZED_LABEL
+from dra_scheduling.model.pods import INITIALIZED_LABEL, Node
 
 __all__ = ["INITIALIZED_LABEL", "OWN_GROUP"]
 
@@ -30,8 +32,15 @@ DRIVERS_TAINT = "dra-scheduler.dev/drivers-not-ready"
 
 
 def is_own(claim: NodeClaim) -> bool:
-    """Whether the NodeClaim's life is ours to look after."""
+    """Whether the NodeClaim's life cycle is ours to manage."""
     return claim.spec.node_class_ref.group == OWN_GROUP
 
 
-keep_old_names(__name__)
+def has_taint(node: Node, taint: Taint) -> bool:
+    """Whether the node has a taint of this key and effect."""
+    return any((one.key, one.effect) == (taint.key, taint.effect) for one in node.spec.taints)
+
+
+def stamped(condition: Condition, claim: NodeClaim, now: str) -> Condition:
+    """Return the condition as it is written on the NodeClaim now (RFC 3339)."""
+    return replace(condition, last_transition_time=now, observed_generation=claim.metadata.generation)

@@ -47,8 +47,7 @@ class Unmet(msgspec.Struct, frozen=True, kw_only=True):
 def first_unmet(claim: NodeClaim, node: Node, drivers: tuple[str, ...], slices: NodeSlices) -> Unmet | None:
     """Return the first thing that keeps the node from being initialized, None where nothing does."""
     checks = (_not_ready(node), _startup_taint(claim, node), _ephemeral_taint(node), _missing_resource(claim, node))
-    found = next((one for one in checks if one is not None), None)
-    if found is not None:
+    if found := next(filter(None, checks), None):
         return found
     closed = gate_reason(drivers, node.name, slices)
     return None if closed is None else Unmet(reason=closed.reason, message=closed.message, is_gate=True)
@@ -107,12 +106,10 @@ class GateReason(msgspec.Struct, frozen=True):
 def gate_reason(drivers: Iterable[str], node: str, slices: NodeSlices) -> GateReason | None:
     """Return why the gate of a node is closed, for the first driver that has not published; None if all have."""
     for driver in sorted(set(drivers)):
-        pools = list(slices.pools(node, driver))
-        states = [pool_state(pool, slices.features) for pool in pools]
-        if any(state is None for state in states):
+        states = [pool_state(pool, slices.features) for pool in slices.pools(node, driver)]
+        if None in states:
             continue
-        empty = next((state for state in states if state is not None and state.reason == EMPTY), None)
-        found = empty or next((state for state in states if state is not None), None)
+        found = min(filter(None, states), key=lambda state: state.reason != EMPTY, default=None)
         text = f'DRA driver "{driver}" has not published a complete resource pool'
         if found is None:
             return GateReason(NOT_PUBLISHED, f"{text}: no slice of node {node} is there", driver)

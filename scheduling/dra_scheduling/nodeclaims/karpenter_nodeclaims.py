@@ -17,20 +17,10 @@ from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Node, Pod
+from dra_scheduling.nodeclaims import launch_failures
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, INITIALIZED, LAUNCHED, REGISTERED
 from dra_scheduling.nodeclaims.initialization import TIMEOUT, gate_reason
-from dra_scheduling.nodeclaims.launch_failures import (
-    LAUNCH_TIMEOUT,
-    MISSING,
-    REASONS,
-    REGISTRATION_TIMEOUT,
-    TEXTS,
-    compared,
-    failed,
-    in_offerings,
-    launch_answer,
-    succeeded,
-)
+from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT, MISSING, REASONS, REGISTRATION_TIMEOUT, TEXTS
 from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, Deadlines, NodeClaimSituation, gate_begins
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, ChangeType, Delete, Notice, Step, Wait
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
@@ -74,8 +64,7 @@ def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> S
     claim = at.claim
     if not claim.status.provider_id:
         return _unlaunched(at, allowed)
-    registered = claim.condition(REGISTERED)
-    if registered is None or not registered.is_true:
+    if not claim.holds(REGISTERED):
         return _unregistered(at)
     if claim.metadata.is_deleting or len(at.nodes) != 1:
         return Wait()
@@ -85,7 +74,7 @@ def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> S
     if is_gated and at.is_over(deadline) and (missing := _missing(at, node)):
         # Karpenter never removes a node that is not initialized.
         message = f"{missing}, {at.deadlines.gate:g} s after the node was there"
-        return _counted(at, Failure.DEVICES, deadline) or _deleted(TIMEOUT, message)
+        return at.counted(Failure.DEVICES, deadline) or _deleted(TIMEOUT, message)
     step = gate_step(at)
     return (_outcome(at, node) if isinstance(step, Wait) else None) or step
 
@@ -103,7 +92,7 @@ def _missing(at: NodeClaimSituation, node: Node) -> str:
 
 
 def _unlaunched(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> Step:
-    meta, answer = at.claim.metadata, launch_answer(at.claim)
+    meta, answer = at.claim.metadata, launch_failures.launch_answer(at.claim)
     seconds = min(at.deadlines.launch, RETRY_SECONDS) if answer else at.deadlines.launch
     deadline = seconds_of(meta.deletion_timestamp) or seconds_of(meta.creation_timestamp) + seconds
     if not meta.is_deleting and not at.is_over(deadline):
@@ -129,34 +118,28 @@ def _sold_out(at: NodeClaimSituation, instance_type: InstanceType) -> ChangeType
     ]
     for one in offerings:
         chosen = replace(claim.metadata, labels={ZONE_LABEL: one.zone, CAPACITY_TYPE_LABEL: one.capacity_type})
-        step = failed(instance_type, replace(claim, metadata=chosen), Failure.LAUNCH, at.now)
+        step = launch_failures.failed(instance_type, replace(claim, metadata=chosen), Failure.LAUNCH, at.now)
         if step is not None:
             every = tuple(dict.fromkeys((*step.offerings, *offerings)))
-            message = f"NodeClaim {claim.name} {TEXTS[Failure.LAUNCH]}{in_offerings(every)} until {step.retry_after}"
+            where = launch_failures.in_offerings(every)
+            message = f"NodeClaim {claim.name} {TEXTS[Failure.LAUNCH]}{where} until {step.retry_after}"
             return replace(step, offerings=every, notices=(Notice(reason=REASONS[Failure.LAUNCH], message=message),))
     return None
 
 
 def _unregistered(at: NodeClaimSituation) -> Step:
-    meta, launched = at.claim.metadata, at.claim.condition(LAUNCHED)
+    meta = at.claim.metadata
     created = seconds_of(meta.creation_timestamp)
-    begun = max(created, seconds_of(launched.last_transition_time if launched is not None else ""))
+    begun = max(created, seconds_of(at.claim.since(LAUNCHED)))
     deadline = begun + at.deadlines.registration
     if meta.is_deleting:
         deleted = seconds_of(meta.deletion_timestamp)
         is_late = deleted >= created + KARPENTER_REGISTRATION_SECONDS
-        return (_counted(at, Failure.REGISTRATION, deleted) if is_late else None) or Wait()
+        return (at.counted(Failure.REGISTRATION, deleted) if is_late else None) or Wait()
     if not at.is_over(deadline):
         return Wait(until=time_of(deadline))
     message = f"no node has registered within {at.deadlines.registration:g} s of the launch"
-    return _counted(at, Failure.REGISTRATION, deadline) or _deleted(REGISTRATION_TIMEOUT, message)
-
-
-def _counted(at: NodeClaimSituation, failure: Failure, since: float) -> ChangeType | None:
-    # What cannot be counted is no reason to keep the machine.
-    if at.instance_type is None or at.is_over(since + COUNTING_SECONDS):
-        return None
-    return failed(at.instance_type, at.claim, failure, at.now)
+    return at.counted(Failure.REGISTRATION, deadline) or _deleted(REGISTRATION_TIMEOUT, message)
 
 
 def _deleted(reason: str, message: str) -> Delete:
@@ -167,14 +150,15 @@ def _outcome(at: NodeClaimSituation, node: Node) -> ChangeType | None:
     """Return what a node that has come up changes in the failures of its type."""
     if at.instance_type is None:
         return None
-    found = [succeeded(at.instance_type, at.claim, one) for one in (Failure.LAUNCH, Failure.REGISTRATION)]
-    initialized = at.claim.condition(INITIALIZED)
-    if initialized is not None and initialized.is_true and not _missing(at, node):
-        said = compared(at.drivers, at.expanded, node.name, at.slices)
+    found = [
+        launch_failures.succeeded(at.instance_type, at.claim, one) for one in (Failure.LAUNCH, Failure.REGISTRATION)
+    ]
+    if at.claim.holds(INITIALIZED) and not _missing(at, node):
+        said = launch_failures.compared(at.drivers, at.expanded, node.name, at.slices)
         if said is not None and said.reason == MISSING:
-            found.append(_counted(at, Failure.DEVICES, seconds_of(initialized.last_transition_time)))
+            found.append(at.counted(Failure.DEVICES, seconds_of(at.claim.since(INITIALIZED))))
         elif said is not None:
-            found.append(succeeded(at.instance_type, at.claim, Failure.DEVICES))
+            found.append(launch_failures.succeeded(at.instance_type, at.claim, Failure.DEVICES))
     return next(filter(None, found), None)
 
 

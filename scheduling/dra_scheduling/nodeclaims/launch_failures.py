@@ -26,8 +26,6 @@ DIFFERENT = "DevicesDiffer"
 WORDS = {MISSING: "without", UNEXPECTED: "with", DIFFERENT: "with other binding conditions of"}
 """What is said of devices, the worst first."""
 MOST_NAMED = 5
-
-
 FIRST_PAUSE = 300.0
 LONGEST_PAUSE = 6 * 3600.0
 FAILURES_FOR_WHOLE_TYPE = 3
@@ -132,12 +130,11 @@ def succeeded(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -
 
     A machine of another offering ends the row of failures, but not the back-off of the offerings that failed.
     """
-    proof = claim.condition(PROOFS[failure])
     failures, until = instance_type.status.row(failure)
-    if not failures or proof is None or not proof.is_true:
+    if not failures or not claim.holds(PROOFS[failure]):
         return None
     # The last machines that a cloud had may come up after it has refused the next one.
-    since = claim.metadata.creation_timestamp if failure is Failure.LAUNCH else proof.last_transition_time
+    since = claim.metadata.creation_timestamp if failure is Failure.LAUNCH else claim.since(PROOFS[failure])
     if seconds_of(since) <= _last_failure(instance_type, failure):
         return None
     if _is_covered(instance_type, claim, failure):

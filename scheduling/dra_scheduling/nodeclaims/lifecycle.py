@@ -1,7 +1,7 @@
-"""The next step of a NodeClaim's life: launched by its provider, registered, initialized, ready.
+"""The next step of a NodeClaim's life cycle: launched by its provider, registered, initialized, ready.
 
 A pure function of what the API shows. So a process may be killed before or after any of its writes, or write twice:
-the next look finds what is left to be done.
+the next reconciliation finds what is left to be done.
 """
 
 from collections.abc import Iterable
@@ -18,46 +18,37 @@ from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import REGISTERED_LABEL, Node
+from dra_scheduling.model.pods import INITIALIZED_LABEL, REGISTERED_LABEL, Node
+from dra_scheduling.nodeclaims import launch_failures
 from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, OPERATING_SYSTEM
 from dra_scheduling.nodeclaims.conditions import (
     DEVICES_AS_PROMISED,
     DRIVERS_TAINT,
     INITIALIZED,
-    INITIALIZED_LABEL,
     LABELS_AS_PROMISED,
     LAUNCHED,
     READY,
     REGISTERED,
     TERMINATION,
     UNREGISTERED_TAINT,
+    has_taint,
+    stamped,
 )
 from dra_scheduling.nodeclaims.initialization import TIMEOUT, first_unmet, gate_drivers, gate_reason
-from dra_scheduling.nodeclaims.launch_failures import (
-    LAUNCH_TIMEOUT,
-    MISSING,
-    PROOFS,
-    REGISTRATION_TIMEOUT,
-    compared,
-    failed,
-    has_failed,
-    launch_answer,
-    succeeded,
-)
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 from dra_scheduling.nodeclaims.nodepool_status import validation
-from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Delete, Notice, Protect, Step, Wait
+from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, ChangeType, Delete, Notice, Protect, Step, Wait
 
 NOT_FOUND = "NodeNotFound"
 SEVERAL = "MultipleNodesFound"
 COUNTING_SECONDS = 600.0
+IS_REGISTERED = Condition(type=REGISTERED, status="True", reason=REGISTERED)
 CLOUD_LABELS = (INSTANCE_TYPE_LABEL, ZONE_LABEL, REGION_LABEL, ARCHITECTURE, OPERATING_SYSTEM)
 """Cloud and kubelet know these better than the NodeClaim, which has them from an InstanceType."""
 
 
 class Deadlines(msgspec.Struct, frozen=True, kw_only=True):
-    """How long each part of the life may take, in seconds. With a gate of 0 nodes do not wait for their drivers."""
+    """How long each phase may take, in seconds. With a gate of 0 nodes do not wait for their drivers."""
 
     launch: float = 300.0
     registration: float = 900.0
@@ -65,7 +56,7 @@ class Deadlines(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class NodeClaimSituation(msgspec.Struct, frozen=True, kw_only=True):
-    """All that a step depends on.
+    """The inputs of a step of a NodeClaim's life cycle.
 
     `nodes` are those with the NodeClaim's provider id. `instance_type` and `expanded` are of the type that was
     launched, None where it is not known or not sound. `now` is RFC 3339 text.
@@ -94,6 +85,13 @@ class NodeClaimSituation(msgspec.Struct, frozen=True, kw_only=True):
         """Whether that time has come."""
         return seconds_of(self.now) >= time
 
+    def counted(self, failure: Failure, since: float) -> ChangeType | None:
+        """Return the write that counts a failure of that time on the InstanceType, None if it is not to be tried."""
+        # What cannot be counted, with an older definition of types or without the right to, is no reason to keep it.
+        if self.instance_type is None or self.is_over(since + COUNTING_SECONDS):
+            return None
+        return launch_failures.failed(self.instance_type, self.claim, failure, self.now)
+
 
 def next_step(at: NodeClaimSituation) -> Step:
     """Return what is to be written next of a NodeClaim of ours that is not being deleted."""
@@ -106,54 +104,49 @@ def next_step(at: NodeClaimSituation) -> Step:
     initialized = claim.condition(INITIALIZED)
     if initialized is not None and initialized.status == "False":
         return _given_up(at, Failure.DEVICES)
-    if has_failed(claim, Failure.REGISTRATION):
+    if launch_failures.has_failed(claim, Failure.REGISTRATION):
         return _given_up(at, Failure.REGISTRATION)
     if len(at.nodes) != 1:
-        return _without_node(at, launched, is_registered=_holds(claim, REGISTERED))
+        return _without_node(at, launched, is_registered=claim.holds(REGISTERED))
     return _with_node(at, at.nodes[0])
 
 
 def _with_node(at: NodeClaimSituation, node: Node) -> Step:
     # A node that was deleted and came back has to begin anew.
-    is_new = not _holds(at.claim, REGISTERED) or REGISTERED_LABEL not in node.metadata.labels
+    is_new = not at.claim.holds(REGISTERED) or REGISTERED_LABEL not in node.metadata.labels
     if is_new and (registration := _registration(at.claim, node)) is not None:
         return registration
     for failure in (Failure.LAUNCH, Failure.REGISTRATION):
-        if at.instance_type is not None and (better := succeeded(at.instance_type, at.claim, failure)):
+        if at.instance_type is not None and (better := launch_failures.succeeded(at.instance_type, at.claim, failure)):
             return better
     if (labels := _labels_compared(at, node)) is not None:
         return labels
-    return _settled(at, node) if _holds(at.claim, INITIALIZED) else _initializing(at, node)
+    return _settled(at, node) if at.claim.holds(INITIALIZED) else _initializing(at, node)
 
 
 def _labels_compared(at: NodeClaimSituation, node: Node) -> ChangeStatus | None:
     """Return the write that shows a mismatch or its end. A cloud may label a node long after it has registered."""
     found, before = label_mismatch(at.claim, node), at.claim.status.conditions
-    shown = with_condition(before, _written(at, found)) if found else without_condition(before, LABELS_AS_PROMISED)
+    if found is None:
+        shown = without_condition(before, LABELS_AS_PROMISED)
+    else:
+        shown = with_condition(before, stamped(found, at.claim, at.now))
     if shown == before:
         return None
     return ChangeStatus(status=replace(at.claim.status, conditions=shown), notices=_complaints(found))
 
 
-def _holds(claim: NodeClaim, kind: str) -> bool:
-    condition = claim.condition(kind)
-    return condition is not None and condition.is_true
-
-
 def gate_begins(claim: NodeClaim, node: Node) -> float:
     """Return since when the drivers can have published: the node is registered and ready. Seconds since 1970."""
-    registered, ready = claim.condition(REGISTERED), node.ready
-    return max(
-        seconds_of(registered.last_transition_time if registered is not None else ""),
-        seconds_of(ready.last_transition_time if ready is not None else ""),
-    )
+    ready = node.ready
+    return max(seconds_of(claim.since(REGISTERED)), seconds_of(ready.last_transition_time if ready is not None else ""))
 
 
 def _launching(at: NodeClaimSituation, launched: Condition | None) -> Step:
-    answer = launch_answer(at.claim)
+    answer = launch_failures.launch_answer(at.claim)
     if launched is not None and launched.status == "False":
         notice = Notice(reason="LaunchFailed", message=answer, is_for_pods=True)
-        return _given_up(at, Failure.LAUNCH, () if launched.reason == LAUNCH_TIMEOUT else (notice,))
+        return _given_up(at, Failure.LAUNCH, () if launched.reason == launch_failures.LAUNCH_TIMEOUT else (notice,))
     deadline = seconds_of(at.claim.metadata.creation_timestamp) + at.launch_seconds
     if not at.is_over(deadline):
         faults = tuple(requirement_faults(at.claim.spec.requirements, {}, "spec.requirements"))
@@ -161,7 +154,7 @@ def _launching(at: NodeClaimSituation, launched: Condition | None) -> Step:
     # Said before it is done, so that its pods are not planned for as if nothing had been wrong.
     within = f"within {at.launch_seconds:g} s"
     message = f"the launch did not end {within}: {answer}" if answer else f"no provider has launched it {within}"
-    return _late(at, LAUNCHED, LAUNCH_TIMEOUT, message)
+    return _late(at, LAUNCHED, launch_failures.LAUNCH_TIMEOUT, message)
 
 
 def _without_node(at: NodeClaimSituation, launched: Condition, *, is_registered: bool) -> Step:
@@ -175,7 +168,7 @@ def _without_node(at: NodeClaimSituation, launched: Condition, *, is_registered:
     deadline = begun + at.deadlines.registration
     if at.is_over(deadline):
         message = f"no node has registered within {at.deadlines.registration:g} s of the launch"
-        return _late(at, REGISTERED, REGISTRATION_TIMEOUT, message)
+        return _late(at, REGISTERED, launch_failures.REGISTRATION_TIMEOUT, message)
     machine = f"provider id {at.claim.status.provider_id}"
     reason, message = NOT_FOUND, f"no node with {machine} is there yet"
     if at.nodes:
@@ -200,7 +193,7 @@ def _registration(claim: NodeClaim, node: Node) -> ChangeNode | None:
         block_owner_deletion=True,
     )
     has_owner = any(one.uid == owner.uid for one in node.metadata.owner_references)
-    is_tainted = _has(node, UNREGISTERED_TAINT)
+    is_tainted = has_taint(node, UNREGISTERED_TAINT)
     if has_owner and not is_tainted and node.metadata.labels.get(REGISTERED_LABEL) == "true":
         return None
     # Start-up taints once only: others take them off again.
@@ -211,7 +204,7 @@ def _registration(claim: NodeClaim, node: Node) -> ChangeNode | None:
         labels={key: value for key, value in labels.items() if key not in CLOUD_LABELS},
         default_labels={key: value for key, value in labels.items() if key in CLOUD_LABELS},
         owner=owner,
-        added=tuple(one for one in wanted if not _has(node, one)),
+        added=tuple(one for one in wanted if not has_taint(node, one)),
         removed=(UNREGISTERED_TAINT,) if is_tainted else (),
     )
 
@@ -230,9 +223,9 @@ def _initializing(at: NodeClaimSituation, node: Node) -> Step:
         message = f"{unmet.message}, {at.deadlines.gate:g} s after the node was there"
         late = Condition(type=INITIALIZED, status="False", reason=TIMEOUT, message=message)
         notice = Notice(reason=TIMEOUT, message=message)
-        return _shown(at, (_registered(), late), node, notices=(notice,)) or Wait()
+        return _shown(at, (IS_REGISTERED, late), node, notices=(notice,)) or Wait()
     waiting = Condition(type=INITIALIZED, status="Unknown", reason=unmet.reason, message=unmet.message)
-    return _shown(at, (_registered(), waiting), node) or Wait(until=time_of(deadline) if is_limited else "")
+    return _shown(at, (IS_REGISTERED, waiting), node) or Wait(until=time_of(deadline) if is_limited else "")
 
 
 def _opening(node: Node) -> ChangeNode | None:
@@ -246,7 +239,7 @@ def _open(at: NodeClaimSituation, node: Node) -> Step:
     notice = Notice(reason=INITIALIZED, message=f"node {node.name} is ready for pods", is_warning=False)
     initialized = Condition(type=INITIALIZED, status="True", reason=INITIALIZED)
     found = _comparison(at, node)
-    conditions = (_registered(), initialized) if found is None else (_registered(), initialized, found)
+    conditions = (IS_REGISTERED, initialized) if found is None else (IS_REGISTERED, initialized, found)
     return _shown(at, conditions, node, notices=(notice, *_complaints(found))) or Wait()
 
 
@@ -258,9 +251,9 @@ def _settled(at: NodeClaimSituation, node: Node) -> Step:
     counted = None
     if said is not None and at.instance_type is not None:
         if said.is_true:
-            counted = succeeded(at.instance_type, at.claim, Failure.DEVICES)
-        elif said.reason == MISSING:
-            counted = failed(at.instance_type, at.claim, Failure.DEVICES, at.now)
+            counted = launch_failures.succeeded(at.instance_type, at.claim, Failure.DEVICES)
+        elif said.reason == launch_failures.MISSING:
+            counted = launch_failures.failed(at.instance_type, at.claim, Failure.DEVICES, at.now)
     return counted or _compared_later(at, node, said) or Wait()
 
 
@@ -278,7 +271,7 @@ def _comparison(at: NodeClaimSituation, node: Node) -> Condition | None:
     # What a driver has published in part says nothing: it may be starting again.
     if gate_reason(at.drivers, node.name, at.slices) is not None:
         return None
-    return compared(at.drivers, at.expanded, node.name, at.slices)
+    return launch_failures.compared(at.drivers, at.expanded, node.name, at.slices)
 
 
 def _complaints(found: Condition | None) -> tuple[Notice, ...]:
@@ -286,18 +279,9 @@ def _complaints(found: Condition | None) -> tuple[Notice, ...]:
 
 
 def _given_up(at: NodeClaimSituation, failure: Failure, notices: tuple[Notice, ...] = ()) -> Step:
-    said = at.claim.condition(PROOFS[failure])
-    since = seconds_of(said.last_transition_time) if said is not None else 0.0
-    # What cannot be counted, with an older definition of types or without the right to, is no reason to keep it.
-    if at.instance_type is not None and has_failed(at.claim, failure) and not at.is_over(since + COUNTING_SECONDS):
-        counted = failed(at.instance_type, at.claim, failure, at.now)
-        if counted is not None:
-            return counted
-    return Delete(notices=notices)
-
-
-def _registered() -> Condition:
-    return Condition(type=REGISTERED, status="True", reason=REGISTERED)
+    since = seconds_of(at.claim.since(launch_failures.PROOFS[failure]))
+    counted = at.counted(failure, since) if launch_failures.has_failed(at.claim, failure) else None
+    return counted or Delete(notices=notices)
 
 
 def _shown(
@@ -306,15 +290,11 @@ def _shown(
     """Return the write that shows these conditions and what follows for Ready, None where all of it is shown."""
     shown = at.claim.status.conditions
     for one in conditions:
-        shown = with_condition(shown, _written(at, one))
-    shown = with_condition(shown, _written(at, _readiness(shown)))
+        shown = with_condition(shown, stamped(one, at.claim, at.now))
+    shown = with_condition(shown, stamped(_readiness(shown), at.claim, at.now))
     name = at.claim.status.node_name if node is None else node.name
     status = replace(at.claim.status, conditions=shown, node_name=name)
     return None if status == at.claim.status else ChangeStatus(status=status, notices=tuple(notices))
-
-
-def _written(at: NodeClaimSituation, condition: Condition) -> Condition:
-    return replace(condition, last_transition_time=at.now, observed_generation=at.claim.metadata.generation)
 
 
 def _readiness(conditions: tuple[Condition, ...]) -> Condition:
@@ -326,10 +306,6 @@ def _readiness(conditions: tuple[Condition, ...]) -> Condition:
                 type=READY, status=status, reason=lacking.reason or f"{lacking.type}Unknown", message=lacking.message
             )
     return Condition(type=READY, status="True", reason=READY)
-
-
-def _has(node: Node, taint: Taint) -> bool:
-    return any((one.key, one.effect) == (taint.key, taint.effect) for one in node.spec.taints)
 
 
 def label_mismatch(claim: NodeClaim, node: Node) -> Condition | None:

@@ -21,7 +21,7 @@ class Notice(msgspec.Struct, frozen=True, kw_only=True):
 class Wait(msgspec.Struct, frozen=True, kw_only=True):
     """The step that writes nothing until something changes, or `until` a time (RFC 3339).
 
-    `notices` are to be told once, however often it comes to this.
+    `notices` are recorded once, however often it comes to this.
     """
 
     until: str = ""

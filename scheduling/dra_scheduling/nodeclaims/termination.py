@@ -9,7 +9,14 @@ from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, DO_NOT_DISRUPT, DRAINED, TERMINATION
+from dra_scheduling.nodeclaims.conditions import (
+    DISRUPTED_TAINT,
+    DO_NOT_DISRUPT,
+    DRAINED,
+    TERMINATION,
+    has_taint,
+    stamped,
+)
 from dra_scheduling.nodeclaims.steps import ChangeNode, ChangeStatus, Evict, Release, Step, Wait
 
 DRAINING = "Draining"
@@ -28,10 +35,9 @@ def termination_step(claim: NodeClaim, nodes: tuple[Node, ...], pods: Iterable[P
     if not nodes:
         return Release()
     for node in nodes:
-        if not any(_is_disrupted(one.key, one.effect) for one in node.spec.taints):
+        if not has_taint(node, DISRUPTED_TAINT):
             return ChangeNode(name=node.name, uid=node.metadata.uid, added=(DISRUPTED_TAINT,))
-    drained = claim.condition(DRAINED)
-    if drained is not None and drained.is_true:
+    if claim.holds(DRAINED):
         # The provider takes the machine away, and the node with it.
         return Wait()
     return _draining(claim, pods, now)
@@ -92,13 +98,8 @@ def _is_stuck(pod: Pod, time: float) -> bool:
     return pod.metadata.is_deleting and time >= seconds_of(pod.metadata.deletion_timestamp) + STUCK_SECONDS
 
 
-def _is_disrupted(key: str, effect: str) -> bool:
-    return (key, effect) == (DISRUPTED_TAINT.key, DISRUPTED_TAINT.effect)
-
-
 def _shown(claim: NodeClaim, condition: Condition, now: str) -> ChangeStatus | None:
-    written = replace(condition, last_transition_time=now, observed_generation=claim.metadata.generation)
-    status = replace(claim.status, conditions=with_condition(claim.status.conditions, written))
+    status = replace(claim.status, conditions=with_condition(claim.status.conditions, stamped(condition, claim, now)))
     return None if status == claim.status else ChangeStatus(status=status)
 
 

@@ -7,6 +7,7 @@ import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, admin_refusal
+from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, Requirement, Requirements
@@ -21,14 +22,7 @@ from dra_scheduling.provisioning.hosts.spec import HostSpec
 from dra_scheduling.provisioning.node_allocatable_resources import NodeResourceLookup, beyond
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.node_state import DAEMON_SET
-from dra_scheduling.template_devices import (
-    Allotment,
-    CandidateAnswer,
-    Denied,
-    PodClaims,
-    SearchBudget,
-    TemplateAllocator,
-)
+from dra_scheduling.template_devices import Allotment, CandidateAnswer, Denied, PodClaims, TemplateAllocator
 
 MOST_PLACES = 64
 """Of a host that could come to be in more places than that, nothing is reserved in the others."""
@@ -212,11 +206,9 @@ class DaemonSetDevices:
         if admin_refusal(resolved, cluster.namespaces.get(key.namespace)) is not None:
             return None
         pod_class = cluster.pod_classes.class_of(pod, resolved, cluster.classes)
-        return (
-            None
-            if isinstance(pod_class, Refusal)
-            else PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features)
-        )
+        if isinstance(pod_class, Refusal):
+            return None
+        return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features)
 
     def _claim_of(self, entry: PodResourceClaim, daemon: ObjectKey) -> PodClaim | None:
         if entry.resource_claim_name:

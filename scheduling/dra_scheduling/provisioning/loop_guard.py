@@ -106,14 +106,10 @@ def awaits_tainted_node(
         planned = tuple(taint for taint in host.spec.taints if taint in one.claim.spec.taints)
         host.spec = msgspec.structs.replace(host.spec, taints=planned)
         if answer_of(host, asked, context) is None:
-            return _taint_refusal(one)
+            pool = one.claim.metadata.labels.get(NODE_POOL_LABEL, "")
+            message = (
+                f"node {one.state.node.name} was made for it and has {taint_text(one.taint)}, which NodePool {pool} "
+                f"did not give it: the pod waits for that node until {time_of(one.until)}"
+            )
+            return Refusal(reason=NODE_TAINTED, message=message, wake=ClusterEvent.SUPPLY | ClusterEvent.NODE)
     return None
-
-
-def _taint_refusal(one: TaintedNode) -> Refusal:
-    pool = one.claim.metadata.labels.get(NODE_POOL_LABEL, "")
-    message = (
-        f"node {one.state.node.name} was made for it and has {taint_text(one.taint)}, which NodePool {pool} did not "
-        f"give it: the pod waits for that node until {time_of(one.until)}"
-    )
-    return Refusal(reason=NODE_TAINTED, message=message, wake=ClusterEvent.SUPPLY | ClusterEvent.NODE)

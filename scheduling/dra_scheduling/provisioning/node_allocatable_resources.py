@@ -13,7 +13,7 @@ from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLo
 from dra_scheduling.fit.host import MachineDevices
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.inventory.machine import Machine
-from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult
+from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.slices import Device
 from dra_scheduling.provisioning.hosts.spec import HostSpec
@@ -51,9 +51,9 @@ class NodeResourceLookup:
             return next(own, None) or self._cluster.pools.counters(key)
 
         uses: list[ClaimUse] = []
-        for entry, name, key, allocation in _claims_of(asked, need):
+        for entry, name, key, allocated in _claims_of(asked, need):
             record = self._allocator.records.get(key)
-            results = self._results(key, machine.name, answer, device_of) or _of_allocation(allocation)
+            results = self._results(key, machine.name, answer, device_of) or allocated
             if record is not None and is_mapped(results, device_of):
                 message = f"ResourceClaim {key} will have a part of a node's own resources, which pods cannot share"
                 refusal = Refusal(reason="ClaimNotShareable", message=message, wake=ClusterEvent.CLAIMS)
@@ -88,17 +88,14 @@ def beyond(share: Resources, need: ExtendedNeed) -> Mapping[str, int]:
     return {name: amount - need.node.get(name) for name, amount in share.items()}
 
 
-def _claims_of(asked: PendingPod, need: ExtendedNeed) -> Iterator[tuple[str, str, ObjectKey, AllocationResult | None]]:
-    """Yield entry, name, key and allocation of each claim of the pod; the special claim has neither entry nor name."""
+def _claims_of(asked: PendingPod, need: ExtendedNeed) -> Iterator[tuple[str, str, ObjectKey, Results]]:
+    """Yield entry, name, key and allocated devices of each claim; the special claim has neither entry nor name."""
     for item in asked.resolved.claims:
-        yield item.name, item.claim.metadata.name, item.claim.key, item.allocation
+        allocated = () if item.allocation is None else item.allocation.devices.results
+        yield item.name, item.claim.metadata.name, item.claim.key, allocated
     claims = asked.claims(need)
     if need.special is not None and need.special.requests and claims is not None:
-        yield "", "", claims.claims[-1].key, None
-
-
-def _of_allocation(allocation: AllocationResult | None) -> Results:
-    return () if allocation is None else allocation.devices.results
+        yield "", "", claims.claims[-1].key, ()
 
 
 def _result(use: DeviceUse, device: Device | None) -> DeviceRequestAllocationResult:

@@ -12,7 +12,7 @@ from dra_scheduling.basics.resources import BYTE_RESOURCES, CPU, HUGEPAGES_PREFI
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import Machine, Nominee, PoolTemplate
 from dra_scheduling.inventory.delegation import delegation_annotations, node_class_label
-from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominee_annotations, nominees_of
+from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominee_annotations, with_nominees
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimResources, NodeClaimSpec, NodeRequirement
@@ -64,6 +64,7 @@ def nodeclaim_of(node: PlannedNode, template: PoolTemplate, drivers: Iterable[st
     pool = template.pool
     spec = pool.spec.template.spec
     labels = {**pool.spec.template.metadata.labels, NODE_POOL_LABEL: pool.name}
+    listed = ",".join(sorted(drivers))
     owner = OwnerReference(
         api_version="karpenter.sh/v1", kind="NodePool", name=pool.name, uid=pool.metadata.uid, block_owner_deletion=True
     )
@@ -74,7 +75,8 @@ def nodeclaim_of(node: PlannedNode, template: PoolTemplate, drivers: Iterable[st
             **pool.spec.template.metadata.annotations,
             HASH: pool_hash(pool),
             HASH_VERSION: CURRENT_HASH_VERSION,
-            **_notes(map(Nominee.of, node.pods), drivers),
+            **nominee_annotations(map(Nominee.of, node.pods)),
+            **({REQUESTED_DRIVERS: listed} if listed else {}),
         },
         owner_references=(owner,),
         finalizers=(TERMINATION,),
@@ -95,9 +97,7 @@ def nodeclaim_of(node: PlannedNode, template: PoolTemplate, drivers: Iterable[st
 
 def extended(claim: NodeClaim, pods: Iterable[Pod], drivers: Iterable[str]) -> NodeClaim:
     """Return the NodeClaim with these pods nominated to it, too."""
-    nominees = dict.fromkeys((*nominees_of(claim), *map(Nominee.of, pods)))
-    annotations = {**claim.metadata.annotations, **_notes(nominees, drivers)}
-    return replace(claim, metadata=replace(claim.metadata, annotations=annotations))
+    return with_nominees(claim, map(Nominee.of, pods), ",".join(sorted(drivers)))
 
 
 def quantities(amounts: dict[str, int]) -> dict[str, Quantity]:
@@ -110,11 +110,6 @@ def _quantity(name: str, amount: int) -> Quantity:
         return Quantity(amount * NANO_PER_MILLI)
     is_bytes = name in BYTE_RESOURCES or name.startswith(HUGEPAGES_PREFIX)
     return Quantity(amount * NANO_PER_UNIT, Family.BINARY) if is_bytes else Quantity(amount * NANO_PER_UNIT)
-
-
-def _notes(nominees: Iterable[Nominee], drivers: Iterable[str]) -> dict[str, str]:
-    listed = ",".join(sorted(drivers))
-    return nominee_annotations(nominees) | ({REQUESTED_DRIVERS: listed} if listed else {})
 
 
 def requirements_of(node: PlannedNode, among: int, requirements: Requirements) -> tuple[NodeRequirement, ...]:

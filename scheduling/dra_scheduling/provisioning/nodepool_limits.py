@@ -19,7 +19,7 @@ NODES = "nodes"
 
 
 class Limits:
-    """What each NodePool still may make. A NodeClaim whose type is open counts with the most that it could be.
+    """What is left of each NodePool's limits. A NodeClaim whose type is open counts with the most that it could be.
 
     A limit may name `nodes`, any resource of a node, a DRA driver, or an extended resource that a DeviceClass serves:
     the latter two count devices.
@@ -88,7 +88,8 @@ class Limits:
         """Return how much of each limited resource is left, in base units."""
         left = self._left.get(template.name)
         if left is None:
-            left = self._left[template.name] = dict(self._total_of(template, table))
+            total = template.limits if self._without is None else self._without.left_of(template, table)
+            left = self._left[template.name] = dict(total)
             sign = 1 if self._without is not None else -1
             for claim in self._cluster.inventory.claims.values():
                 if self._is_to_count(template, claim):
@@ -104,9 +105,6 @@ class Limits:
                 for name, amount in self._amounts_of(template, claim, table).items():
                     left[name] -= amount
         return sorted(name for name, amount in left.items() if amount < 0)
-
-    def _total_of(self, template: PoolTemplate, table: MachineTable) -> dict[str, int]:
-        return template.limits if self._without is None else self._without.left_of(template, table)
 
     def _is_to_count(self, template: PoolTemplate, claim: NodeClaim) -> bool:
         if self._without is not None and claim.status.node_name not in self._without_nodes:

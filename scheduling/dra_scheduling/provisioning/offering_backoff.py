@@ -50,7 +50,7 @@ class TypeBackoff(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class TypeBackoffs(msgspec.Struct, frozen=True):
-    """The machines of a table that rest: for pods with devices, or for all."""
+    """The machines of a table that are backed off: for pods with devices, or for all."""
 
     every: tuple[TypeBackoff, ...] = ()
 
@@ -61,11 +61,11 @@ class TypeBackoffs(msgspec.Struct, frozen=True):
         return TypeBackoffs(tuple(one for one in self.every if requirements.conflict(one.term) is None))
 
     def among(self, types: int, *, has_devices: bool) -> tuple[TypeBackoff, ...]:
-        """Return who of these machines rests for a pod."""
+        """Return the back-offs of these machines that hold for a pod."""
         return tuple(one for one in self.every if one.machine & types and (has_devices or _is_for_all(one)))
 
     def left(self, types: int, *, has_devices: bool) -> int | Refusal:
-        """Return the machines that do not rest, or why there is none; `types` are not empty."""
+        """Return the machines that are not backed off, or why there is none; `types` are not empty."""
         backed_off = self.among(types, has_devices=has_devices) if self.every else ()
         left = types
         for one in backed_off:
@@ -73,7 +73,7 @@ class TypeBackoffs(msgspec.Struct, frozen=True):
         return left or refusal_of(backed_off, "its instance types")
 
     def describe(self, types: int, *, has_devices: bool) -> str:
-        """Return who of these machines rests and until when, for people."""
+        """Return which of these machines are backed off and until when, for people."""
         backed_off = self.among(types, has_devices=has_devices)
         names = list(dict.fromkeys(one.name for one in backed_off))
         said = f"{in_short(names, MOST_NAMED)} would serve it and {'has' if len(names) == 1 else 'have'}"

@@ -10,7 +10,6 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.devices.ledger import Source
-from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import is_replacement, is_to_go
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
@@ -89,7 +88,8 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
         """
         flying = tuple(one for one in in_flight(cluster) if not cluster.inventory.is_karpenters(one))
         leaving = [pod for pod in cluster.placements.pods.values() if _is_going(pod, overdue)]
-        closed = frozenset(_leaving_nodes(cluster))
+        claims = cluster.inventory.claims.values()
+        closed = frozenset(one.status.node_name for one in claims if one.status.node_name and is_to_go(one))
         going = frozenset(pod.metadata.uid for pod in (*leaving, *_moving(cluster, flying, closed)))
         nodes = cluster.nodes
         is_settling = any(state.node.is_being_set_up for state in nodes.values())
@@ -111,20 +111,10 @@ def replanned(cluster: Cluster, going: frozenset[str], claims: Iterable[Resource
 
 def _moving(cluster: Cluster, flying: Iterable[NodeClaim], closed: frozenset[str]) -> Iterator[Pod]:
     """Yield the pods whose nodes are to be replaced by one of these NodeClaims."""
-    for claim in flying:
-        if is_replacement(claim):
-            for nominee in nominees_of(claim):
-                pod = cluster.pod(nominee.key)
-                if pod is not None and pod.metadata.uid == nominee.uid and pod.spec.node_name in closed:
-                    yield pod
+    for claim in filter(is_replacement, flying):
+        yield from (pod for pod in cluster.nominated_pods(claim) if pod.spec.node_name in closed)
 
 
 def _is_going(pod: Pod, overdue: str) -> bool:
     when = pod.metadata.deletion_timestamp
     return bool(when and pod.spec.node_name) and when >= overdue
-
-
-def _leaving_nodes(cluster: Cluster) -> Iterator[str]:
-    for claim in cluster.inventory.claims.values():
-        if claim.status.node_name and is_to_go(claim):
-            yield claim.status.node_name

@@ -70,11 +70,11 @@ class PendingPod:
         self.pod = pod
         self.pod_class = pod_class
         self.resolved = resolved
-        all_criteria = tuple(preferred_terms(pod_class)) if pod_class.local is not None else ()
-        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), all_criteria)
+        preferences = tuple(preferred_terms(pod_class)) if pod_class.local is not None else ()
+        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), preferences)
         self.domains = tuple([one for check in pod_class.checks for one in check.domains])
         """The required terms of affinity and spread, which decide where a host may be."""
-        self.preferred = tuple([one.preference for one in all_criteria])
+        self.preferred = tuple([one.preference for one in preferences])
         self.checks = tuple(
             one for one in pod_class.checks if not (one.rule.is_of_instance_type or one.terms() or one.domains)
         )

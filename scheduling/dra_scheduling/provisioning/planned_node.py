@@ -35,16 +35,13 @@ from dra_scheduling.template_devices import Allotment, TemplateAllocator
 from dra_scheduling.volumes.book import VolumeBook
 
 
-class PlanEffort:
-    """What the plan has taken so far: how often hosts were asked about a pod, and the steps of searches for devices."""
+class PlanEffort(msgspec.Struct, eq=False):
+    """The effort of a plan so far: how often hosts were asked about a pod, and the steps of searches for devices."""
 
-    __slots__ = ("asked", "of_pod", "steps")
-
-    def __init__(self) -> None:
-        self.asked = 0
-        self.steps = 0
-        self.of_pod = 0
-        """The steps for the pod that is being planned."""
+    asked: int = 0
+    steps: int = 0
+    of_pod: int = 0
+    """The steps for the pod that is being planned."""
 
     def spend(self, steps: int) -> None:
         """Count the steps of a search."""

@@ -161,20 +161,18 @@ class Planner:
         self._cluster = cluster
         self._options = options
         self._situation = situation or PendingChanges.of(cluster, options.overdue, options.expected.nodes)
-        self._hosts = Hosts(cluster, options.budget, options.now, self._situation)
+        self.hosts = Hosts(cluster, options.budget, options.now, self._situation)
+        """The hosts of the plan, with the pods planned for them so far."""
         self._limits = limits if limits is not None else Limits(cluster)
-        self._topology = self._hosts.context.topology
-        self._existing = ExistingNodes(cluster, self._situation, self._hosts, options.budget)
-        self._known = KnownHosts(self._hosts)
-        self.new_hosts = NewHosts(cluster, self._hosts, self._limits)
+        self._topology = self.hosts.context.topology
+        self._existing = ExistingNodes(cluster, self._situation, self.hosts, options.budget)
+        self._known = KnownHosts(self.hosts)
+        self.new_hosts = NewHosts(cluster, self.hosts, self._limits)
         self._tried: dict[Hashable, TriedHosts] = {}
         self._opened: dict[str, PoolTemplate] = {}
         self._least: Mapping[str, int] = {}
         self._joined: dict[str, list[Pod]] = {}
-        taints = [
-            *(one.taints for one in cluster.inventory.templates()),
-            *(one.spec.taints for one in self._hosts.all),
-        ]
+        taints = [one.taints for one in cluster.inventory.templates()] + [one.spec.taints for one in self.hosts.all]
         self._is_avoiding = any(taint.effect == AVOIDING_EFFECT for some in taints for taint in some)
 
     def run(self, pods: Iterable[Pod]) -> ProvisioningResult:
@@ -195,7 +193,7 @@ class Planner:
             else:
                 asked.append(found)
         early = early_members(self._cluster, self._situation.in_flight, asked)
-        self._hosts.watch([*asked, *early])
+        self.hosts.watch([*asked, *early])
         for member, node in early.items():
             self._existing.take_on(node, member)
         waits = {
@@ -205,7 +203,7 @@ class Planner:
         left = sorted((one for one in asked if one not in waits), key=planning_order)
         self._least = _least_of(left)
         verdicts: Verdicts = {}
-        effort = self._hosts.context.effort
+        effort = self.hosts.context.effort
         before, start = effort.steps, len(self._cluster.journal)
         for _ in self._place_jobs(left, verdicts):
             # Only `_without_new_nodes` takes back earlier jobs.
@@ -220,27 +218,22 @@ class Planner:
             extended=tuple(self.joined()),
             nominations=tuple(nominations),
             refused=tuple(refused),
-            questions=self._hosts.context.effort.asked,
-            search_steps=self._hosts.context.effort.steps,
+            questions=effort.asked,
+            search_steps=effort.steps,
         )
 
     def _waits(self, asked: PendingPod) -> Refusal | None:
         """Return why a node that was made for the pod keeps it from another one, None if there is no such node."""
-        options, context = self._options, self._hosts.context
+        options, context = self._options, self.hosts.context
         refusal = would_repeat_failure(self._cluster, asked, context)
         return refusal or awaits_tainted_node(
             self._cluster, asked, context, now=options.now, gate_seconds=options.gate_seconds
         )
 
     @property
-    def hosts(self) -> Hosts:
-        """The hosts of the plan, with the pods planned for them so far."""
-        return self._hosts
-
-    @property
     def opened(self) -> tuple[PlannedNode, ...]:
         """The NodeClaims that the plan would make, in order."""
-        return tuple(host for host in self._hosts.all if host.spec.name in self._opened)
+        return tuple(host for host in self.hosts.all if host.spec.name in self._opened)
 
     def cheaper_parts(self) -> Parts:
         """Return the `parts` for another plan of the same pods, if that is likely to be cheaper."""
@@ -248,7 +241,7 @@ class Planner:
 
     def write(self, host: PlannedNode) -> NodeClaim:
         """Return the NodeClaim that one of `opened` is to be."""
-        template, drivers = self._opened[host.spec.name], self._hosts.drivers_of(host)
+        template, drivers = self._opened[host.spec.name], self.hosts.drivers_of(host)
         if template.is_delegated:
             return delegated(host, template, drivers, (job.key for job in gangs_of(self._cluster, host.pods)))
         return nodeclaim_of(host, template, drivers)
@@ -260,7 +253,7 @@ class Planner:
     def place_all(self, pods: Sequence[PendingPod]) -> Verdicts:
         """Return the verdict on each pod, trying them in this order."""
         verdicts: Verdicts = {}
-        self._hosts.watch(pods)
+        self.hosts.watch(pods)
         for _ in self._place_in_steps(pods, verdicts):
             pass
         return verdicts
@@ -270,7 +263,7 @@ class Planner:
             if job is None:
                 yield from self._place_in_steps(members, verdicts)
             else:
-                gang = GangPlan(self._cluster, self._hosts, self._place_member, job, members, self._limits)
+                gang = GangPlan(self._cluster, self.hosts, self._place_member, job, members, self._limits)
                 verdicts.update(gang.run())
                 yield
 
@@ -279,7 +272,7 @@ class Planner:
         asked = within_limits(self._cluster, member, self._situation.replanning)
         if isinstance(asked, Refusal):
             return (asked,)
-        asked, self._hosts.context.effort.of_pod = asked.confined(where.term), 0
+        asked, self.hosts.context.effort.of_pod = asked.confined(where.term), 0
         if refusal := self._topology.undecided(asked) or self._waits(asked):
             return (refusal,)
         if where.host is not None:
@@ -346,7 +339,7 @@ class Planner:
                     self._topology.terms[term.identity].reachable.update(self.new_hosts.reachable(asked, term.key))
 
     def _on_earlier_node(self, asked: PendingPod) -> Verdict:
-        self._hosts.context.effort.of_pod = 0
+        self.hosts.context.effort.of_pod = 0
         node = self._options.existing[asked.pod.metadata.uid]
         return Nomination(pod=asked.pod, node=node) if self._existing.take_on(node, asked) else ()
 
@@ -356,7 +349,7 @@ class Planner:
 
     def _on_any_host(self, asked: PendingPod, where: Confinement = ANYWHERE) -> Verdict:
         topology = self._topology
-        self._hosts.context.effort.of_pod = 0
+        self.hosts.context.effort.of_pod = 0
         if asked.domains or asked.pod.metadata.uid in self._options.existing:
             if undecided := topology.undecided(asked):
                 return (undecided,)
@@ -366,18 +359,17 @@ class Planner:
             return found
         key = topology.group_of(asked), topology.state_for(asked), where.first_host
         tried = self._tried.setdefault(key, TriedHosts(where.first_host or 0))
-        self._hosts.context.journal.note_private(tried.setter())
+        self.hosts.context.journal.note_private(tried.setter())
         for number, variant in enumerate(asked.variants):
             if not variant.avoids and not self._is_avoiding:
                 continue
             found = self._on_known_host(asked, number, tried) or self._on_new_host(asked, number, tried, where.size)
             if found is not None:
                 return found
-        told = (
-            *unusable_pools(self._cluster, asked),
-            *with_claim_names(self._cluster.volumes, asked.pod, tried.merge()),
+        refusals = with_claim_names(self._cluster.volumes, asked.pod, tried.merge())
+        return (
+            (*unusable_pools(self._cluster, asked), *refusals) or pools_without_nodes(self._cluster) or (NO_NODE_POOL,)
         )
-        return told or pools_without_nodes(self._cluster) or (NO_NODE_POOL,)
 
     def _on_known_host(self, asked: PendingPod, first: int, tried: TriedHosts) -> Nomination | None:
         """Try one variant, then those that only give up preferences about other pods: these never add a node."""
@@ -404,23 +396,23 @@ class Planner:
                 tried.refusals[number, source] = found
                 continue
             host, placement = found
-            self._hosts.open(host)
+            self.hosts.open(host)
             journal.note_private(self._opened.popitem)
             self._opened[host.spec.name] = template
             nomination = self._take(asked, host, placement)
             if size < inf and template.limits:
-                host.narrow(self._limits.no_larger(template, host, size), host.requirements, self._hosts.context)
-                host.count(asked, self._hosts.context)
+                host.narrow(self._limits.no_larger(template, host, size), host.requirements, self.hosts.context)
+                host.count(asked, self.hosts.context)
             host.is_plain = not host.types & ~host.spec.table.plain
             self._limits.opened(template, host, journal)
             return nomination
         return None
 
     def _take(self, asked: PendingPod, host: PlannedNode, placement: HostPlacement) -> Nomination:
-        context, alone = self._hosts.context, self._price_alone(asked, host, placement)
+        context, alone = self.hosts.context, self._price_alone(asked, host, placement)
         host.reserve(asked, placement, context)
         host.is_full = not host.has_room_for(self._least)
-        self._hosts.placed(host, asked, placement)
+        self.hosts.placed(host, asked, placement)
         if host.spec.origin is Origin.THERE:
             return Nomination(pod=asked.pod, node=host.spec.name)
         if host.spec.origin is Origin.NEW:
@@ -429,7 +421,7 @@ class Planner:
             joined = self._joined.setdefault(host.spec.name, [])
             context.journal.note_private(joined.pop)
             joined.append(asked.pod)
-        return Nomination(pod=asked.pod, node_claim=self._hosts.claim_name(host))
+        return Nomination(pod=asked.pod, node_claim=self.hosts.claim_name(host))
 
     def _price_alone(self, asked: PendingPod, host: PlannedNode, placement: HostPlacement) -> float:
         """Return what a node of its own costs a pod with claims, if sharing makes the new host dearer; else infinity.
@@ -447,11 +439,11 @@ class Planner:
 
     def joined(self) -> Iterator[NodeClaim]:
         """Yield the NodeClaims on their way that take more pods than they name, as they are to be."""
-        for host in self._hosts.all:
+        for host in self.hosts.all:
             pods = self._joined.get(host.spec.name)
-            claim = self._cluster.inventory.claims.get(self._hosts.claim_name(host))
+            claim = self._cluster.inventory.claims.get(self.hosts.claim_name(host))
             if pods and claim is not None:
-                yield extended(claim, pods, self._hosts.drivers_of(host))
+                yield extended(claim, pods, self.hosts.drivers_of(host))
 
 
 def planning_order(asked: PendingPod) -> tuple[object, ...]:

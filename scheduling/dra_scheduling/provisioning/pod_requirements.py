@@ -70,18 +70,18 @@ def variants(pod: Pod, demanded: Iterable[Terms], of_pods: Iterable[PreferredDom
     """
     choices: list[Terms] = list(product(*demanded))
     preferred = pod.spec.affinity.node_affinity.preferred_during_scheduling_ignored_during_execution
-    wished = [level for level in _levels((*preferred, *of_pods)) if level]
+    levels = [level for level in _levels((*preferred, *of_pods)) if level]
     most = max(MAX_VARIANTS // len(choices) - 2, 0)
-    found = [_variant((*choice, *level)) for level in (*wished[:most], ()) for choice in choices]
+    found = [_variant((*choice, *level)) for level in (*levels[:most], ()) for choice in choices]
     return (*found, *(msgspec.structs.replace(one, avoids=False) for one in found[-len(choices) :]))
 
 
 def _levels(preferred: Iterable[PreferredSchedulingTerm | PreferredDomains]) -> Iterator[Held]:
     """Yield which preferences are held, from all to none."""
-    wished = sorted(preferred, key=lambda term: term.weight, reverse=True)
-    for kept in range(len(wished), WEIGHED, -1):
-        yield tuple(one.preference for one in wished[:kept])
-    heavy = wished[:WEIGHED]
+    by_weight = sorted(preferred, key=lambda term: term.weight, reverse=True)
+    for kept in range(len(by_weight), WEIGHED, -1):
+        yield tuple(one.preference for one in by_weight[:kept])
+    heavy = by_weight[:WEIGHED]
     subsets = [subset for size in range(len(heavy), -1, -1) for subset in combinations(heavy, size)]
     # The sort keeps the order of equal sums: more preferences before fewer, and the heavier one of each pair.
     for subset in sorted(subsets, key=lambda subset: -sum(one.weight for one in subset)):

@@ -5,19 +5,14 @@ A NodeClaim whose machine is not chosen yet may take one of every offering that 
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from functools import cached_property
 from typing import NamedTuple
 
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
-from dra_scheduling.inventory import MachineTable, PoolTemplate
-from dra_scheduling.inventory.capacity_reservations import (
-    OfferingKey,
-    exhausted_message,
-    limited_offerings,
-    machines_in_use,
-    without_offerings,
-)
+from dra_scheduling.inventory import MachineTable, PoolTemplate, capacity_reservations
+from dra_scheduling.inventory.capacity_reservations import OfferingKey
 from dra_scheduling.provisioning.planned_node import PlannedNode
 
 
@@ -35,35 +30,31 @@ class LeftOffers(NamedTuple):
 class ReservedCapacity:
     """What is left of reservations in one plan."""
 
-    __slots__ = ("_cluster", "_in_use", "_tables")
-
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._in_use: Counter[OfferingKey] | None = None
         self._tables: dict[tuple[str, frozenset[OfferingKey]], MachineTable] = {}
 
     def left(self, template: PoolTemplate, hosts: Iterable[PlannedNode]) -> LeftOffers:
         """Return what a new node of the pool may be, where these NodeClaims are planned or on their way already."""
         table = self._cluster.inventory.table(template)
-        limited = list(limited_offerings(table))
+        limited = list(capacity_reservations.limited_offerings(table))
         if not limited:
             return LeftOffers(table)
-        held = self._in_use_now() + _held(hosts)
+        held = self._in_use + _held(hosts)
         used_up = {key: one.capacity for _, key, one in limited if held[key] >= (one.capacity or 0)}
         gone = frozenset(used_up)
         if not gone:
             return LeftOffers(table)
         known = self._tables.get((template.name, gone))
         if known is None:
-            known = self._tables[template.name, gone] = without_offerings(table, gone)
-        words = tuple(exhausted_message(key, used_up[key] or 0) for key in sorted(used_up))
+            known = self._tables[template.name, gone] = capacity_reservations.without_offerings(table, gone)
+        words = tuple(capacity_reservations.exhausted_message(key, used_up[key] or 0) for key in sorted(used_up))
         return LeftOffers(known, words, tuple(_places_left(known)))
 
-    def _in_use_now(self) -> Counter[OfferingKey]:
-        if self._in_use is None:
-            nodes = (state.node for state in self._cluster.nodes.values())
-            self._in_use = machines_in_use(self._cluster.inventory.claims.values(), nodes)
-        return self._in_use
+    @cached_property
+    def _in_use(self) -> Counter[OfferingKey]:
+        nodes = (state.node for state in self._cluster.nodes.values())
+        return capacity_reservations.machines_in_use(self._cluster.inventory.claims.values(), nodes)
 
 
 def _places_left(table: MachineTable) -> Iterator[Requirement]:
@@ -77,7 +68,7 @@ def _places_left(table: MachineTable) -> Iterator[Requirement]:
 def _held(hosts: Iterable[PlannedNode]) -> Counter[OfferingKey]:
     found: Counter[OfferingKey] = Counter()
     for host in hosts:
-        for bit, key, offering in limited_offerings(host.spec.table):
+        for bit, key, offering in capacity_reservations.limited_offerings(host.spec.table):
             if host.types & bit and host.requirements.conflict(offering.requirements) is None:
                 found[key] += 1
     return found

@@ -1,7 +1,5 @@
 """The result of a plan: NodeClaims to create, nominated pods, and the reasons why other pods get no new node."""
 
-from collections.abc import Iterator
-
 import msgspec
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
@@ -59,21 +57,15 @@ def unplaced(pod: Pod, refusals: tuple[Refusal, ...]) -> Unschedulable | OutOfBu
 def unusable_pools(cluster: Cluster, asked: PendingPod) -> tuple[Refusal, ...]:
     """Return why NodePools that the pod wants its node from make none; nothing where it leaves the choice."""
     usable = {template.name for template in cluster.inventory.templates()}
-    names = [name for name in _wanted(asked) if name not in usable]
+    # The last variants are those without anything that is only preferred.
+    wanted = (one for one in asked.variants[-1].requirements or () if one.key == NODE_POOL_LABEL and not one.excludes)
+    names = [name for one in wanted for name in sorted(one.values - usable)]
     return tuple(_refusal(cluster, name) for name in names[:MOST_REPORTED])
 
 
 def pools_without_nodes(cluster: Cluster) -> tuple[Refusal, ...]:
     """Return why no NodePool of the cluster makes nodes for pods, where there are NodePools but none that does."""
     return tuple(_refusal(cluster, name) for name in sorted(cluster.inventory.pools)[:MOST_REPORTED])
-
-
-def _wanted(asked: PendingPod) -> Iterator[str]:
-    # The last variants are those without anything that is only preferred.
-    requirements = asked.variants[-1].requirements or ()
-    for one in requirements:
-        if one.key == NODE_POOL_LABEL and not one.excludes:
-            yield from sorted(one.values)
 
 
 def _refusal(cluster: Cluster, name: str) -> Refusal:

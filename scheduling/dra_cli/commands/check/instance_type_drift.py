@@ -12,9 +12,9 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.requirements import ZONE_LABEL
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.devices.attributes import values_of
+from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, Expanded
-from dra_scheduling.instancetypes.device_checks import qualified
 from dra_scheduling.instancetypes.device_groups import counter_sets_of, devices_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -108,16 +108,16 @@ def _of_devices(value: InstanceType, expanded: Expanded, machine: RunningMachine
 
 
 def _of_device(key: DriverItem, promised: Device, there: Device, by_index: Mapping[str, object]) -> Mismatches:
-    attributes = {qualified(name, key.driver): one for name, one in there.attributes.items()}
+    attributes = {full_name(name, key.driver): one for name, one in there.attributes.items()}
     for name, wanted in promised.attributes.items():
-        has = attributes.get(qualified(name, key.driver))
+        has = attributes.get(full_name(name, key.driver))
         if has != wanted:
             field = "attributesByIndex" if name in by_index else "attributes"
             text = "without it" if has is None else f"with {attribute_text(has)} instead of {attribute_text(wanted)}"
             yield f'{field}["{name}"]', f"has {key} {text}"
-    capacity = {qualified(name, key.driver): one.value for name, one in there.capacity.items()}
+    capacity = {full_name(name, key.driver): one.value for name, one in there.capacity.items()}
     for name, one in promised.capacity.items():
-        amount = capacity.get(qualified(name, key.driver), NOTHING)
+        amount = capacity.get(full_name(name, key.driver), NOTHING)
         if amount < one.value or not is_near(amount, one.value):
             yield f'capacity["{name}"]', f"has {key} with {amount} instead of {one.value}"
     for name in running_machines.field_differences(promised, there):

@@ -13,8 +13,8 @@ from dra_cli.reports.running_machines import DriverItem, RunningMachine, smalles
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, REGION_LABEL, ZONE_LABEL
+from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, MOST_CHARACTERS
-from dra_scheduling.instancetypes.device_checks import qualified
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType, InstanceTypeSpec
 from dra_scheduling.model.crds.nodeclaims import LabelRequirement
@@ -134,7 +134,7 @@ def _attach_limits(csi_nodes: Sequence[CSINode]) -> dict[str, int]:
 
 
 def _without(device: Device, driver: str, names: Mapping[str, object]) -> Device:
-    kept = {name: one for name, one in device.attributes.items() if qualified(name, driver) not in names}
+    kept = {name: one for name, one in device.attributes.items() if full_name(name, driver) not in names}
     return replace(device, attributes=kept)
 
 
@@ -142,7 +142,7 @@ def _attribute_notes(devices: Mapping[DriverItem, Device], varying: Mapping[str,
     values: dict[str, set[DeviceAttribute]] = {}
     for key, device in devices.items():
         for name, one in device.attributes.items():
-            values.setdefault(qualified(name, key.driver), set()).add(one)
+            values.setdefault(full_name(name, key.driver), set()).add(one)
     by_index = {name for name, own in values.items() if len(own) > 1}
     kinds = {
         "The same on every machine": values.keys() - by_index,

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dra_cli.reports.running_machines import DriverItem, RunningMachine
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.devices.attributes import AttributeKey, values_of
-from dra_scheduling.instancetypes.device_checks import qualified
+from dra_scheduling.devices.consumable_capacity import full_name
 
 IDENTITY = re.compile(r"(?i:uuid|guid|serial|macaddr)|^(?i:mac|ip|ipv4|ipv6|ipaddress|hostname|nodename)$")
 """Names of attributes that tell one piece of hardware from all others."""
@@ -27,7 +27,7 @@ def varying_attributes(machines: Sequence[RunningMachine]) -> dict[str, list[lis
     for machine in machines:
         for key, device in machine.devices.items():
             for name in device.attributes:
-                holders.setdefault(qualified(name, key.driver), {})[key] = None
+                holders.setdefault(full_name(name, key.driver), {})[key] = None
     found = {}
     for name, keys in sorted(holders.items()):
         rows = {key: tuple(_values(one, key, name) for one in machines) for key in keys}

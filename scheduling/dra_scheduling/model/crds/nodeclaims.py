@@ -79,3 +79,13 @@ class NodeClaim(ClusterScopedObject, frozen=True):
     def condition(self, kind: str) -> Condition | None:
         """Return the condition of that type."""
         return condition_of(self.status.conditions, kind)
+
+    def holds(self, kind: str) -> bool:
+        """Whether the condition of that type is there and True."""
+        found = condition_of(self.status.conditions, kind)
+        return found is not None and found.is_true
+
+    def since(self, kind: str) -> str:
+        """Return when the condition of that type got its status (RFC 3339), empty if it is not there."""
+        found = condition_of(self.status.conditions, kind)
+        return "" if found is None else found.last_transition_time

@@ -65,15 +65,12 @@ class Confinement(NamedTuple):
     @property
     def term(self) -> NodeSelectorTerm:
         """The requirements on all other labels."""
-        return NodeSelectorTerm(
-            tuple(
-                NodeSelectorRequirement(key, "Exists")
-                if value is None
-                else NodeSelectorRequirement(key, "In", (value,))
-                for key, value in self.labels
-                if key != HOSTNAME_LABEL
-            )
+        others = (
+            NodeSelectorRequirement(key, "Exists") if value is None else NodeSelectorRequirement(key, "In", (value,))
+            for key, value in self.labels
+            if key != HOSTNAME_LABEL
         )
+        return NodeSelectorTerm(tuple(others))
 
     def within(self, labels: tuple[str, ...], path: DomainPath) -> "Confinement | None":
         """Return the confinement to a domain as well, None if the two exclude each other.
@@ -223,14 +220,14 @@ class GangPlan:
     def _values_of(self, key: str) -> list[str]:
         return [path[0] for path in self._paths(self._job.root, (key,), Confinement())]
 
-    def _turn(self, pods: Iterable[PendingPod]) -> int:
-        """Return when it is the turn of these members: promoted ones come first."""
+    def _rank(self, pods: Iterable[PendingPod]) -> int:
+        """Return the sort key of these members: promoted ones come first."""
         promoted, groups = self._retry.promoted, {one.group for one in pods}
-        return next((turn for turn, group in enumerate(promoted) if group in groups), len(promoted))
+        return next((rank for rank, group in enumerate(promoted) if group in groups), len(promoted))
 
     def _members(self, group: MemberGroup) -> list[PendingPod]:
         pods = [one for leaf in group.leaves() for one in self._pending.get(leaf.name, ())]
-        return sorted(pods, key=lambda one: self._turn((one,))) if self._retry.promoted else pods
+        return sorted(pods, key=lambda one: self._rank((one,))) if self._retry.promoted else pods
 
     def _satisfy(self, group: MemberGroup, outer: Confinement) -> bool:
         """Place what the group lacks to its minimum, in the cheapest domain of the narrowest level that has one."""
@@ -257,7 +254,7 @@ class GangPlan:
     def _fill(self, group: MemberGroup, where: Confinement) -> bool:
         children: Sequence[MemberGroup] = group.children
         if self._retry.promoted:
-            children = sorted(children, key=lambda child: self._turn(self._members(child)))
+            children = sorted(children, key=lambda child: self._rank(self._members(child)))
         for child in children:
             if not group.is_satisfied(self._counts) and not child.is_satisfied(self._counts):
                 self._satisfy(child, self._settled(group, where))

@@ -8,14 +8,16 @@ import msgspec
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
+from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_needs import ExtendedNeed
-from dra_scheduling.inventory import MachineTable, nominees_of, requested_drivers
+from dra_scheduling.inventory import MachineTable, requested_drivers
 from dra_scheduling.inventory.machine import machine_of_node
 from dra_scheduling.inventory.replacements import is_replacement
 from dra_scheduling.model.crds.instancetypes import Failure
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import LAUNCHED
@@ -30,7 +32,6 @@ from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext,
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.queue_limits import planned_charges
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology
-from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.node_state import NodeState, migrating_resources
 from dra_scheduling.template_devices import DeviceHostType, Published, TemplateAllocator
 
@@ -70,10 +71,11 @@ class Hosts:
             cluster.placements.discount(uid)
         self.all: list[PlannedNode] = list(_emptying(cluster, situation))
         for host in planned_nodes(cluster, situation.in_flight):
-            backoffs = self._backoff_index.of(host.spec.table, _failures_ahead(cluster, host))
+            claim = cluster.inventory.claims[host.spec.name]
+            backoffs = self._backoff_index.of(host.spec.table, _failures_ahead(host, claim))
             if backoffs.every:
                 host.spec = msgspec.structs.replace(host.spec, backoffs=backoffs)
-            self._remember_nominated(host)
+            self._remember_nominated(host, claim)
             self.all.append(host)
         self._shares_devices = any(True for _ in cluster.pools.wide())
         for host in self.all if cluster.queues else ():
@@ -101,8 +103,9 @@ class Hosts:
         """Reserve the devices of nominated pods that have to do with what the pod asks for."""
         for key in asked.shared_claims:
             name = self._owing.get(key)
-            if name is not None:
-                self._replay_named(name)
+            for host in self.all if name is not None else ():
+                if host.spec.name == name:
+                    self.replay(host)
         if self._owed and self._shares_devices and asked.pod_class.has_devices:
             for host in self.all:
                 self.replay(host)
@@ -165,12 +168,10 @@ class Hosts:
             found = self._backoffs[table] = self._backoff_index.of(table)
         return found
 
-    def _remember_nominated(self, host: PlannedNode) -> None:
-        claim = self._cluster.inventory.claims[host.spec.name]
+    def _remember_nominated(self, host: PlannedNode, claim: NodeClaim) -> None:
         is_replacing = is_replacement(claim)
-        for nominee in nominees_of(claim):
-            pod = self._cluster.pod(nominee.key)
-            if pod is None or pod.metadata.uid != nominee.uid or not self._is_to_come(pod, is_replacing=is_replacing):
+        for pod in self._cluster.nominated_pods(claim):
+            if not self._is_to_come(pod, is_replacing=is_replacing):
                 continue
             self._cluster.volumes.recreate_ephemeral(pod)
             asked = ask(self._cluster, pod, self._situation.replanning)
@@ -203,11 +204,6 @@ class Hosts:
         self._owed[host.spec.name] = owed
         self._owing.update(owing)
 
-    def _replay_named(self, name: str) -> None:
-        for host in self.all:
-            if host.spec.name == name:
-                self.replay(host)
-
     def _placement(self, host: PlannedNode, asked: PendingPod) -> HostPlacement | None:
         # Its domains were settled when it was nominated, and it is counted in them.
         for variant in asked.variants:
@@ -225,13 +221,11 @@ def _common_features(cluster: Cluster) -> frozenset[str]:
     return frozenset.intersection(*declared) if declared else frozenset()
 
 
-def _failures_ahead(cluster: Cluster, host: PlannedNode) -> tuple[Failure, ...]:
+def _failures_ahead(host: PlannedNode, claim: NodeClaim) -> tuple[Failure, ...]:
     """Return what the machine may still fail at: what it has done stays done, whatever others of its type did."""
     if host.spec.node is not None:
         return (Failure.DEVICES,)
-    claim = cluster.inventory.claims.get(host.spec.name)
-    launched = None if claim is None else claim.condition(LAUNCHED)
-    return (Failure.REGISTRATION, Failure.DEVICES) if launched is not None and launched.is_true else tuple(Failure)
+    return (Failure.REGISTRATION, Failure.DEVICES) if claim.holds(LAUNCHED) else tuple(Failure)
 
 
 def _emptying(cluster: Cluster, situation: PendingChanges) -> Iterator[PlannedNode]:
@@ -246,13 +240,8 @@ def _emptying(cluster: Cluster, situation: PendingChanges) -> Iterator[PlannedNo
 
 def host_of_node(state: NodeState, going: frozenset[str] | None = None) -> PlannedNode:
     """Return a node that exists as it will be without the pods that go: all that are being deleted, or only these."""
-    used: dict[str, int] = {}
-    ports: list[HostPort] = []
     staying = [one for uid, one in state.charges.items() if not (one.is_going if going is None else uid in going)]
-    for charge in staying:
-        ports += charge.ports
-        for name, amount in charge.amounts.items():
-            used[name] = used.get(name, 0) + amount
+    used = summed(one.amounts for one in staying)
     machine = machine_of_node(state.node, state.allocatable, DeviceHostType(name=""))
     spec = HostSpec(
         name=state.node.name,
@@ -265,7 +254,7 @@ def host_of_node(state: NodeState, going: frozenset[str] | None = None) -> Plann
     )
     offered = {name: amount for name, amount in used.items() if name in state.allocatable}
     host = PlannedNode(spec, Requirements.of_labels(state.node.metadata.labels), 1, offered)
-    host.ports = tuple(ports)
+    host.ports = tuple(port for one in staying for port in one.ports)
     return host
 
 
@@ -286,7 +275,7 @@ class KnownHosts:
                 host = hosts[place]
                 if is_plain is not None and host.is_plain is not is_plain:
                     continue
-                placement = known_refusal(host, asked, context) or self._consider(host, asked, variant, context)
+                placement = known_refusal(host, asked, context) or self._consider(host, asked, variant)
                 if isinstance(placement, HostPlacement):
                     tried.next_host[number, is_plain] = place
                     return host, placement
@@ -299,7 +288,7 @@ class KnownHosts:
         """Return the host of that name, if it takes any variant of the pod."""
         self._hosts.replay_for(asked)
         for host, variant in product((one for one in self._hosts.all if one.spec.name == name), asked.variants):
-            if isinstance(found := self._consider(host, asked, variant, self._hosts.context), HostPlacement):
+            if isinstance(found := self._consider(host, asked, variant), HostPlacement):
                 return host, found
         return None
 
@@ -315,14 +304,11 @@ class KnownHosts:
         self._closed[key] = place
         return place
 
-    def _consider(
-        self, host: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext
-    ) -> HostPlacement | Refusal:
+    def _consider(self, host: PlannedNode, asked: PendingPod, variant: Variant) -> HostPlacement | Refusal:
+        context = self._hosts.context
         found = evaluate_host(host, asked, variant, context)
-        counts_devices = isinstance(found, HostPlacement) and (
-            found.allotment is not None or context.of_node is not None
-        )
-        if counts_devices and self._hosts.replay(host):
+        has_devices = isinstance(found, HostPlacement) and (found.allotment is not None or context.of_node is not None)
+        if has_devices and self._hosts.replay(host):
             found = evaluate_host(host, asked, variant, context)
         return WRITTEN if isinstance(found, HostPlacement) and host.is_narrowed_by(found) else found
 

@@ -1,13 +1,14 @@
 """In-flight NodeClaims as hosts of a plan."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
-from dra_scheduling.inventory import Machine, MachineOffering, MachineTable, PoolTemplate, nominees_of
+from dra_scheduling.inventory import Machine, MachineOffering, MachineTable, PoolTemplate
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.machine import machine_of_node
 from dra_scheduling.inventory.nodepool_templates import required
@@ -20,7 +21,7 @@ from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.planned_node import PlannedNode
-from dra_scheduling.state.node_state import NodeState, PodCharge
+from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.template_devices import DeviceHostType
 
 ENDED = (LAUNCHED, INITIALIZED)
@@ -49,8 +50,7 @@ def is_duplicate(cluster: Cluster, claim: NodeClaim) -> bool:
     """
     if not is_own(claim) or claim.status.provider_id or is_replacement(claim) or not is_in_flight(cluster, claim):
         return False
-    named = ((nominee, cluster.pod(nominee.key)) for nominee in nominees_of(claim))
-    waiting = [pod for nominee, pod in named if pod and pod.metadata.uid == nominee.uid and cluster.is_pending(pod)]
+    waiting = list(filter(cluster.is_pending, cluster.nominated_pods(claim)))
     return bool(waiting) and all(_has_older(cluster, pod, claim) for pod in waiting)
 
 
@@ -170,7 +170,7 @@ def _of_one_type(
     charges = [one for one in state.charges.values() if machine is None or not one.is_daemon]
     # Until it has registered it may lack labels that its NodeClaim has.
     labels = {**claim.metadata.labels, **state.node.metadata.labels}
-    host = PlannedNode(spec, Requirements.of_labels(labels), 1, _sum_of(charges))
+    host = PlannedNode(spec, Requirements.of_labels(labels), 1, summed(one.amounts for one in charges))
     host.ports = tuple(port for one in state.charges.values() for port in one.ports)
     return host
 
@@ -179,11 +179,3 @@ def _promised(claim: NodeClaim) -> Requirements:
     """Return what is known of the labels of the node: those that it has for certain, and what is required."""
     certain = (Requirement(key=key, values=frozenset((value,))) for key, value in claim.metadata.labels.items())
     return Requirements.of_new_node(*certain, *required(claim.spec.requirements))
-
-
-def _sum_of(charges: Iterable[PodCharge]) -> Mapping[str, int]:
-    total: dict[str, int] = {}
-    for charge in charges:
-        for name, amount in charge.amounts.items():
-            total[name] = total.get(name, 0) + amount
-    return total

@@ -122,8 +122,8 @@ class NewHosts:
         placement = evaluate_new_host(host, asked, variant, self._hosts.context)
         if isinstance(placement, Refusal) or not backoffs.among(placement.types, has_devices=has_devices):
             return refusal
-        told = backoffs.describe(placement.types, has_devices=has_devices)
-        return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {told}")
+        backed_off = backoffs.describe(placement.types, has_devices=has_devices)
+        return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {backed_off}")
 
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
         if not may_plan_in(self._cluster, template, asked.pod):

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
-import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import NO_MATCH
@@ -24,7 +23,7 @@ NOT_FOR_THE_POD = frozenset({REQUIREMENTS_CONFLICT, "NodeAffinityMismatch", "Unt
 
 
 class RefusalSource(NamedTuple):
-    """Who refuses a pod: a kind of host, of which NodePools have names."""
+    """The source of a refusal: a kind of host, or a NodePool with its name."""
 
     kind: str
     name: str = ""
@@ -41,7 +40,7 @@ class TriedHosts:
         self.refusals: dict[tuple[int, RefusalSource], Refusal] = {}
 
     def setter(self) -> Callable[[], None]:
-        """Return what lets it be as it is now."""
+        """Return the function that restores its present state."""
         next_host, refusals = dict(self.next_host), dict(self.refusals)
 
         def put_back() -> None:
@@ -58,7 +57,7 @@ class TriedHosts:
 def as_host_refusal(refusal: Refusal) -> Refusal:
     """Return a rule's refusal for a host of a plan, where a change of nodes or NodePools may help, too."""
     message = refusal.after_name or refusal.message
-    return msgspec.structs.replace(refusal, message=message, after_name="", wake=refusal.wake | ANY_CHANGE)
+    return replace(refusal, message=message, after_name="", wake=refusal.wake | ANY_CHANGE)
 
 
 def most_specific(refusals: Iterable[Refusal]) -> Refusal:
@@ -76,7 +75,7 @@ def conflict_refusal(wanted: Requirement, known: Requirement) -> Refusal:
     """Return the refusal where labels of the host cannot be what the pod requires."""
     refusal = host_refusal(REQUIREMENTS_CONFLICT, f"the pod requires {wanted.key} {values_text(wanted)}")
     has = values_text(known) if known.values or known.excludes else "none"
-    return msgspec.structs.replace(refusal, details=(f"it has {has}",))
+    return replace(refusal, details=(f"it has {has}",))
 
 
 def values_text(requirement: Requirement) -> str:

@@ -83,8 +83,9 @@ class PlannedHost:
         """The node, with those labels whose values are known."""
         if self._node is None:
             spec = self._spec
+            labels = {key: next(iter(one.values)) for key, one in self._requirements.by_key.items() if one.is_one_value}
             self._node = PromisedNode(
-                metadata=ObjectMeta(name=spec.node.name if spec.node is not None else "", labels=self._labels()),
+                metadata=ObjectMeta(name=spec.node.name if spec.node is not None else "", labels=labels),
                 spec=NodeSpec(taints=spec.taints, unschedulable=spec.is_cordoned),
             )
         return self._node
@@ -96,7 +97,3 @@ class PlannedHost:
             return term_matches(term, node.name, node.labels)
         demanded = on_new_nodes(term)
         return demanded is not None and self._requirements.conflict(demanded) is None
-
-    def _labels(self) -> dict[str, str]:
-        known = self._requirements.by_key.items()
-        return {key: next(iter(one.values)) for key, one in known if one.is_one_value}
