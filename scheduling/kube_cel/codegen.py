@@ -11,7 +11,7 @@ from typing import Any, Final, TypeVar
 
 from msgspec import Struct
 
-from kube_cel import evaluation
+from kube_cel import evaluation, tree
 from kube_cel.cost.runtime_cost import CALL_COSTS
 from kube_cel.device import FIELDS
 from kube_cel.errors import EvaluationError
@@ -20,27 +20,7 @@ from kube_cel.functions.strings import compiled
 from kube_cel.operators import STRICT
 from kube_cel.quantity import Quantity
 from kube_cel.semver import Version
-from kube_cel.tree import (
-    AND,
-    CONDITIONAL,
-    EQUALS,
-    IN,
-    INDEX,
-    NOT,
-    NOT_EQUALS,
-    OPTIONAL_INDEX,
-    OPTIONAL_SELECT,
-    OR,
-    Call,
-    Comprehension,
-    Ident,
-    ListLiteral,
-    Literal,
-    Macro,
-    MapLiteral,
-    Select,
-    SyntaxNode,
-)
+from kube_cel.tree import Call, Comprehension, Ident, ListLiteral, Literal, Macro, MapLiteral, Select, SyntaxNode
 from kube_cel.typecheck import Typed
 from kube_cel.types import BOOL, BYTES, DEVICE, DOUBLE, INT, LIST, MAP, OPTIONAL, QUANTITY, STRING, UINT, Kind, is_any
 from kube_cel.values import TypeName, Value
@@ -72,12 +52,12 @@ _LOOPS_FAST: Final[dict[Macro, Callable[..., Value]]] = {
     Macro.MAP_ENTRY: evaluation.merged,
 }
 _LOOPS_CAREFUL: Final = _LOOPS_FAST | {Macro.ALL: evaluation.all_careful, Macro.EXISTS: evaluation.any_careful}
-_ATTRIBUTE_FUNCTIONS: Final = frozenset({INDEX, OPTIONAL_INDEX, OPTIONAL_SELECT, CONDITIONAL})
+_ATTRIBUTE_FUNCTIONS: Final = frozenset({tree.INDEX, tree.OPTIONAL_INDEX, tree.OPTIONAL_SELECT, tree.CONDITIONAL})
 _FUNCTION_NAMES = {
     name: f"f{at}_{''.join(letter for letter in name if letter.isalnum())}" for at, name in enumerate(FUNCTIONS)
 }
 _WRITTEN_OUT = frozenset({bool, int, float, str, bytes, type(None)})
-_PYTHON_OPERATORS = {"_<_": "<", "_<=_": "<=", "_>_": ">", "_>=_": ">=", EQUALS: "==", NOT_EQUALS: "!="}
+_PYTHON_OPERATORS = {"_<_": "<", "_<=_": "<=", "_>_": ">", "_>=_": ">=", tree.EQUALS: "==", tree.NOT_EQUALS: "!="}
 _METHODS = {"isGreaterThan": ">", "isLessThan": "<"}
 _NUMBERS = frozenset({INT, UINT, DOUBLE})
 
@@ -242,26 +222,26 @@ class Emitter:
         return self._helped(evaluation.select, operand, field)
 
     def _call(self, node: Call) -> str:
-        if node.function in (AND, OR):
+        if node.function in (tree.AND, tree.OR):
             return self._logic(node)
-        if node.function == CONDITIONAL:
+        if node.function == tree.CONDITIONAL:
             return self._conditional(node)
-        if node.function == OPTIONAL_SELECT:
+        if node.function == tree.OPTIONAL_SELECT:
             self.spend(1)
             return self._helped(evaluation.optional_select, *map(self.emit, node.arguments))
         if node.function in ("or", "orValue"):
             assert node.target is not None  # noqa: S101  both are methods
             helper = evaluation.or_else if node.function == "or" else evaluation.or_value
             return self._helped(helper, self.emit(node.target), f"lambda: {self.stretch(node.arguments[0])}")
-        if node.function in (INDEX, OPTIONAL_INDEX):
+        if node.function in (tree.INDEX, tree.OPTIONAL_INDEX):
             return self._index(node)
         return self._fast_call(node) or self._folded(node) or self._plain_call(node)
 
     def _logic(self, node: Call) -> str:
         if self.mode is Mode.FAST:
-            return f"({(' and ' if node.function == AND else ' or ').join(map(self._boolean, node.arguments))})"
+            return f"({(' and ' if node.function == tree.AND else ' or ').join(map(self._boolean, node.arguments))})"
         thunks = [f"lambda: {self.stretch(argument)}" for argument in node.arguments]
-        return self._helped(evaluation.both if node.function == AND else evaluation.either, *thunks)
+        return self._helped(evaluation.both if node.function == tree.AND else evaluation.either, *thunks)
 
     def _boolean(self, node: SyntaxNode) -> str:
         return self.emit(node) if self.kind(node) == BOOL else self._helped(evaluation.boolean, self.emit(node))
@@ -275,7 +255,7 @@ class Emitter:
         container, key = node.arguments
         texts = self.emit(container), self.emit(key)
         self.spend(1 if _is_attribute(container) else 2)
-        if self.mode is Mode.FAST and node.function == INDEX and self._is_direct(container, key):
+        if self.mode is Mode.FAST and node.function == tree.INDEX and self._is_direct(container, key):
             return f"{texts[0]}[{texts[1]}]"
         return f"{self.function(node.function)}({texts[0]}, {texts[1]})"
 
@@ -289,13 +269,13 @@ class Emitter:
     def _fast_call(self, node: Call) -> str | None:
         if self.mode is not Mode.FAST:
             return None
-        if node.function == NOT and self.kind(node.arguments[0]) == BOOL:
+        if node.function == tree.NOT and self.kind(node.arguments[0]) == BOOL:
             return f"(not {self.emit(node.arguments[0])})"
         return comparison(self, node)
 
     def _folded(self, node: Call) -> str | None:
         """Return code for a call of which a part is known now, or None."""
-        if node.function == IN:
+        if node.function == tree.IN:
             return self._in_literals(*node.arguments)
         if self.mode is Mode.COUNTED:
             return None
@@ -350,21 +330,13 @@ class Emitter:
         return self._helped(evaluation.entries, *(f"({', '.join(map(str, text))})" for text in texts))
 
     def _bind(self, node: Comprehension) -> str:
-        name = self.new_name("v")
-        if self.mode is Mode.FAST:
-            value = self.emit(node.initial)
-            body = self._inside(node.accumulator, Variable(name, is_lazy=False), node.result)
-            return f"(({name} := {value}), {body})[1]"
+        variable = Variable(self.new_name("v"), is_lazy=self.mode is not Mode.FAST)
         value = self.stretch(node.initial)
-        body = self._inside(node.accumulator, Variable(name, is_lazy=True), node.result)
-        thunk = self._helped(evaluation.lazily, f"lambda: {value}")
-        return f"(({name} := {thunk}), {body})[1]"
-
-    def _inside(self, known: str, variable: Variable, body: SyntaxNode) -> str:
-        self.scope.append((known, variable))
-        text = self.emit(body)
+        self.scope.append((node.accumulator, variable))
+        body = self.emit(node.result)
         self.scope.pop()
-        return text
+        bound = self._helped(evaluation.lazily, f"lambda: {value}") if variable.is_lazy else value
+        return f"(({variable.name} := {bound}), {body})[1]"
 
     def _loop(self, node: Comprehension) -> str:
         iterate = evaluation.iterated_pairs if node.second_variable else evaluation.iterated
@@ -391,7 +363,7 @@ def _is_attribute(node: SyntaxNode) -> bool:
 
 def comparison(emitter: Emitter, node: Call) -> str | None:
     """Return fast code for a comparison, or None if only a call can tell."""
-    if node.function in (EQUALS, NOT_EQUALS):
+    if node.function in (tree.EQUALS, tree.NOT_EQUALS):
         left, right = node.arguments
         return (
             _quantities(emitter, node)
@@ -402,17 +374,16 @@ def comparison(emitter: Emitter, node: Call) -> str | None:
         return _quantities(emitter, node) or _ordered(emitter, node)
     if node.function in _METHODS and node.target is not None:
         return _amounts(emitter, _METHODS[node.function], node.target, node.arguments[0])
-    return _membership(emitter, *node.arguments) if node.function == IN else None
+    return _membership(emitter, *node.arguments) if node.function == tree.IN else None
 
 
 def _quantities(emitter: Emitter, node: Call) -> str | None:
     """Return code for `a.compareTo(b) >= 0` on quantities, which compares the amounts themselves."""
     left, right = node.arguments
-    is_method = isinstance(left, Call) and left.function == "compareTo" and left.target is not None
-    if not is_method or not isinstance(right, Literal) or right.value != 0 or emitter.kind(right) != INT:
-        return None
-    assert isinstance(left, Call) and left.target is not None  # noqa: S101, PT018  as just tested
-    return _amounts(emitter, _PYTHON_OPERATORS[node.function], left.target, left.arguments[0])
+    is_zero = isinstance(right, Literal) and right.value == 0 and emitter.kind(right) == INT
+    if is_zero and isinstance(left, Call) and left.function == "compareTo" and left.target is not None:
+        return _amounts(emitter, _PYTHON_OPERATORS[node.function], left.target, left.arguments[0])
+    return None
 
 
 def _amounts(emitter: Emitter, operator: str, left: SyntaxNode, right: SyntaxNode) -> str | None:
@@ -465,7 +436,7 @@ def _with_literal(emitter: Emitter, function: str, left: SyntaxNode, right: Synt
         test = f"{text} == {written} and {name} is not {bool(literal.value)}"
     else:
         test = f"{text} == {written}"
-    if function == NOT_EQUALS:
+    if function == tree.NOT_EQUALS:
         return f"(not ({test}))"
     if not is_left:
         return f"({test})"
@@ -488,6 +459,5 @@ def _membership(emitter: Emitter, element: SyntaxNode, container: SyntaxNode) ->
         return None
     name = emitter.new_name("t")
     is_version = f"{name}.__class__ is {emitter.named('Version', Version)}"
-    return (
-        f"(({name} := {emitter.emit(element)}) in {listed} or {is_version} and {emitter.helper(evaluation.refuse)}())"
-    )
+    test = f"({name} := {emitter.emit(element)}) in {listed}"
+    return f"({test} or {is_version} and {emitter.helper(evaluation.refuse)}())"

@@ -14,7 +14,7 @@ from kube_cel.errors import CelErrorKind, CostExceededError, EvaluationError, no
 from kube_cel.functions.strings import text
 from kube_cel.operators import MAPS, contained, has_key, index, optional_index
 from kube_cel.semver import Version
-from kube_cel.values import ABSENT, Maybe, UInt, Value, type_name
+from kube_cel.values import ABSENT, Maybe, UInt, Value, checked, type_name
 
 _KEYS = frozenset({bool, int, UInt, float, str})
 SCALARS = frozenset({bool, int, str, Version})
@@ -207,25 +207,19 @@ def search(pattern: Value, value: Value) -> bool:
 
 def or_else(value: Value, other: Thunk) -> Maybe:
     """Return an optional, or another one if it is absent."""
-    return value if _optional(value).content else _optional(other())
+    return value if checked(value, Maybe).content else checked(other(), Maybe)
 
 
 def or_value(value: Value, default: Thunk) -> Value:
     """Return the value of an optional, or the default if it is absent."""
-    content = _optional(value).content
+    content = checked(value, Maybe).content
     return content[0] if content else default()
-
-
-def _optional(value: Value) -> Maybe:
-    if isinstance(value, Maybe):
-        return value
-    raise no_such_overload()
 
 
 def listed(items: tuple[Value, ...], optional: frozenset[int]) -> tuple[Value, ...]:
     """Return a list in which the optional elements appear only if they are there."""
     return tuple(
-        part for at, item in enumerate(items) for part in (_optional(item).content if at in optional else (item,))
+        part for at, item in enumerate(items) for part in (checked(item, Maybe).content if at in optional else (item,))
     )
 
 
@@ -235,7 +229,7 @@ def entries(*written: tuple[Value, Value, bool]) -> dict[Value, Value]:
     for key, value, is_optional in written:
         if key.__class__ not in _KEYS:
             raise EvaluationError(CelErrorKind.OTHER, f"unsupported key type: {type_name(key)}")
-        for content in _optional(value).content if is_optional else (value,):
+        for content in checked(value, Maybe).content if is_optional else (value,):
             result[key] = content
     return result
 

@@ -1,14 +1,11 @@
 """Mistakes in literals that the API server reports at compile time, beyond what the types show."""
 
-from collections.abc import Iterator
-
 from kube_cel.errors import EvaluationError
 from kube_cel.functions.library import FUNCTIONS
 from kube_cel.functions.string_format import KNOWN_CLAUSES, format_clauses
 from kube_cel.functions.strings import compiled
 from kube_cel.tree import Call, ListLiteral, Literal, MapLiteral, SourceError, SyntaxNode, walk
 from kube_cel.typecheck import Typed
-from kube_cel.types import Kind
 
 _CONVERSIONS = frozenset({"bool", "bytes", "double", "duration", "int", "string", "timestamp", "uint"})
 _PATTERN_FUNCTIONS = frozenset({"matches", "find", "findAll"})
@@ -28,15 +25,12 @@ def check_literals(root: SyntaxNode, typed: Typed) -> None:
 
 
 def _check_container(node: SyntaxNode, typed: Typed) -> None:
-    match node:
-        case ListLiteral():
-            _check_uniform(node.elements, node.optional, typed)
-        case MapLiteral():
-            optional = frozenset(at for at, entry in enumerate(node.entries) if entry.optional)
-            _check_uniform(tuple(entry.key for entry in node.entries), frozenset(), typed)
-            _check_uniform(tuple(entry.value for entry in node.entries), optional, typed)
-        case _:
-            pass
+    if isinstance(node, ListLiteral):
+        _check_uniform(node.elements, node.optional, typed)
+    elif isinstance(node, MapLiteral):
+        optional = frozenset(at for at, entry in enumerate(node.entries) if entry.optional)
+        _check_uniform(tuple(entry.key for entry in node.entries), frozenset(), typed)
+        _check_uniform(tuple(entry.value for entry in node.entries), optional, typed)
 
 
 def _check_call(node: Call) -> None:
@@ -56,25 +50,16 @@ def _check_call(node: Call) -> None:
 
 
 def _check_uniform(nodes: tuple[SyntaxNode, ...], optional: frozenset[int], typed: Typed) -> None:
-    kinds = list(_kinds(nodes, optional, typed))
+    written = enumerate(typed.kinds[node] for node in nodes)
+    kinds = [kind.parameters[0] if at in optional and kind.parameters else kind for at, kind in written]
     for node, kind in zip(nodes, kinds, strict=True):
         if kind != kinds[0]:
             raise SourceError(f"expected type '{kinds[0]}' but found '{kind}'", node.position)
 
 
-def _kinds(nodes: tuple[SyntaxNode, ...], optional: frozenset[int], typed: Typed) -> Iterator[Kind]:
-    for at, node in enumerate(nodes):
-        kind = typed.kinds[node]
-        yield kind.parameters[0] if at in optional and kind.parameters else kind
-
-
 def _check_format(node: Call) -> None:
     template, arguments = node.target, node.arguments[0]
-    if (
-        not isinstance(template, Literal)
-        or not isinstance(template.value, str)
-        or not isinstance(arguments, ListLiteral)
-    ):
+    if not (isinstance(template, Literal) and isinstance(template.value, str) and isinstance(arguments, ListLiteral)):
         return
     clauses = format_clauses(template.value)
     unknown = next((clause for clause in clauses if clause[-1:] not in KNOWN_CLAUSES), None)

@@ -3,6 +3,7 @@
 Every function raises ValueError with the problem, in the words of the API server.
 """
 
+import re
 from math import isfinite
 
 from kube_cel.values import MAX_INT, MAX_UINT, MIN_INT, UInt
@@ -11,8 +12,8 @@ _SIMPLE_ESCAPES = {
     "a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v",
     "\\": "\\", "'": "'", '"': '"', "`": "`", "?": "?",
 }  # fmt: skip
-_HEX_DIGITS = {"x": 2, "X": 2, "u": 4, "U": 8}
-_OCTAL_DIGITS = 3
+_PIECE = re.compile(r"(?s)[^\\]|\\(?:[xX][0-9a-fA-F]{2}|[0-3][0-7]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8}|.?)")
+"""A character, or an escape. Of a malformed escape only the mark after the backslash is taken."""
 _QUOTES = ('"""', "'''", '"', "'")
 
 
@@ -45,7 +46,7 @@ def read_string(text: str) -> str:
     body, is_raw = _unquoted(text)
     if is_raw or "\\" not in body:
         return body
-    return "".join(piece for piece, _ in _pieces(body))
+    return "".join(map(_character, _PIECE.findall(body)))
 
 
 def read_bytes(text: str) -> bytes:
@@ -53,12 +54,10 @@ def read_bytes(text: str) -> bytes:
     body, is_raw = _unquoted(text[1:])
     if is_raw or "\\" not in body:
         return body.encode()
-    out = bytearray()
-    for piece, is_byte in _pieces(body):
-        if is_byte == "wide":
-            raise ValueError("unable to unescape string")
-        out += bytes([ord(piece)]) if is_byte == "byte" else piece.encode()
-    return bytes(out)
+    pieces = [(piece, _character(piece)) for piece in _PIECE.findall(body)]
+    if any(piece.startswith(("\\u", "\\U")) for piece, _ in pieces):
+        raise ValueError("unable to unescape string")
+    return b"".join(bytes([ord(meant)]) if piece.startswith("\\") else meant.encode() for piece, meant in pieces)
 
 
 def _read_whole(text: str) -> int:
@@ -73,38 +72,16 @@ def _unquoted(text: str) -> tuple[str, bool]:
     return body.replace("\r\n", "\n").replace("\r", "\n"), is_raw
 
 
-def _pieces(body: str) -> list[tuple[str, str]]:
-    pieces = []
-    at = 0
-    while at < len(body):
-        if body[at] != "\\":
-            pieces.append((body[at], "plain"))
-            at += 1
-            continue
-        piece, kind, at = _escape(body, at + 1)
-        pieces.append((piece, kind))
-    return pieces
-
-
-def _escape(body: str, at: int) -> tuple[str, str, int]:
-    mark = body[at : at + 1]
+def _character(piece: str) -> str:
+    """Return the character that a `_PIECE` stands for."""
+    if not piece.startswith("\\"):
+        return piece
+    mark, digits = piece[1:2], piece[2:]
     if mark in _SIMPLE_ESCAPES:
-        return _SIMPLE_ESCAPES[mark], "plain", at + 1
-    if mark in _HEX_DIGITS:
-        end = at + 1 + _HEX_DIGITS[mark]
-        kind = "byte" if mark in "xX" else "wide"
-        return _code_point(body[at + 1 : end], 16, end - at - 1), kind, end
-    if mark and mark in "0123":
-        end = at + _OCTAL_DIGITS
-        return _code_point(body[at:end], 8, _OCTAL_DIGITS), "byte", end
-    raise ValueError("unable to unescape string")
-
-
-def _code_point(digits: str, base: int, length: int) -> str:
-    alphabet = "01234567" if base == len("01234567") else "0123456789abcdefABCDEF"
-    if len(digits) != length or any(digit not in alphabet for digit in digits):
+        return _SIMPLE_ESCAPES[mark]
+    if not digits:
         raise ValueError("unable to unescape string")
-    value = int(digits, base)
+    value = int(mark + digits, 8) if mark.isdigit() else int(digits, 16)
     if value > 0x10FFFF or 0xD800 <= value <= 0xDFFF:  # noqa: PLR2004  the range of Unicode scalars
         raise ValueError("invalid unicode code point")
     return chr(value)

@@ -5,37 +5,15 @@ The rewritten forms are those of cel-go, because both the type rules and the sta
 """
 
 from collections.abc import Callable
+from functools import partial
 
-from kube_cel.tree import (
-    ACCUMULATOR,
-    ADD,
-    AND,
-    CONDITIONAL,
-    EQUALS,
-    MAP_INSERT,
-    NOT,
-    NOT_STRICTLY_FALSE,
-    OR,
-    SORT_BY_KEYS,
-    Call,
-    Comprehension,
-    Entry,
-    Ident,
-    ListLiteral,
-    Literal,
-    LiteralValue,
-    Macro,
-    MapLiteral,
-    Select,
-    SourceError,
-    SyntaxNode,
-    depth_over,
-)
+from kube_cel import tree
+from kube_cel.tree import Call, Comprehension, Ident, ListLiteral, Literal, Macro, Select, SourceError, SyntaxNode
 
 UNUSED_VARIABLE = "#unused"
 SORT_INPUT = "@sortByInput"
 OPTIONAL_INPUT = "@optionalInput"
-_RESERVED_VARIABLES = (ACCUMULATOR, "__result__")
+_RESERVED_VARIABLES = (tree.ACCUMULATOR, "__result__")
 
 Arguments = tuple[SyntaxNode, ...]
 Variables = tuple[str, str | None]
@@ -52,10 +30,10 @@ def expand(position: int, function: str, target: SyntaxNode | None, arguments: A
 def call(position: int, function: str, *arguments: SyntaxNode, target: SyntaxNode | None = None) -> Call:
     """Return a call node."""
     children = arguments if target is None else (target, *arguments)
-    return Call(position, depth_over(*children), function, target, arguments)
+    return Call(position, tree.depth_over(*children), function, target, arguments)
 
 
-def literal(position: int, value: LiteralValue) -> Literal:
+def literal(position: int, value: tree.LiteralValue) -> Literal:
     """Return a literal node."""
     return Literal(position, 1, value)
 
@@ -91,7 +69,7 @@ def _variables(arguments: Arguments, wanted: int) -> Variables:
 
 
 def _accumulated(position: int) -> Ident:
-    return ident(position, ACCUMULATOR)
+    return ident(position, tree.ACCUMULATOR)
 
 
 def _loop(macro: Macro, source: SyntaxNode, variables: Variables, forms: Forms, parts: Arguments) -> Comprehension:
@@ -99,12 +77,12 @@ def _loop(macro: Macro, source: SyntaxNode, variables: Variables, forms: Forms, 
     predicate = parts[0] if macro in _TESTS or len(parts) > 1 else None
     return Comprehension(
         position=source.position,
-        depth=depth_over(source, initial, condition, step, result),
+        depth=tree.depth_over(source, initial, condition, step, result),
         macro=macro,
         source=source,
         variable=variables[0],
         second_variable=variables[1],
-        accumulator=ACCUMULATOR,
+        accumulator=tree.ACCUMULATOR,
         initial=initial,
         condition=condition,
         step=step,
@@ -117,54 +95,32 @@ def _loop(macro: Macro, source: SyntaxNode, variables: Variables, forms: Forms, 
 _TESTS = frozenset({Macro.ALL, Macro.EXISTS, Macro.EXISTS_ONE})
 
 
-def _all(variables: int) -> Callable[[int, SyntaxNode, Arguments], SyntaxNode]:
-    def expander(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
-        test = arguments[-1]
-        forms = (
-            literal(at, value=True),
-            call(at, NOT_STRICTLY_FALSE, _accumulated(at)),
-            call(at, AND, _accumulated(at), test),
-            _accumulated(at),
-        )
-        return _loop(Macro.ALL, source, _variables(arguments, variables), forms, (test,))
-
-    return expander
+def _all(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
+    goes_on = call(at, tree.NOT_STRICTLY_FALSE, _accumulated(at))
+    step = call(at, tree.AND, _accumulated(at), arguments[-1])
+    return _test_loop(Macro.ALL, source, arguments, (literal(at, value=True), goes_on, step, _accumulated(at)))
 
 
-def _exists(variables: int) -> Callable[[int, SyntaxNode, Arguments], SyntaxNode]:
-    def expander(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
-        test = arguments[-1]
-        forms = (
-            literal(at, value=False),
-            call(at, NOT_STRICTLY_FALSE, call(at, NOT, _accumulated(at))),
-            call(at, OR, _accumulated(at), test),
-            _accumulated(at),
-        )
-        return _loop(Macro.EXISTS, source, _variables(arguments, variables), forms, (test,))
-
-    return expander
+def _exists(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
+    goes_on = call(at, tree.NOT_STRICTLY_FALSE, call(at, tree.NOT, _accumulated(at)))
+    step = call(at, tree.OR, _accumulated(at), arguments[-1])
+    return _test_loop(Macro.EXISTS, source, arguments, (literal(at, value=False), goes_on, step, _accumulated(at)))
 
 
-def _exists_one(variables: int) -> Callable[[int, SyntaxNode, Arguments], SyntaxNode]:
-    def expander(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
-        test = arguments[-1]
-        counted = call(at, ADD, _accumulated(at), literal(at, 1))
-        forms = (
-            literal(at, 0),
-            literal(at, value=True),
-            call(at, CONDITIONAL, test, counted, _accumulated(at)),
-            call(at, EQUALS, _accumulated(at), literal(at, 1)),
-        )
-        return _loop(Macro.EXISTS_ONE, source, _variables(arguments, variables), forms, (test,))
-
-    return expander
+def _exists_one(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
+    counted = call(at, tree.ADD, _accumulated(at), literal(at, 1))
+    step = call(at, tree.CONDITIONAL, arguments[-1], counted, _accumulated(at))
+    is_one = call(at, tree.EQUALS, _accumulated(at), literal(at, 1))
+    return _test_loop(Macro.EXISTS_ONE, source, arguments, (literal(at, 0), literal(at, value=True), step, is_one))
 
 
-def _list(variables: int) -> Callable[[int, SyntaxNode, Arguments], SyntaxNode]:
-    def expander(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
-        return _list_loop(at, source, _variables(arguments, variables), arguments[variables:])
+def _test_loop(macro: Macro, source: SyntaxNode, arguments: Arguments, forms: Forms) -> SyntaxNode:
+    """Return the loop of a macro whose last argument is a test, after one or two variables."""
+    return _loop(macro, source, _variables(arguments, len(arguments) - 1), forms, arguments[-1:])
 
-    return expander
+
+def _list(variables: int, at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
+    return _list_loop(at, source, _variables(arguments, variables), arguments[variables:])
 
 
 def _filter(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
@@ -172,8 +128,8 @@ def _filter(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
 
 
 def _list_loop(at: int, source: SyntaxNode, variables: Variables, parts: Arguments) -> SyntaxNode:
-    added = ListLiteral(at, depth_over(parts[-1]), (parts[-1],), frozenset())
-    step = _when(at, parts, call(at, ADD, _accumulated(at), added))
+    added = ListLiteral(at, tree.depth_over(parts[-1]), (parts[-1],), frozenset())
+    step = _when(at, parts, call(at, tree.ADD, _accumulated(at), added))
     forms = (ListLiteral(at, 1, (), frozenset()), literal(at, value=True), step, _accumulated(at))
     return _loop(Macro.LIST, source, variables, forms, parts)
 
@@ -181,30 +137,29 @@ def _list_loop(at: int, source: SyntaxNode, variables: Variables, parts: Argumen
 def _map(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
     variables = _variables(arguments, 2)
     parts = arguments[2:]
-    insert = call(at, MAP_INSERT, _accumulated(at), ident(at, variables[0]), parts[-1])
+    insert = call(at, tree.MAP_INSERT, _accumulated(at), ident(at, variables[0]), parts[-1])
     return _loop(Macro.MAP, source, variables, _map_forms(at, parts, insert), parts)
 
 
 def _map_entry(at: int, source: SyntaxNode, arguments: Arguments) -> SyntaxNode:
     parts = arguments[2:]
-    insert = call(at, MAP_INSERT, _accumulated(at), parts[-1])
+    insert = call(at, tree.MAP_INSERT, _accumulated(at), parts[-1])
     return _loop(Macro.MAP_ENTRY, source, _variables(arguments, 2), _map_forms(at, parts, insert), parts)
 
 
 def _map_forms(at: int, parts: Arguments, insert: SyntaxNode) -> Forms:
-    empty: tuple[Entry, ...] = ()
-    return MapLiteral(at, 1, empty), literal(at, value=True), _when(at, parts, insert), _accumulated(at)
+    return tree.MapLiteral(at, 1, ()), literal(at, value=True), _when(at, parts, insert), _accumulated(at)
 
 
 def _when(at: int, parts: Arguments, step: SyntaxNode) -> SyntaxNode:
-    return step if len(parts) == 1 else call(at, CONDITIONAL, parts[0], step, _accumulated(at))
+    return step if len(parts) == 1 else call(at, tree.CONDITIONAL, parts[0], step, _accumulated(at))
 
 
 def bind(at: int, name: str, value: SyntaxNode, body: SyntaxNode) -> Comprehension:
     """Return `body` with `name` standing for `value`: a loop over nothing, whose accumulator is the name."""
     return Comprehension(
         position=at,
-        depth=depth_over(value, body),
+        depth=tree.depth_over(value, body),
         macro=Macro.BIND,
         source=ListLiteral(at, 1, (), frozenset()),
         variable=UNUSED_VARIABLE,
@@ -226,44 +181,41 @@ def _bind(at: int, target: SyntaxNode, arguments: Arguments) -> SyntaxNode | Non
     return bind(at, name, arguments[1], arguments[2])
 
 
-def _optional(function: str) -> Callable[[int, SyntaxNode, Arguments], SyntaxNode]:
-    def expander(at: int, target: SyntaxNode, arguments: Arguments) -> SyntaxNode:
-        name = _variable(arguments[0], f"{function}() variable name must be a simple identifier")
-        held = ident(at, OPTIONAL_INPUT)
-        body: SyntaxNode = bind(at, name, call(at, "value", target=held), arguments[1])
-        if function == "optMap":
-            body = call(at, "optional.of", body)
-        chosen = call(at, CONDITIONAL, call(at, "hasValue", target=held), body, call(at, "optional.none"))
-        return bind(at, OPTIONAL_INPUT, target, chosen)
-
-    return expander
+def _optional(function: str, at: int, target: SyntaxNode, arguments: Arguments) -> SyntaxNode:
+    name = _variable(arguments[0], f"{function}() variable name must be a simple identifier")
+    held = ident(at, OPTIONAL_INPUT)
+    body: SyntaxNode = bind(at, name, call(at, "value", target=held), arguments[1])
+    if function == "optMap":
+        body = call(at, "optional.of", body)
+    chosen = call(at, tree.CONDITIONAL, call(at, "hasValue", target=held), body, call(at, "optional.none"))
+    return bind(at, OPTIONAL_INPUT, target, chosen)
 
 
 def _sort_by(at: int, target: SyntaxNode, arguments: Arguments) -> SyntaxNode:
     keys = _list_loop(at, ident(at, SORT_INPUT), _variables(arguments, 1), arguments[1:])
-    return bind(at, SORT_INPUT, target, call(at, SORT_BY_KEYS, keys, target=ident(at, SORT_INPUT)))
+    return bind(at, SORT_INPUT, target, call(at, tree.SORT_BY_KEYS, keys, target=ident(at, SORT_INPUT)))
 
 
 _EXPANDERS: dict[tuple[str, int, bool], Callable[[int, SyntaxNode, Arguments], SyntaxNode | None]] = {
     ("has", 1, False): _has,
-    ("all", 2, True): _all(1),
-    ("all", 3, True): _all(2),
-    ("exists", 2, True): _exists(1),
-    ("exists", 3, True): _exists(2),
-    ("exists_one", 2, True): _exists_one(1),
-    ("exists_one", 3, True): _exists_one(2),
-    ("existsOne", 3, True): _exists_one(2),
-    ("map", 2, True): _list(1),
-    ("map", 3, True): _list(1),
+    ("all", 2, True): _all,
+    ("all", 3, True): _all,
+    ("exists", 2, True): _exists,
+    ("exists", 3, True): _exists,
+    ("exists_one", 2, True): _exists_one,
+    ("exists_one", 3, True): _exists_one,
+    ("existsOne", 3, True): _exists_one,
+    ("map", 2, True): partial(_list, 1),
+    ("map", 3, True): partial(_list, 1),
     ("filter", 2, True): _filter,
-    ("transformList", 3, True): _list(2),
-    ("transformList", 4, True): _list(2),
+    ("transformList", 3, True): partial(_list, 2),
+    ("transformList", 4, True): partial(_list, 2),
     ("transformMap", 3, True): _map,
     ("transformMap", 4, True): _map,
     ("transformMapEntry", 3, True): _map_entry,
     ("transformMapEntry", 4, True): _map_entry,
     ("bind", 3, True): _bind,
-    ("optMap", 2, True): _optional("optMap"),
-    ("optFlatMap", 2, True): _optional("optFlatMap"),
+    ("optMap", 2, True): partial(_optional, "optMap"),
+    ("optFlatMap", 2, True): partial(_optional, "optFlatMap"),
     ("sortBy", 2, True): _sort_by,
 }

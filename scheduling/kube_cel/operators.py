@@ -3,29 +3,17 @@
 Each function checks what it is given, because attributes are dyn: what does not fit raises EvaluationError.
 """
 
+from kube_cel import values
 from kube_cel.errors import CelErrorKind, CostExceededError, EvaluationError, no_such_overload
 from kube_cel.quantity import Quantity
 from kube_cel.semver import Version
-from kube_cel.values import (
-    ABSENT,
-    Cidr,
-    DomainMap,
-    Duration,
-    HiddenDomains,
-    Ip,
-    Maybe,
-    NamedFormat,
-    Timestamp,
-    UInt,
-    Url,
-    Value,
-)
+from kube_cel.values import ABSENT, DomainMap, Duration, HiddenDomains, Maybe, Timestamp, UInt, Value
 
 NUMBERS = frozenset({int, UInt, float})
 MAPS = frozenset({dict, DomainMap, HiddenDomains})
 _STRUCTURES = frozenset({tuple, Maybe, *MAPS})
 _ORDERED = frozenset({bool, str, bytes, Duration, Timestamp})
-STRICT = frozenset({Quantity, Version, Ip, Cidr, Url, NamedFormat})
+STRICT = frozenset({Quantity, Version, values.Ip, values.Cidr, values.Url, values.NamedFormat})
 """Kubernetes' own types: comparing one with anything else is an error, where other types are just not equal."""
 
 

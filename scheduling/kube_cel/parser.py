@@ -13,32 +13,11 @@ from typing import Any, cast
 from lark import Lark, Token, Transformer
 from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedToken
 
+from kube_cel import tree
 from kube_cel.errors import CompileError
 from kube_cel.literals import read_bytes, read_double, read_int, read_string, read_uint
 from kube_cel.macros import call, expand, ident, literal
-from kube_cel.tree import (
-    ADD,
-    AND,
-    CONDITIONAL,
-    IN,
-    INDEX,
-    NEGATE,
-    NOT,
-    OPTIONAL_INDEX,
-    OPTIONAL_SELECT,
-    OR,
-    Call,
-    Entry,
-    Ident,
-    ListLiteral,
-    LiteralValue,
-    MapLiteral,
-    MessageLiteral,
-    Select,
-    SourceError,
-    SyntaxNode,
-    depth_over,
-)
+from kube_cel.tree import Call, Entry, Ident, ListLiteral, MapLiteral, Select, SourceError, SyntaxNode, depth_over
 
 DIALECT = r"""
 %override relation_in  : relation KEYWORD_IN
@@ -75,11 +54,11 @@ MAX_DEPTH = 100
 _RESERVED = frozenset(
     "as break const continue else for function if import let loop package namespace return var void while".split()  # noqa: SIM905
 )
-_CONSTANTS: dict[str, LiteralValue] = {"true": True, "false": False, "null": None}
+_CONSTANTS: dict[str, tree.LiteralValue] = {"true": True, "false": False, "null": None}
 _KEYWORDS = frozenset({*_CONSTANTS, "in"})
-_OPERATORS = {"==": "_==_", "!=": "_!=_", "<": "_<_", "<=": "_<=_", ">": "_>_", ">=": "_>=_", "in": IN}
-_OPERATORS |= {"+": ADD, "-": "_-_", "*": "_*_", "/": "_/_", "%": "_%_"}
-_READERS: dict[str, Callable[[str], LiteralValue]] = {
+_OPERATORS = {"==": "_==_", "!=": "_!=_", "<": "_<_", "<=": "_<=_", ">": "_>_", ">=": "_>=_", "in": tree.IN}
+_OPERATORS |= {"+": tree.ADD, "-": "_-_", "*": "_*_", "/": "_/_", "%": "_%_"}
+_READERS: dict[str, Callable[[str], tree.LiteralValue]] = {
     "INT_LIT": read_int,
     "UINT_LIT": read_uint,
     "FLOAT_LIT": read_double,
@@ -106,13 +85,13 @@ def parse(source: str) -> SyntaxNode:
     if len(source.encode(errors="surrogatepass")) > MAX_SOURCE_BYTES:
         raise CompileError(f"expression is longer than {MAX_SOURCE_BYTES} bytes", source[:80].split("\n", 1)[0], 0)
     try:
-        tree: Any = _parser().parse(source)
+        root: Any = _parser().parse(source)
     except SourceError as problem:
         raise CompileError(problem.problem, source, problem.position) from None
     except UnexpectedInput as problem:
         raise _syntax_error(problem, source) from None
-    assert isinstance(tree, SyntaxNode)  # noqa: S101  the start rule builds a node
-    return tree
+    assert isinstance(root, SyntaxNode)  # noqa: S101  the start rule builds a node
+    return root
 
 
 def _syntax_error(problem: UnexpectedInput, source: str) -> CompileError:
@@ -144,13 +123,13 @@ class _Builder(Transformer[Token, SyntaxNode]):
     """Builds nodes bottom up while Lark parses, so that nothing recurses over the source; one method a grammar rule."""
 
     def expr(self, children: Children) -> SyntaxNode:
-        return _only(children) or _call(_start(children[1]), CONDITIONAL, None, _nodes(children))
+        return _only(children) or _call(_start(children[1]), tree.CONDITIONAL, None, _nodes(children))
 
     def conditionalor(self, children: Children) -> SyntaxNode:
-        return _only(children) or _chain(children, OR)
+        return _only(children) or _chain(children, tree.OR)
 
     def conditionaland(self, children: Children) -> SyntaxNode:
-        return _only(children) or _chain(children, AND)
+        return _only(children) or _chain(children, tree.AND)
 
     def _binary(self, children: Children) -> SyntaxNode:
         return _only(children) or _operation(*children)
@@ -167,7 +146,7 @@ class _Builder(Transformer[Token, SyntaxNode]):
         if len(children) == 1:
             return _first(children)
         operator, operand = children
-        return _call(_start(operator), NOT if operator == "!" else NEGATE, None, [operand])
+        return _call(_start(operator), tree.NOT if operator == "!" else tree.NEGATE, None, [operand])
 
     def _pass(self, children: Children) -> Any:  # noqa: ANN401  a node or a token
         return children[0]
@@ -180,20 +159,20 @@ class _Builder(Transformer[Token, SyntaxNode]):
 
     def member_optional_dot(self, children: Children) -> SyntaxNode:
         operand, dot, _, field = children
-        return _limited(call(_start(dot), OPTIONAL_SELECT, operand, literal(_start(field), _unescaped(field))))
+        return _limited(call(_start(dot), tree.OPTIONAL_SELECT, operand, literal(_start(field), _unescaped(field))))
 
     def member_dot_arg(self, children: Children) -> SyntaxNode:
         target, _, name, opening, *rest = children
         return _call(_start(opening), _field(name), target, _flat(rest))
 
     def member_index(self, children: Children) -> SyntaxNode:
-        return _call(_start(children[1]), INDEX, None, _nodes(children))
+        return _call(_start(children[1]), tree.INDEX, None, _nodes(children))
 
     def member_optional_index(self, children: Children) -> SyntaxNode:
-        return _call(_start(children[1]), OPTIONAL_INDEX, None, _nodes(children))
+        return _call(_start(children[1]), tree.OPTIONAL_INDEX, None, _nodes(children))
 
     def member_object(self, children: Children) -> SyntaxNode:
-        return MessageLiteral(_start(children[1]), 1, _qualified_name(children[0]))
+        return tree.MessageLiteral(_start(children[1]), 1, _qualified_name(children[0]))
 
     def ident(self, children: Children) -> SyntaxNode:
         token = children[0]

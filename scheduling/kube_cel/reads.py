@@ -1,19 +1,7 @@
 """Which parts of a device an expression can look at."""
 
-from kube_cel.tree import (
-    IN,
-    INDEX,
-    OPTIONAL_INDEX,
-    OPTIONAL_SELECT,
-    Call,
-    Comprehension,
-    Ident,
-    Literal,
-    Macro,
-    Select,
-    SyntaxNode,
-    children,
-)
+from kube_cel import tree
+from kube_cel.tree import Call, Comprehension, Ident, Literal, Macro, Select, SyntaxNode, children
 
 Read = tuple[str, str, str]
 """A field of the device, then the domain and the name inside it, both empty for driver and allowMultipleAllocations."""
@@ -23,7 +11,7 @@ _Place = tuple[str, ...]
 _Places = dict[str, _Place]
 
 _SCALARS = frozenset({"driver", "allowMultipleAllocations"})
-_STEPS = frozenset({INDEX, OPTIONAL_INDEX, OPTIONAL_SELECT})
+_STEPS = frozenset({tree.INDEX, tree.OPTIONAL_INDEX, tree.OPTIONAL_SELECT})
 _DOMAIN = 2
 
 
@@ -57,7 +45,7 @@ def _visit_loop(node: Comprehension, places: _Places, found: set[Read]) -> bool:
 
 
 def _read(node: SyntaxNode, places: _Places) -> Read | None:
-    if isinstance(node, Call) and node.function == IN:
+    if isinstance(node, Call) and node.function == tree.IN:
         key, container = node.arguments
         step = (container, key.value) if isinstance(key, Literal) and isinstance(key.value, str) else None
     else:

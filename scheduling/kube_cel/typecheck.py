@@ -2,62 +2,24 @@
 
 from msgspec import Struct
 
+from kube_cel import tree, types
 from kube_cel.functions.signatures import Signature, signatures
-from kube_cel.tree import (
-    AND,
-    OPTIONAL_SELECT,
-    OR,
-    Call,
-    Comprehension,
-    Ident,
-    ListLiteral,
-    Literal,
-    MapLiteral,
-    MessageLiteral,
-    Select,
-    SourceError,
-    SyntaxNode,
-)
-from kube_cel.types import (
-    ANY,
-    BOOL,
-    BYTES,
-    DEVICE,
-    DEVICE_FIELDS,
-    DOUBLE,
-    INT,
-    LIST,
-    MAP,
-    NULL,
-    OPTIONAL,
-    QUANTITY,
-    STRING,
-    TYPE_IDENTIFIERS,
-    UINT,
-    VERSION,
-    Kind,
-    is_any,
-    is_unknown,
-    list_of,
-    map_of,
-    optional_of,
-    parameter,
-    type_of,
-)
+from kube_cel.tree import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Select, SourceError, SyntaxNode
+from kube_cel.types import ANY, BOOL, LIST, MAP, OPTIONAL, Kind, is_any, is_unknown, list_of, map_of, optional_of
 from kube_cel.unify import assigned, most_general, settled, substituted
 from kube_cel.values import UInt
 
 _LITERAL_KINDS: dict[type, Kind] = {
     bool: BOOL,
-    int: INT,
-    UInt: UINT,
-    float: DOUBLE,
-    str: STRING,
-    bytes: BYTES,
-    type(None): NULL,
+    int: types.INT,
+    UInt: types.UINT,
+    float: types.DOUBLE,
+    str: types.STRING,
+    bytes: types.BYTES,
+    type(None): types.NULL,
 }
 _COMPARISONS = frozenset({"_<_", "_<=_", "_>_", "_>=_"})
-_COMPARED_BY_METHOD = {QUANTITY: "quantities", VERSION: "versions"}
+_COMPARED_BY_METHOD = {types.QUANTITY: "quantities", types.VERSION: "versions"}
 
 
 class Typed(Struct, frozen=True, eq=False):
@@ -86,7 +48,7 @@ class _Checker:
         self.kinds: dict[SyntaxNode, Kind] = {}
         self.overloads: dict[SyntaxNode, tuple[Signature, ...]] = {}
         self.namespaced: dict[SyntaxNode, str] = {}
-        self.scopes: list[dict[str, Kind]] = [{"device": DEVICE}]
+        self.scopes: list[dict[str, Kind]] = [{"device": types.DEVICE}]
         self.variables_made = 0
 
     def check(self, node: SyntaxNode) -> Kind:
@@ -106,7 +68,7 @@ class _Checker:
             case Comprehension():
                 kind = self._comprehension(node)
             case _:
-                name = node.type_name if isinstance(node, MessageLiteral) else "?"
+                name = node.type_name if isinstance(node, tree.MessageLiteral) else "?"
                 raise _undeclared(name, node.position)
         self.kinds[node] = kind
         return kind
@@ -143,10 +105,11 @@ class _Checker:
             result = ANY
         elif kind.name == MAP:
             result = kind.parameters[1]
-        elif kind == DEVICE:
-            if field not in DEVICE_FIELDS:
-                raise SourceError(f"undefined field '{field}': a device has {', '.join(DEVICE_FIELDS)}", node.position)
-            result = DEVICE_FIELDS[field]
+        elif kind == types.DEVICE:
+            if field not in types.DEVICE_FIELDS:
+                known = ", ".join(types.DEVICE_FIELDS)
+                raise SourceError(f"undefined field '{field}': a device has {known}", node.position)
+            result = types.DEVICE_FIELDS[field]
         elif is_unknown(kind):
             result = ANY
         else:
@@ -154,7 +117,7 @@ class _Checker:
         return optional_of(result) if is_optional else result
 
     def _call(self, node: Call) -> Kind:
-        if node.function == OPTIONAL_SELECT:
+        if node.function == tree.OPTIONAL_SELECT:
             return self._optional_select(node)
         arguments = [self.check(argument) for argument in node.arguments]
         if node.target is None:
@@ -167,7 +130,7 @@ class _Checker:
 
     def _optional_select(self, node: Call) -> Kind:
         operand, field = node.arguments
-        self.kinds[field] = STRING
+        self.kinds[field] = types.STRING
         assert isinstance(field, Literal)  # noqa: S101  the grammar has a name there
         kind = substituted(self.bindings, self._field(node, operand, str(field.value)))
         return kind if kind.name == OPTIONAL else optional_of(kind)
@@ -176,7 +139,7 @@ class _Checker:
         known = signatures().get(function)
         if known is None:
             raise _undeclared(function, node.position)
-        if function in (AND, OR):
+        if function in (tree.AND, tree.OR):
             return self._logical(node, known, arguments)
         result: Kind | None = None
         matching = []
@@ -279,7 +242,7 @@ class _Checker:
     def _iterated(self, node: Comprehension, source: Kind) -> tuple[Kind, Kind]:
         if source.name == LIST:
             element = source.parameters[0]
-            return (INT, element) if node.second_variable else (element, element)
+            return (types.INT, element) if node.second_variable else (element, element)
         if source.name == MAP:
             return source.parameters[0], source.parameters[1]
         if source.is_parameter or is_unknown(source):
@@ -308,7 +271,7 @@ class _Checker:
 
     def _new_variable(self) -> Kind:
         self.variables_made += 1
-        return parameter(f"#{self.variables_made}")
+        return types.parameter(f"#{self.variables_made}")
 
 
 def qualified_name(node: SyntaxNode) -> str | None:
@@ -320,8 +283,8 @@ def qualified_name(node: SyntaxNode) -> str | None:
 
 
 def _type_identifier(name: str) -> Kind | None:
-    kind = TYPE_IDENTIFIERS.get(name.removeprefix("."))
-    return None if kind is None else type_of(kind)
+    kind = types.TYPE_IDENTIFIERS.get(name.removeprefix("."))
+    return None if kind is None else types.type_of(kind)
 
 
 def _undeclared(name: str, position: int) -> SourceError:

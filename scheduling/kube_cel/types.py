@@ -43,9 +43,7 @@ OPTIONAL = "optional_type"
 TYPE = "type"
 
 COMPOSITE = frozenset({LIST, MAP, OPTIONAL})
-NULLABLE = frozenset(
-    {DURATION, TIMESTAMP, DEVICE, QUANTITY, VERSION, URL, NAMED_FORMAT, IP, CIDR},
-)
+NULLABLE = frozenset({DURATION, TIMESTAMP, DEVICE, QUANTITY, VERSION, URL, NAMED_FORMAT, IP, CIDR})
 
 
 def list_of(element: Kind) -> Kind:

@@ -5,16 +5,17 @@ from their own modules.
 """
 
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface
-from typing import Any, NoReturn
+from typing import Any, NoReturn, TypeVar
 
 from msgspec import Struct
 
-from kube_cel.errors import CelErrorKind, EvaluationError
+from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
 from kube_cel.quantity import Quantity
 from kube_cel.semver import Version
 
 Value = Any
 """Anything that an expression computes with; what it is shows only at run time."""
+_T = TypeVar("_T")
 
 MAX_INT = 2**63 - 1
 MIN_INT = -(2**63)
@@ -131,3 +132,10 @@ TYPE_NAMES: dict[type, str] = {
 def type_name(value: object) -> str:
     """Return the CEL name of the type of `value`."""
     return TYPE_NAMES.get(value.__class__, "kubernetes.DRADevice")
+
+
+def checked(value: Value, kind: type[_T]) -> _T:
+    """Return the value if it is of the class that a function takes, or raise that there is no such overload."""
+    if isinstance(value, kind):
+        return value
+    raise no_such_overload()

@@ -20,19 +20,15 @@ from dra_scheduling.topology.node_sets import NodeMask, Partition
 
 
 class NodeScope(NamedTuple):
-    """The nodes that members may go to, and the `domain` that they form.
+    """The nodes that members may go to, the `domain` that they form, and its text as their `title`.
 
     `packed` is the group that wants as few domains of its preferred level as possible among these nodes.
     """
 
     nodes: NodeMask
-    domain: TriedDomain | None = None
+    title: str = ""
     packed: Shortfall | None = None
-
-    @property
-    def title(self) -> str:
-        """How messages call the nodes."""
-        return self.domain.text() if self.domain else ""
+    domain: TriedDomain | None = None
 
 
 def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeScope) -> Iterator[NodeScope]:
@@ -44,8 +40,12 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
         nodes = nodes_in(gang.cluster, levels.labels, path, outer.nodes)
         if nodes not in seen and (not running or path[: levels.required] in running):
             seen.add(nodes)
-            domain = _domain(group, levels, path) if path else outer.domain
-            yield NodeScope(nodes, domain, group if len(path) < levels.preferred else outer.packed)
+            packed = group if len(path) < levels.preferred else outer.packed
+            if path:
+                domain = TriedDomain(group.name, levels.labels[len(path) - 1], "/".join(path), bool(group.anchors))
+                yield NodeScope(nodes, domain.text(), packed, domain)
+            else:
+                yield NodeScope(nodes, outer.title, packed, outer.domain)
     if len(seen) == 1:
         gang.miss(Obstacle(detail=_no_domain(gang, group, levels)), group.main_kind)
 
@@ -114,10 +114,6 @@ def _sizes(pending: int, least: int) -> Iterator[int]:
 def _tree(gang: PartialGang, kind: MemberKind, labels: tuple[str, ...]) -> RoomTree:
     view = gang.view(kind)
     return RoomTree(()) if view is None else view.tree(labels)
-
-
-def _domain(group: Shortfall, levels: Levels, path: DomainPath) -> TriedDomain:
-    return TriedDomain(group.name, levels.labels[len(path) - 1], "/".join(path), bool(group.anchors))
 
 
 keep_old_names(__name__)

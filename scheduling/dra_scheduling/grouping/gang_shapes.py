@@ -6,12 +6,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.jobs.families.family import (
-    GangShape,
-    GroupedBy,
-    ShapeInput,
-    WorkloadFamily,
-)
+from dra_scheduling.jobs.families.family import GangShape, GroupedBy, ShapeInput, WorkloadFamily
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.member_counts import MemberCounts, Seat, state_of
 from dra_scheduling.jobs.owners.owner_kinds import FAMILIES

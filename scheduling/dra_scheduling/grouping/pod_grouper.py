@@ -9,14 +9,8 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.times import duration_of
-from dra_scheduling.jobs.families.family import (
-    GangShape,
-    GroupedBy,
-    OwnerKind,
-    ShapeInput,
-    UngroupableError,
-    annotated_shape,
-)
+from dra_scheduling.jobs.families import family
+from dra_scheduling.jobs.families.family import GangShape, GroupedBy, OwnerKind, UngroupableError
 from dra_scheduling.jobs.ignored_topology import ignored_levels, required_levels
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.membership import (
@@ -281,7 +275,7 @@ class PodGrouper:
         if problem := self._unreadable.get(next(self._lineage(key))):
             raise UngroupableError(problem)
         gang = key.name.removeprefix(group_key(key.namespace, owner).name).removeprefix("-")
-        return family_of(owner).describe(ShapeInput(workload, terms, gang=gang))
+        return family_of(owner).describe(family.ShapeInput(workload, terms, gang=gang))
 
     def _of_pods(self, key: JobKey, wanted: _Wanted) -> PodGroup | None:
         first = min(wanted.pods.values(), key=lambda pod: pod.rank)
@@ -291,7 +285,7 @@ class PodGrouper:
         terms = _terms_of(chain)
         if owner_kind(owner).grouped_by is not GroupedBy.SPEC:
             terms = lineage.terms.below(_inherited(terms)).over(of_pod)
-            shape = annotated_shape(terms)
+            shape = family.annotated_shape(terms)
         elif not chain or owner.uid not in {"", chain[0].metadata.uid} or chain[0].metadata.is_deleting:
             return None
         else:

@@ -38,14 +38,8 @@ from dra_scheduling.jobs.sources.kai_podgroups import job_of_group
 from dra_scheduling.jobs.sources.kubernetes_podgroups import KubernetesTrees
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.podgroups import (
-    POD_GROUP_ANNOTATION,
-    SUBGROUP_LABEL,
-    JobObject,
-    PodGroup,
-    PriorityClass,
-    Topology,
-)
+from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.crds.podgroups import JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.kubernetes_groups import (
@@ -139,7 +133,7 @@ class JobIndex:
             return ""
         member = self._memberships.get(pod.key) or self._former_membership(pod)
         if member is None:
-            return pod.metadata.labels.get(SUBGROUP_LABEL, "")
+            return pod.metadata.labels.get(podgroups.SUBGROUP_LABEL, "")
         return job.leaf_at(member.subgroup, member.replica, member.place.replica)
 
     def members(self, job: Job) -> list[Pod]:
@@ -290,10 +284,7 @@ class JobIndex:
 
     def set_job(self, key: JobKey, job: Job | None) -> None:
         """Take over the description of a group from any source, or with None forget it."""
-        if job is None:
-            self._described.pop(key, None)
-        else:
-            self._described[key] = job
+        exchange(self._described, key, job)
         self._settle(key)
 
     def apply(self, value: JobObject) -> ClusterEvent:
@@ -395,7 +386,9 @@ class JobIndex:
     def _with_siblings(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
         """Return the group that the pod's siblings name in place of its owner's, and let them follow the pod."""
         meta, source = pod.metadata, membership and membership.source
-        names_group = lineage.subject and POD_GROUP_ANNOTATION in meta.annotations and source is GroupSource.USER
+        names_group = (
+            lineage.subject and podgroups.POD_GROUP_ANNOTATION in meta.annotations and source is GroupSource.USER
+        )
         is_naming = names_group and not (meta.is_deleting or pod.is_finished or self._grouping is Grouping.OFF)
         own = gang_by_owners(pod, lineage) if is_naming else None
         self._regroup_siblings(self._siblings.set_naming(pod.key, own, membership), pod.key)

@@ -5,6 +5,7 @@ A field that a builder does not take is set with `msgspec.structs.replace(value,
 
 from collections.abc import Iterable, Mapping
 
+from dra_scheduling.model import pods
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.claims import (
     ALL_DEVICES,
@@ -24,18 +25,7 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Taint
-from dra_scheduling.model.pods import (
-    Container,
-    Node,
-    NodeSpec,
-    NodeStatus,
-    Pod,
-    PodResourceClaim,
-    PodResourceClaimStatus,
-    PodSpec,
-    PodStatus,
-    ResourceRequirements,
-)
+from dra_scheduling.model.pods import Container, Node, Pod, PodResourceClaim, PodSpec, PodStatus
 from dra_scheduling.model.slices import (
     CELDeviceSelector,
     Device,
@@ -145,16 +135,8 @@ def pool(name: str, *, generation: int = 1, slices: int = 1) -> ResourcePool:
 
 def labelled(**labels: str) -> NodeSelector:
     """Return the one-term selector of the nodes that carry all of these labels (`_` stands for `-`)."""
-    return NodeSelector(
-        node_selector_terms=(
-            NodeSelectorTerm(
-                match_expressions=tuple(
-                    NodeSelectorRequirement(key=key.replace("_", "-"), operator="In", values=(value,))
-                    for key, value in labels.items()
-                )
-            ),
-        )
-    )
+    wanted = (NodeSelectorRequirement(key.replace("_", "-"), "In", (value,)) for key, value in labels.items())
+    return NodeSelector(node_selector_terms=(NodeSelectorTerm(match_expressions=tuple(wanted)),))
 
 
 def device_class(
@@ -246,13 +228,8 @@ def allocated(
         DeviceRequestAllocationResult(request=name, driver=id_.driver, pool=id_.pool, device=id_.device) for id_ in held
     )
     allocation = AllocationResult(devices=DeviceAllocationResult(results=results), node_selector=selector)
-    return ResourceClaim(
-        metadata=value.metadata,
-        spec=value.spec,
-        status=ResourceClaimStatus(
-            allocation=allocation, reserved_for=tuple(reserved_for(consumer) for consumer in consumers)
-        ),
-    )
+    status = ResourceClaimStatus(allocation=allocation, reserved_for=tuple(map(reserved_for, consumers)))
+    return ResourceClaim(metadata=value.metadata, spec=value.spec, status=status)
 
 
 def reserved_for(consumer: Pod) -> ResourceClaimConsumerReference:
@@ -284,8 +261,8 @@ def node(
     offered = {"cpu": "64", "memory": "256Gi", "pods": "110", **(allocatable or {})}
     return Node(
         metadata=ObjectMeta(name=name, uid=f"uid-{name}", labels={"kubernetes.io/hostname": name, **(labels or {})}),
-        spec=NodeSpec(taints=tuple(taints)),
-        status=NodeStatus(allocatable=quantities(offered)),
+        spec=pods.NodeSpec(taints=tuple(taints)),
+        status=pods.NodeStatus(allocatable=quantities(offered)),
     )
 
 
@@ -297,7 +274,7 @@ def container(
     restart_policy: str = "",
 ) -> Container:
     """Return a container; `restart_policy="Always"` makes an init container a sidecar."""
-    resources = ResourceRequirements(requests=quantities(requests or {}), limits=quantities(limits or {}))
+    resources = pods.ResourceRequirements(requests=quantities(requests or {}), limits=quantities(limits or {}))
     return Container(name=name, resources=resources, restart_policy=restart_policy)
 
 
@@ -327,7 +304,7 @@ def pod(
 def templated_pod(name: str, *, namespace: str = NAMESPACE, claims: Mapping[str, str | None] | None = None) -> Pod:
     """Return a pod with template claims: `claims` maps the pod's claim names to the claims made, None while missing."""
     wanted = claims or {}
-    statuses = (PodResourceClaimStatus(name=key, resource_claim_name=made) for key, made in wanted.items() if made)
+    statuses = (pods.PodResourceClaimStatus(name=key, resource_claim_name=made) for key, made in wanted.items() if made)
     return Pod(
         metadata=ObjectMeta(name=name, namespace=namespace, uid=f"uid-{namespace}-{name}"),
         spec=PodSpec(

@@ -1,32 +1,22 @@
 """The binder's ports over `InMemoryServer`."""
 
 # ruff: noqa: ARG002, D102  the ports say what their methods do
-import msgspec
+from msgspec.structs import replace
 
 from dra_binder.plan import unknown_request
 from dra_binder.ports import Ports, WaitCause
 from dra_kube.errors import BudgetError, ConflictError
-from dra_scheduling.model.claims import (
-    MAX_CONSUMERS_PER_CLAIM,
-    DeviceRequest,
-    ResourceClaim,
-    ResourceClaimStatus,
-)
+from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, DeviceRequest, ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
 from dra_simulator.testing.fake_view import InMemoryChanges, InMemoryView
 from dra_simulator.testing.fake_volumes import InMemoryVolumes
-from dra_simulator.testing.server import InMemoryServer, invalid
+from dra_simulator.testing.server import InMemoryServer, ServerPort, invalid
 
 
-class InMemoryClaims:
+class InMemoryClaims(ServerPort):
     """ResourceClaims with the server's validation."""
-
-    __slots__ = ("_server",)
-
-    def __init__(self, server: InMemoryServer) -> None:
-        self._server = server
 
     async def get(self, key: ObjectKey) -> ResourceClaim:
         return self._server.current(ResourceClaim, key, f"get resourceclaims {key}")
@@ -38,9 +28,9 @@ class InMemoryClaims:
             if self._server.find(ResourceClaim, claim.key) is not None:
                 raise ConflictError(action, 409, reason="AlreadyExists", message=f"{claim.key} already exists")
             requests = tuple(map(_defaulted, claim.spec.devices.requests))
-            devices = msgspec.structs.replace(claim.spec.devices, requests=requests)
-            spec = msgspec.structs.replace(claim.spec, devices=devices)
-            return self._server.put(msgspec.structs.replace(claim, spec=spec, status=ResourceClaimStatus()))
+            devices = replace(claim.spec.devices, requests=requests)
+            spec = replace(claim.spec, devices=devices)
+            return self._server.put(replace(claim, spec=spec, status=ResourceClaimStatus()))
 
         return await self._server.write(action, apply)
 
@@ -60,10 +50,8 @@ class InMemoryClaims:
 
         def apply() -> ResourceClaim:
             stored = self._server.unchanged(claim, action)
-            metadata = msgspec.structs.replace(
-                stored.metadata, annotations={**stored.metadata.annotations, name: value}
-            )
-            return self._server.put(msgspec.structs.replace(stored, metadata=metadata))
+            metadata = replace(stored.metadata, annotations={**stored.metadata.annotations, name: value})
+            return self._server.put(replace(stored, metadata=metadata))
 
         return await self._server.write(action, apply)
 
@@ -75,9 +63,7 @@ class InMemoryClaims:
             _validate(stored, status, action)
             # Drivers say nothing of devices that nobody has.
             devices = status.devices if status.allocation is not None else ()
-            return self._server.put(
-                msgspec.structs.replace(stored, status=msgspec.structs.replace(status, devices=devices))
-            )
+            return self._server.put(replace(stored, status=replace(status, devices=devices)))
 
         return await self._server.write(action, apply)
 
@@ -90,40 +76,30 @@ class InMemoryClaims:
                 self._server.remove(ResourceClaim, claim.key)
                 return None
             since = stored.metadata.deletion_timestamp or self._server.clock.now()
-            metadata = msgspec.structs.replace(stored.metadata, deletion_timestamp=since)
-            return self._server.put(msgspec.structs.replace(stored, metadata=metadata))
+            metadata = replace(stored.metadata, deletion_timestamp=since)
+            return self._server.put(replace(stored, metadata=metadata))
 
         return await self._server.write(action, apply)
 
 
-class InMemoryPods:
+class InMemoryPods(ServerPort):
     """Pods; bindings are counted in `server.bindings`."""
-
-    __slots__ = ("_server",)
-
-    def __init__(self, server: InMemoryServer) -> None:
-        self._server = server
 
     async def get(self, key: ObjectKey) -> Pod:
         return self._server.current(Pod, key, f"get pods {key}")
 
     async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
-        action = f"patch pods/status {pod.key}"
-
-        def apply() -> None:
-            stored = self._server.expected(pod, action)
-            changed = msgspec.structs.replace(stored.status, extended_resource_claim_status=status)
-            self._server.put(msgspec.structs.replace(stored, status=changed))
-
-        await self._server.write(action, apply)
+        await self._patch_status(pod, extended_resource_claim_status=status)
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
+        await self._patch_status(pod, node_allocatable_resource_claim_statuses=taken)
+
+    async def _patch_status(self, pod: Pod, **fields: object) -> None:
         action = f"patch pods/status {pod.key}"
 
         def apply() -> None:
             stored = self._server.expected(pod, action)
-            changed = msgspec.structs.replace(stored.status, node_allocatable_resource_claim_statuses=taken)
-            self._server.put(msgspec.structs.replace(stored, status=changed))
+            self._server.put(replace(stored, status=replace(stored.status, **fields)))
 
         await self._server.write(action, apply)
 
@@ -137,19 +113,14 @@ class InMemoryPods:
             if stored.spec.node_name or stored.metadata.is_deleting:
                 raise ConflictError(action, 409, reason="Conflict", message="pod is assigned or being deleted")
             self._server.bindings.append((pod.metadata.uid, node))
-            spec = msgspec.structs.replace(stored.spec, node_name=node)
-            self._server.put(msgspec.structs.replace(stored, spec=spec))
+            spec = replace(stored.spec, node_name=node)
+            self._server.put(replace(stored, spec=spec))
 
         await self._server.write(action, apply)
 
 
-class InMemoryEvictions:
+class InMemoryEvictions(ServerPort):
     """Pods that end stay terminating. Those with the label `budget` draw from that entry of `server.budgets`."""
-
-    __slots__ = ("_server",)
-
-    def __init__(self, server: InMemoryServer) -> None:
-        self._server = server
 
     async def dry_run(self, pod: Pod) -> None:
         action = f"dry-run pods/eviction {pod.key}"
@@ -177,24 +148,19 @@ class InMemoryEvictions:
         return stored
 
     def _terminate(self, pod: Pod) -> None:
-        metadata = msgspec.structs.replace(pod.metadata, deletion_timestamp=self._server.clock.now())
-        self._server.put(msgspec.structs.replace(pod, metadata=metadata))
+        metadata = replace(pod.metadata, deletion_timestamp=self._server.clock.now())
+        self._server.put(replace(pod, metadata=metadata))
 
 
-class InMemoryBindRequests:
+class InMemoryBindRequests(ServerPort):
     """BindRequests."""
-
-    __slots__ = ("_server",)
-
-    def __init__(self, server: InMemoryServer) -> None:
-        self._server = server
 
     async def patch_status(self, request: BindRequest, status: BindRequestStatus) -> None:
         action = f"patch bindrequests/status {request.key}"
 
         def apply() -> None:
             stored = self._server.expected(request, action)
-            self._server.put(msgspec.structs.replace(stored, status=status))
+            self._server.put(replace(stored, status=status))
 
         await self._server.write(action, apply)
 
@@ -263,5 +229,5 @@ def _defaulted(request: DeviceRequest) -> DeviceRequest:
     exact = request.exactly
     if exact is None:
         return request
-    filled = msgspec.structs.replace(exact, allocation_mode=exact.mode, count=exact.wanted)
-    return msgspec.structs.replace(request, exactly=filled)
+    filled = replace(exact, allocation_mode=exact.mode, count=exact.wanted)
+    return replace(request, exactly=filled)

@@ -10,19 +10,12 @@ from dra_binder.gang_barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence
 from dra_scheduling.basics.requirements import matches
-from dra_scheduling.model.claims import (
-    AllocationResult,
-    ResourceClaim,
-)
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
-from dra_scheduling.model.pods import (
-    Node,
-    Pod,
-    claim_keys,
-)
+from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.volumes.in_tree import may_access
 from dra_simulator.testing.server import InMemoryServer, S, Stored
 

@@ -14,16 +14,11 @@ from dra_scheduling.model.persistent_volumes import (
     PersistentVolume,
     PersistentVolumeClaim,
 )
-from dra_simulator.testing.server import InMemoryServer, S
+from dra_simulator.testing.server import S, ServerPort
 
 
-class InMemoryVolumes:
+class InMemoryVolumes(ServerPort):
     """PersistentVolumes and their claims, with optimistic locking."""
-
-    __slots__ = ("_server",)
-
-    def __init__(self, server: InMemoryServer) -> None:
-        self._server = server
 
     async def get_claim(self, key: ObjectKey) -> PersistentVolumeClaim:
         return self._server.current(PersistentVolumeClaim, key, f"get persistentvolumeclaims {key}")

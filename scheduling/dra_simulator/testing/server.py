@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta
 from typing import TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_scheduling.model.base import ObjectMeta
@@ -97,15 +98,9 @@ class InMemoryServer:
         """Store an object as it is, with a new resourceVersion, and what else of its metadata is missing."""
         self.version += 1
         meta = value.metadata
-        stored = msgspec.structs.replace(
-            value,
-            metadata=msgspec.structs.replace(
-                meta,
-                uid=meta.uid or f"uid-{self.version}",
-                resource_version=str(self.version),
-                creation_timestamp=meta.creation_timestamp or self.clock.now(),
-            ),
-        )
+        uid, created = meta.uid or f"uid-{self.version}", meta.creation_timestamp or self.clock.now()
+        meta = replace(meta, uid=uid, resource_version=str(self.version), creation_timestamp=created)
+        stored = replace(value, metadata=meta)
         key = ObjectKey(meta.namespace, meta.name)
         self.objects[type(value), key] = stored
         self.changes.append(ServerChange(self.clock.seconds, self.version, type(value), key, stored))
@@ -140,8 +135,8 @@ class InMemoryServer:
 
     def take_off(self, value: S, finalizers: tuple[str, ...]) -> S:
         """Store the object with these finalizers; without any, one that is being deleted goes."""
-        metadata: ObjectMeta = msgspec.structs.replace(value.metadata, finalizers=finalizers)
-        stored = self.put(msgspec.structs.replace(value, metadata=metadata))
+        metadata: ObjectMeta = replace(value.metadata, finalizers=finalizers)
+        stored = self.put(replace(value, metadata=metadata))
         if metadata.is_deleting and not finalizers:
             self.remove(type(value), ObjectKey(metadata.namespace, metadata.name))
         return stored
@@ -159,6 +154,15 @@ class InMemoryServer:
         if fault is not None:
             raise failure(fault, action)
         return result
+
+
+class ServerPort:
+    """The base of the ports that read and write one server."""
+
+    __slots__ = ("_server",)
+
+    def __init__(self, server: InMemoryServer) -> None:
+        self._server = server
 
 
 def invalid(action: str, path: str) -> ApiError:

@@ -6,26 +6,12 @@ values of at most 64 characters or items. Nothing that a selector can contain is
 
 from msgspec import Struct
 
+from kube_cel import tree
 from kube_cel.cost.estimate_calls import Callee, CallEstimate, call_estimate
 from kube_cel.cost.size_range import ANY_SIZE, NOTHING, ONE, Span, exactly, total
 from kube_cel.functions.signatures import Signature
 from kube_cel.macros import OPTIONAL_INPUT
-from kube_cel.tree import (
-    ADD,
-    AND,
-    CONDITIONAL,
-    INDEX,
-    OR,
-    Call,
-    Comprehension,
-    Ident,
-    ListLiteral,
-    Literal,
-    Macro,
-    MapLiteral,
-    Select,
-    SyntaxNode,
-)
+from kube_cel.tree import Call, Comprehension, Ident, ListLiteral, Literal, Macro, MapLiteral, Select, SyntaxNode
 from kube_cel.typecheck import Typed
 from kube_cel.types import BOOL, DEVICE, DOUBLE, DURATION, INT, LIST, MAP, OPTIONAL, TIMESTAMP, UINT, Kind
 
@@ -99,7 +85,6 @@ class _Estimator:
         self.variables: dict[str, list[_Variable]] = {}
 
     def cost(self, node: SyntaxNode) -> Span:
-        cost = NOTHING
         match node:
             case Ident():
                 cost = self._ident(node)
@@ -114,7 +99,7 @@ class _Estimator:
             case Comprehension():
                 cost = self._bind(node) if node.macro is Macro.BIND else self._loop(node)
             case _:
-                pass
+                cost = NOTHING
         return cost
 
     def _ident(self, node: Ident) -> Span:
@@ -139,15 +124,13 @@ class _Estimator:
             return costs[0].plus(ONE)
         target = None if node in self.typed.namespaced else node.target
         own = self.cost(target) if target is not None else NOTHING
-        if node.function in (AND, OR):
+        if node.function in (tree.AND, tree.OR):
             return Span(costs[0].low, total(costs).high)
         forms = self.typed.overloads.get(node, (None,))
         estimates = [self._form(node, target, costs, form) for form in forms]
         sizes = [size for _, size in estimates if size is not None]
-        size = sizes[0] if sizes else None
-        for other in sizes[1:]:
-            size = size.union(other) if size else other
-        if node.function == INDEX:
+        size = _union(sizes) if sizes else None
+        if node.function == tree.INDEX:
             size = self._index(node, forms) or size
         size = size or self.size(node)
         if size is not None:
@@ -155,16 +138,15 @@ class _Estimator:
         return own.plus(_union([cost for cost, _ in estimates]))
 
     def _form(self, node: Call, target: SyntaxNode | None, costs: list[Span], form: Signature | None) -> CallEstimate:
-        if node.function == CONDITIONAL:
+        if node.function == tree.CONDITIONAL:
             return self._conditional(node, costs)
-        arguments = list(node.arguments)
-        if node.function == ADD and form is not None and form.arguments[0].name in (LIST, "string", "bytes"):
-            self._concatenation(node)
+        if node.function == tree.ADD and form is not None and form.arguments[0].name in (LIST, "string", "bytes"):
+            self._merge_entries(node, *node.arguments)
         callee = Callee(
             function=self.typed.namespaced.get(node, node.function),
             form=form,
             target=target,
-            arguments=arguments,
+            arguments=list(node.arguments),
             kinds=self.typed.kinds,
         )
         cost, size = call_estimate(callee, self.known_size, self._element_size)
@@ -172,16 +154,12 @@ class _Estimator:
 
     def _conditional(self, node: Call, costs: list[Span]) -> CallEstimate:
         _, first, second = node.arguments
-        entries = self._entries(first)
-        merged = entries.union(self._entries(second)) if entries else None
-        if merged:
-            self.entries[node] = merged
+        self._merge_entries(node, first, second)
         return costs[0].plus(costs[1].union(costs[2])), self.known_size(first).union(self.known_size(second))
 
-    def _concatenation(self, node: Call) -> None:
-        first, second = map(self._entries, node.arguments)
-        merged = first.union(second) if first else None
-        if merged:
+    def _merge_entries(self, node: Call, first: SyntaxNode, second: SyntaxNode) -> None:
+        entries = self._entries(first)
+        if entries and (merged := entries.union(self._entries(second))):
             self.entries[node] = merged
 
     def _index(self, node: Call, forms: tuple[Signature | None, ...]) -> Span | None:

@@ -4,6 +4,7 @@ The formulas are those of cel-go and of k8s.io/apiserver, which the API server p
 """
 
 from collections.abc import Callable
+from functools import partial
 from math import ceil
 
 from msgspec import Struct
@@ -88,13 +89,12 @@ def _in(sizes: _Sizes) -> CallEstimate | None:
 
 
 def _matches(sizes: _Sizes) -> CallEstimate:
-    text, pattern = sizes.operands
+    text, pattern = sizes.operands[:2]
     return text.plus(ONE).scaled(TRAVERSAL).times(pattern.scaled(REGEX)), None
 
 
 def _find(sizes: _Sizes) -> CallEstimate:
-    text, pattern = sizes.operands[:2]
-    return text.plus(ONE).scaled(TRAVERSAL).times(pattern.scaled(REGEX)), Span(0, text.high)
+    return _matches(sizes)[0], Span(0, sizes.operands[0].high)
 
 
 def _contains(sizes: _Sizes) -> CallEstimate:
@@ -211,12 +211,9 @@ def _validate(sizes: _Sizes) -> CallEstimate:
     return sizes.arguments[0].scaled(TRAVERSAL).scaled(FORMAT_REGEX_SIZE * REGEX), None
 
 
-def _sets(factor: int) -> Handler:
-    def handler(sizes: _Sizes) -> CallEstimate:
-        first, second = sizes.arguments
-        return first.times(second).scaled(factor).plus(ONE), None
-
-    return handler
+def _sets(factor: int, sizes: _Sizes) -> CallEstimate:
+    first, second = sizes.arguments
+    return first.times(second).scaled(factor).plus(ONE), None
 
 
 def _new_list(size: Span, factor: float = 1) -> CallEstimate:
@@ -255,7 +252,7 @@ _HANDLERS: dict[str, Handler] = {
     **dict.fromkeys(("isSorted", "sum", "max", "min", "indexOf", "lastIndexOf", "includes"), _each_item),
     **dict.fromkeys(("lowerAscii", "upperAscii", "substring", "trim", "url"), _rewritten),
     **dict.fromkeys(("cidr", "isIP", "isCIDR", "quantity", "isQuantity", "semver", "isSemver"), _read_through),
-    **dict.fromkeys(("format",), _read_through),
+    "format": _read_through,
     **dict.fromkeys(("startsWith", "endsWith"), _affix),
     **dict.fromkeys(("find", "findAll"), _find),
     **dict.fromkeys(("_<_", "_<=_", "_>_", "_>=_"), _ordered),
@@ -277,9 +274,9 @@ _HANDLERS: dict[str, Handler] = {
     "containsIP": _contains_ip,
     "containsCIDR": _contains_cidr,
     "validate": _validate,
-    "sets.contains": _sets(1),
-    "sets.intersects": _sets(1),
-    "sets.equivalent": _sets(2),
+    "sets.contains": partial(_sets, 1),
+    "sets.intersects": partial(_sets, 1),
+    "sets.equivalent": partial(_sets, 2),
     "slice": _slice,
     "lists.range": _range,
     "reverse": _reverse,

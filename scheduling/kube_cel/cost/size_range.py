@@ -1,5 +1,6 @@
 """Ranges of sizes and costs that stop at the largest unsigned 64-bit number instead of overflowing, as cel-go's do."""
 
+from functools import reduce
 from math import ceil
 from typing import NamedTuple
 
@@ -41,10 +42,7 @@ ONE = exactly(1)
 
 def total(spans: list[Span]) -> Span:
     """Return the range of the sum of all."""
-    result = NOTHING
-    for span in spans:
-        result = result.plus(span)
-    return result
+    return reduce(Span.plus, spans, NOTHING)
 
 
 def _scaled(value: int, factor: float) -> int:

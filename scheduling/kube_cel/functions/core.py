@@ -20,6 +20,7 @@ from kube_cel.values import (
     TypeName,
     UInt,
     Value,
+    checked,
     type_name,
 )
 
@@ -144,7 +145,7 @@ def _decoded(value: bytes) -> str:
 
 def double_text(value: float) -> str:
     """Return the shortest text of a double, in the notation that Go's %g prints."""
-    if isnan(value) or not isfinite(value):
+    if not isfinite(value):
         return "NaN" if isnan(value) else "+Inf" if value > 0 else "-Inf"
     sign, digits, exponent = Decimal(repr(value)).normalize().as_tuple()
     point = len(digits) + int(exponent)
@@ -179,12 +180,6 @@ def to_timestamp(value: Value) -> Timestamp:
     raise no_such_overload()
 
 
-def _optional(value: Value) -> Maybe:
-    if isinstance(value, Maybe):
-        return value
-    raise no_such_overload()
-
-
 def optional_of(value: Value) -> Maybe:
     """Return an optional that has a value."""
     return Maybe((value,))
@@ -203,7 +198,7 @@ def optional_none() -> Maybe:
 
 def optional_value(value: Value) -> Value:
     """Return the value inside an optional."""
-    content = _optional(value).content
+    content = checked(value, Maybe).content
     if not content:
         raise EvaluationError(CelErrorKind.OTHER, "optional.none() dereference")
     return content[0]
@@ -211,14 +206,12 @@ def optional_value(value: Value) -> Value:
 
 def optional_has_value(value: Value) -> bool:
     """Return whether an optional has a value."""
-    return bool(_optional(value).content)
+    return bool(checked(value, Maybe).content)
 
 
 def optional_unwrap(values: Value) -> tuple[Value, ...]:
     """Return the values inside the optionals of a list, without the absent ones."""
-    if values.__class__ is not tuple:
-        raise no_such_overload()
-    return tuple(item for value in values for item in _optional(value).content)
+    return tuple(item for value in checked(values, tuple) for item in checked(value, Maybe).content)
 
 
 _WRITERS: dict[type, Callable[[Value], str]] = {

@@ -3,9 +3,9 @@
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_interface
 
-from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
+from kube_cel.errors import CelErrorKind, EvaluationError
 from kube_cel.functions.strings import is_readable, text
-from kube_cel.values import Cidr, Ip, Value
+from kube_cel.values import Cidr, Ip, Value, checked
 
 _IPV4_PREFIX = 32
 _IPV6_PREFIX = 128
@@ -67,36 +67,24 @@ def is_cidr(value: Value) -> bool:
     return is_readable(_network, value)
 
 
-def _inside(value: Value) -> IPv4Address | IPv6Address:
-    if isinstance(value, Ip):
-        return value.address
-    raise no_such_overload()
-
-
-def _cidr(value: Value) -> Cidr:
-    if isinstance(value, Cidr):
-        return value
-    raise no_such_overload()
-
-
 def family(value: Value) -> int:
     """Return 4 or 6."""
-    return _inside(value).version
+    return checked(value, Ip).address.version
 
 
 def is_unspecified(value: Value) -> bool:
     """Return whether the address is 0.0.0.0 or ::."""
-    return _inside(value).is_unspecified
+    return checked(value, Ip).address.is_unspecified
 
 
 def is_loopback(value: Value) -> bool:
     """Return whether the address is one of the machine itself."""
-    return _inside(value).is_loopback
+    return checked(value, Ip).address.is_loopback
 
 
 def is_link_local_multicast(value: Value) -> bool:
     """Return whether the address is 224.0.0.x or ff?2::."""
-    address = _inside(value)
+    address = checked(value, Ip).address
     if isinstance(address, IPv4Address):
         return address.packed[:3] == b"\xe0\x00\x00"
     return address.packed[0] == 0xFF and address.packed[1] & 0x0F == 0x02  # noqa: PLR2004  multicast, scope link
@@ -104,12 +92,12 @@ def is_link_local_multicast(value: Value) -> bool:
 
 def is_link_local_unicast(value: Value) -> bool:
     """Return whether the address is 169.254.x.x or fe80::/10."""
-    return _inside(value).is_link_local
+    return checked(value, Ip).address.is_link_local
 
 
 def is_global_unicast(value: Value) -> bool:
     """Return whether the address is an ordinary one, private networks included."""
-    address = _inside(value)
+    address = checked(value, Ip).address
     is_broadcast = address.packed == b"\xff\xff\xff\xff"
     special = address.is_unspecified or address.is_loopback or address.is_multicast or address.is_link_local
     return not (special or is_broadcast)
@@ -117,23 +105,23 @@ def is_global_unicast(value: Value) -> bool:
 
 def contains_ip(network: Value, address: Value) -> bool:
     """Return whether a network holds an address, given as such or as a string."""
-    inside = _inside(ip(address) if address.__class__ is str else address)
-    outer = _cidr(network).interface.network
+    inside = checked(ip(address) if address.__class__ is str else address, Ip).address
+    outer = checked(network, Cidr).interface.network
     return inside.version == outer.version and inside in outer
 
 
 def contains_cidr(network: Value, other: Value) -> bool:
     """Return whether a network holds another, given as such or as a string."""
-    inner = _cidr(cidr(other) if other.__class__ is str else other).interface.network
-    outer = _cidr(network).interface.network
+    inner = checked(cidr(other) if other.__class__ is str else other, Cidr).interface.network
+    outer = checked(network, Cidr).interface.network
     return outer.version == inner.version and outer.prefixlen <= inner.prefixlen and inner.network_address in outer
 
 
 def masked(value: Value) -> Cidr:
     """Return the network with the host bits cleared."""
-    return Cidr(ip_interface(str(_cidr(value).interface.network)))
+    return Cidr(ip_interface(str(checked(value, Cidr).interface.network)))
 
 
 def prefix_length(value: Value) -> int:
     """Return the number of network bits."""
-    return _cidr(value).interface.network.prefixlen
+    return checked(value, Cidr).interface.network.prefixlen

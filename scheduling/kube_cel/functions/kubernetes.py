@@ -1,9 +1,9 @@
 """Kubernetes' quantity, version and named-format functions."""
 
-import binascii
 import re
 from base64 import b64decode
 from collections.abc import Callable
+from functools import partial
 
 from kube_cel.arithmetic import signed
 from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
@@ -13,7 +13,7 @@ from kube_cel.functions.strings import is_readable, text
 from kube_cel.functions.urls import is_url
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
 from kube_cel.semver import Version
-from kube_cel.values import ABSENT, MAX_INT, MIN_INT, Maybe, NamedFormat, Value
+from kube_cel.values import ABSENT, MAX_INT, MIN_INT, Maybe, NamedFormat, Value, checked
 
 
 def _read(reader: Callable[[str], Value], value: Value) -> Value:
@@ -35,9 +35,7 @@ def is_quantity(value: Value) -> bool:
 
 
 def _version_reader(normalize: Value) -> Callable[[str], Version]:
-    if normalize.__class__ is not bool:
-        raise no_such_overload()
-    return Version.parse_normalized if normalize else Version.parse
+    return Version.parse_normalized if checked(normalize, bool) else Version.parse
 
 
 def semver(value: Value, normalize: Value = False) -> Version:  # noqa: FBT002  the expression passes it by place
@@ -51,40 +49,34 @@ def is_semver(value: Value, normalize: Value = False) -> bool:  # noqa: FBT002  
     return is_readable(_version_reader(normalize), value)
 
 
-def _amount(value: Value) -> Quantity:
-    if isinstance(value, Quantity):
-        return value
-    raise no_such_overload()
-
-
 def sign(value: Value) -> int:
     """Return -1, 0 or 1 for a quantity."""
-    nano = _amount(value).nano
+    nano = checked(value, Quantity).nano
     return (nano > 0) - (nano < 0)
 
 
 def add(value: Value, other: Value) -> Quantity:
     """Return the sum of two quantities, or of a quantity and an int."""
-    return _amount(value) + _addend(other)
+    return checked(value, Quantity) + _addend(other)
 
 
 def sub(value: Value, other: Value) -> Quantity:
     """Return the difference of two quantities, or of a quantity and an int."""
-    return _amount(value) - _addend(other)
+    return checked(value, Quantity) - _addend(other)
 
 
 def _addend(value: Value) -> Quantity:
-    return Quantity.from_int(value) if value.__class__ is int else _amount(value)
+    return Quantity.from_int(value) if value.__class__ is int else checked(value, Quantity)
 
 
 def as_approximate_float(value: Value) -> float:
     """Return a quantity as a double."""
-    return _amount(value).nano / NANO_PER_UNIT
+    return checked(value, Quantity).nano / NANO_PER_UNIT
 
 
 def is_integer(value: Value) -> bool:
     """Return whether a quantity is a whole number that fits 64 bits."""
-    amount = _amount(value)
+    amount = checked(value, Quantity)
     return amount.is_integer() and MIN_INT <= amount.nano // NANO_PER_UNIT <= MAX_INT
 
 
@@ -92,7 +84,7 @@ def as_integer(value: Value) -> int:
     """Return a whole quantity as an int."""
     if not is_integer(value):
         raise EvaluationError(CelErrorKind.OTHER, "cannot convert value to integer")
-    return signed(_amount(value).nano // NANO_PER_UNIT)
+    return signed(checked(value, Quantity).nano // NANO_PER_UNIT)
 
 
 def compare_to(value: Value, other: Value) -> int:
@@ -114,12 +106,6 @@ def is_less_than(value: Value, other: Value) -> bool:
     return compare_to(value, other) < 0
 
 
-def _version(value: Value) -> Version:
-    if isinstance(value, Version):
-        return value
-    raise no_such_overload()
-
-
 def _signed(number: int) -> int:
     """Return an unsigned number as Kubernetes hands it to CEL: from 2^63 on it is negative."""
     return number - 2**64 if number >= 2**63 else number
@@ -127,17 +113,17 @@ def _signed(number: int) -> int:
 
 def major(value: Value) -> int:
     """Return the first number of a version."""
-    return _signed(_version(value).major)
+    return _signed(checked(value, Version).major)
 
 
 def minor(value: Value) -> int:
     """Return the second number of a version."""
-    return _signed(_version(value).minor)
+    return _signed(checked(value, Version).minor)
 
 
 def patch(value: Value) -> int:
     """Return the third number of a version."""
-    return _signed(_version(value).patch)
+    return _signed(checked(value, Version).patch)
 
 
 _LABEL = "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
@@ -171,14 +157,6 @@ def is_label_key(string: str) -> bool:
     return has_shape("labelValue", name) and bool(name) and (not slash or has_shape("dns1123Subdomain", prefix))
 
 
-def _is_base64(string: str) -> bool:
-    try:
-        b64decode(string, validate=True)
-    except (binascii.Error, ValueError):
-        return False
-    return True
-
-
 def _is_time(string: str) -> bool:
     try:
         to_timestamp(string)
@@ -194,7 +172,7 @@ def _is_date(string: str) -> bool:
 _CHECKS: dict[str, Callable[[str], bool]] = {
     "qualifiedName": is_label_key,
     "uri": is_url,
-    "byte": _is_base64,
+    "byte": partial(is_readable, partial(b64decode, validate=True)),
     "date": _is_date,
     "datetime": _is_time,
 }
@@ -207,8 +185,7 @@ def named_format(name: Value) -> Maybe:
 
 def validate(value: Value, string: Value) -> Maybe:
     """Return nothing if a string has the format, else a list of what is wrong; its wording is ours."""
-    if not isinstance(value, NamedFormat):
-        raise no_such_overload()
-    check = _CHECKS.get(value.name)
-    is_valid = check(text(string)) if check else has_shape(value.name, text(string))
-    return ABSENT if is_valid else Maybe(((f"does not match the {value.name} format",),))
+    name = checked(value, NamedFormat).name
+    check = _CHECKS.get(name)
+    is_valid = check(text(string)) if check else has_shape(name, text(string))
+    return ABSENT if is_valid else Maybe(((f"does not match the {name} format",),))

@@ -1,10 +1,11 @@
 """Functions on lists: cel-go's lists and sets, and those that Kubernetes adds."""
 
-from functools import cmp_to_key
+from functools import cmp_to_key, reduce
 from itertools import pairwise
 
 from kube_cel.arithmetic import add, within_limit
 from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
+from kube_cel.functions.strings import whole
 from kube_cel.operators import compare, contained, is_same
 from kube_cel.values import ABSENT, Maybe, Value, type_name
 
@@ -30,8 +31,7 @@ def _failure(message: str) -> EvaluationError:
 def slice_of(value: Value, start: Value, end: Value) -> Items:
     """Return the items from start up to end."""
     values = items(value)
-    if start.__class__ is not int or end.__class__ is not int:
-        raise no_such_overload()
+    start, end = whole(start), whole(end)
     if not 0 <= start <= end <= len(values):
         raise _failure(f"cannot slice({start}, {end}), list is length {len(values)}")
     return values[start:end]
@@ -39,9 +39,7 @@ def slice_of(value: Value, start: Value, end: Value) -> Items:
 
 def flatten(value: Value, depth: Value = 1) -> Items:
     """Return a list with the lists inside it unpacked, `depth` levels down."""
-    if depth.__class__ is not int:
-        raise no_such_overload()
-    if depth < 0:
+    if whole(depth) < 0:
         raise _failure("level must be non-negative")
     values = items(value)
     for _ in range(depth):
@@ -54,9 +52,7 @@ def flatten(value: Value, depth: Value = 1) -> Items:
 
 def range_of(count: Value) -> Items:
     """Return the integers from 0 up to count."""
-    if count.__class__ is not int:
-        raise no_such_overload()
-    if not 0 <= count <= MAX_RANGE:
+    if not 0 <= whole(count) <= MAX_RANGE:
         raise _failure(f"lists.range: size {count} is negative or exceeds maximum allowed ({MAX_RANGE})")
     return tuple(range(count))
 
@@ -92,12 +88,9 @@ def sort_by(value: Value, keys: Value) -> Items:
         raise _failure("list elements must be comparable")
     if len(kinds) > 1:
         raise _failure("list elements must have the same type")
-    pairs = sorted(zip(ranks, values, strict=True), key=cmp_to_key(_by_rank))
+    by_rank = cmp_to_key(compare)
+    pairs = sorted(zip(ranks, values, strict=True), key=lambda pair: by_rank(pair[0]))
     return tuple(item for _, item in pairs)
-
-
-def _by_rank(left: tuple[Value, Value], right: tuple[Value, Value]) -> int:
-    return compare(left[0], right[0])
 
 
 def is_sorted(value: Value) -> bool:
@@ -108,10 +101,7 @@ def is_sorted(value: Value) -> bool:
 def sum_of(value: Value, zero: Value = 0) -> Value:
     """Return the sum of the items."""
     values = items(value)
-    total = zero if not values else values[0]
-    for item in values[1:]:
-        total = add(total, item)
-    return total
+    return reduce(add, values) if values else zero
 
 
 def smallest(value: Value) -> Value:

@@ -9,20 +9,8 @@ from functools import lru_cache
 
 from msgspec import Struct
 
-from kube_cel.types import (
-    ANY,
-    CIDR,
-    DURATION,
-    IP,
-    NAMED_FORMAT,
-    OPTIONAL,
-    QUANTITY,
-    TIMESTAMP,
-    URL,
-    VERSION,
-    Kind,
-    parameter,
-)
+from kube_cel import types
+from kube_cel.types import OPTIONAL, Kind, parameter
 
 _FUNCTIONS = """
 !_: (bool) -> bool
@@ -158,8 +146,8 @@ NAMED_FORMATS = (
 )  # fmt: skip
 
 _SHORT_NAMES = {
-    "dyn": ANY, "duration": DURATION, "timestamp": TIMESTAMP, "url": URL, "ip": IP, "cidr": CIDR,
-    "format": NAMED_FORMAT, "quantity": QUANTITY, "semver": VERSION,
+    "dyn": types.ANY, "duration": types.DURATION, "timestamp": types.TIMESTAMP, "url": types.URL, "ip": types.IP,
+    "cidr": types.CIDR, "format": types.NAMED_FORMAT, "quantity": types.QUANTITY, "semver": types.VERSION,
 }  # fmt: skip
 
 

@@ -2,13 +2,14 @@
 
 import re
 from collections.abc import Callable
+from functools import partial
 from math import isfinite
 
-from kube_cel.errors import CelErrorKind, CostExceededError, EvaluationError, no_such_overload
+from kube_cel.errors import CelErrorKind, CostExceededError, EvaluationError
 from kube_cel.functions.core import to_double, to_string
 from kube_cel.functions.strings import quote, text
 from kube_cel.operators import MAPS
-from kube_cel.values import TypeName, UInt, Value, type_name
+from kube_cel.values import TypeName, UInt, Value, checked, type_name
 
 _CLAUSE = re.compile(r"%(?:%|(?:\.([0-9]+))?([a-zA-Z])|.?)", re.DOTALL)
 _DEFAULT_PRECISION = 6
@@ -21,9 +22,7 @@ _SPECIAL = frozenset({"NaN", "Infinity", "-Infinity"})
 
 def format_text(template: Value, arguments: Value) -> str:
     """Return the template with each clause replaced by the next argument."""
-    if arguments.__class__ is not tuple:
-        raise no_such_overload()
-    return _Formatter(arguments).filled(text(template))
+    return _CLAUSE.sub(_Formatter(checked(arguments, tuple)).fill, text(template))
 
 
 def format_clauses(template: str) -> list[str]:
@@ -40,10 +39,7 @@ class _Formatter:
         self.arguments = iter(arguments)
         self.length = 0
 
-    def filled(self, template: str) -> str:
-        return _CLAUSE.sub(self._clause, template)
-
-    def _clause(self, clause: re.Match[str]) -> str:
+    def fill(self, clause: re.Match[str]) -> str:
         if clause.group() == "%%":
             return "%"
         value = next(self.arguments, _END)
@@ -105,10 +101,10 @@ def _plain(value: Value) -> str:
         raise _unsuitable("a string clause", value) from None
 
 
-def _decimal(value: Value, _precision: int) -> str:
-    if value.__class__ in (int, UInt):
-        return str(int(value))
-    raise _unsuitable("a decimal clause", value)
+def _integer(clause: str, style: str, value: Value, _precision: int) -> str:
+    if value.__class__ in (int, UInt) or (value.__class__ is bool and style == "b"):
+        return format(int(value), style)
+    raise _unsuitable(clause, value)
 
 
 def _double(clause: str, value: Value) -> float:
@@ -129,39 +125,19 @@ def _scientific(value: Value, _precision: int) -> str:
     )
 
 
-def _binary(value: Value, _precision: int) -> str:
-    if value.__class__ in (int, UInt, bool):
-        return f"{int(value):b}"
-    raise _unsuitable("a binary clause", value)
-
-
-def _octal(value: Value, _precision: int) -> str:
-    if value.__class__ in (int, UInt):
-        return f"{int(value):o}"
-    raise _unsuitable("an octal clause", value)
-
-
-def _hex(value: Value, _precision: int) -> str:
-    if value.__class__ in (int, UInt):
-        return f"{int(value):x}"
-    if value.__class__ is str:
-        return str(value).encode().hex()
-    if value.__class__ is bytes:
-        return bytes(value).hex()
-    raise _unsuitable("a hexadecimal clause", value)
-
-
-def _upper_hex(value: Value, precision: int) -> str:
-    return _hex(value, precision).upper()
+def _hex(value: Value, precision: int) -> str:
+    if isinstance(value, str | bytes):
+        return (value.encode() if isinstance(value, str) else value).hex()
+    return _integer("a hexadecimal clause", "x", value, precision)
 
 
 _RENDERERS: dict[str, Callable[[Value, int], str]] = {
-    "d": _decimal,
+    "d": partial(_integer, "a decimal clause", "d"),
     "f": _fixed,
     "e": _scientific,
-    "b": _binary,
-    "o": _octal,
+    "b": partial(_integer, "a binary clause", "b"),
+    "o": partial(_integer, "an octal clause", "o"),
     "x": _hex,
-    "X": _upper_hex,
+    "X": lambda value, precision: _hex(value, precision).upper(),
 }
 KNOWN_CLAUSES = frozenset({"s", *_RENDERERS})

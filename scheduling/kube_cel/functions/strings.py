@@ -8,7 +8,7 @@ import re2  # type: ignore[import-untyped]
 from kube_cel.arithmetic import within_limit
 from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
 from kube_cel.operators import is_same
-from kube_cel.values import Value
+from kube_cel.values import Value, checked
 
 MAX_REGEX_MEMORY = 2 * 1024 * 1024
 """Bytes that one compiled expression may take; what needs more does not compile."""
@@ -111,9 +111,7 @@ def last_index_of(value: Value, part: Value, offset: Value = None) -> int:
 
 def join(parts: Value, separator: Value = "") -> str:
     """Return the strings of a list behind each other."""
-    if parts.__class__ is not tuple:
-        raise no_such_overload()
-    if not all(part.__class__ is str for part in parts):
+    if not all(part.__class__ is str for part in checked(parts, tuple)):
         raise EvaluationError(CelErrorKind.OTHER, "join: every item must be a string")
     between = text(separator)
     within_limit(sum(map(len, parts)) + len(between) * len(parts))

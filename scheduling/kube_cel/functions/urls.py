@@ -5,9 +5,9 @@ from functools import lru_cache
 from ipaddress import IPv6Address
 from urllib.parse import parse_qsl, quote, unquote
 
-from kube_cel.errors import CelErrorKind, EvaluationError, no_such_overload
+from kube_cel.errors import CelErrorKind, EvaluationError
 from kube_cel.functions.strings import is_readable, text
-from kube_cel.values import Url, Value
+from kube_cel.values import Url, Value, checked
 
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*(?=:)")
 _USER = re.compile(r"[A-Za-z0-9._:~!$&'()*+,;=%@-]*")
@@ -89,25 +89,19 @@ def is_url(value: Value) -> bool:
     return is_readable(_check_request, value)
 
 
-def _url(value: Value) -> Url:
-    if isinstance(value, Url):
-        return value
-    raise no_such_overload()
-
-
 def get_scheme(value: Value) -> str:
     """Return the scheme of a URL, in lower case."""
-    return _url(value).scheme
+    return checked(value, Url).scheme
 
 
 def get_host(value: Value) -> str:
     """Return the host of a URL, with its port."""
-    return _url(value).host
+    return checked(value, Url).host
 
 
 def get_hostname(value: Value) -> str:
     """Return the host of a URL, without port and brackets."""
-    host = _url(value).host
+    host = checked(value, Url).host
     if host.startswith("["):
         return host[1:].partition("]")[0]
     return host.partition(":")[0]
@@ -115,18 +109,18 @@ def get_hostname(value: Value) -> str:
 
 def get_port(value: Value) -> str:
     """Return the port of a URL, as text."""
-    host = _url(value).host
+    host = checked(value, Url).host
     return (host.rpartition("]")[2] if host.startswith("[") else host).partition(":")[2]
 
 
 def get_escaped_path(value: Value) -> str:
     """Return the path of a URL, with escapes."""
-    return _url(value).escaped_path
+    return checked(value, Url).escaped_path
 
 
 def get_query(value: Value) -> dict[str, tuple[str, ...]]:
     """Return the query of a URL: each name with its values."""
     found: dict[str, tuple[str, ...]] = {}
-    for name, content in parse_qsl(_url(value).query, keep_blank_values=True):
+    for name, content in parse_qsl(checked(value, Url).query, keep_blank_values=True):
         found[name] = (*found.get(name, ()), content)
     return found

@@ -3,19 +3,14 @@
 import math
 from typing import NamedTuple
 
-from dra_scheduling.jobs.families.family import (
-    INFERENCE,
-    GroupedBy,
-    Kinds,
-    OwnerKind,
-    Replacement,
-    WorkloadFamily,
-    whole_number,
-)
+from dra_scheduling.jobs.families import family
+from dra_scheduling.jobs.families.family import GroupedBy, OwnerKind, Replacement, whole_number
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.model.workloads import BatchJob, BatchJobSpec, PodFailurePolicy
 
-DEPLOYMENT = OwnerKind("apps", "Deployment", GroupedBy.POD, priority_class=INFERENCE, replacement=Replacement.FREE)
+DEPLOYMENT = OwnerKind(
+    "apps", "Deployment", GroupedBy.POD, priority_class=family.INFERENCE, replacement=Replacement.FREE
+)
 JOB = OwnerKind("batch", "Job", replacement=Replacement.AT_A_COST)
 COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
 INDEX_FAILURES = "batch.kubernetes.io/job-index-failure-count"
@@ -27,10 +22,10 @@ _EXIT_CODES_OF_EVICTION = (137, 143)
 _IGNORE, _COUNT, _FAIL = "Ignore", "Count", "FailJob"
 
 
-class BuiltIn(WorkloadFamily):
+class BuiltIn(family.WorkloadFamily):
     """Kubernetes' own workloads, which are gangs only by an annotation."""
 
-    kinds: Kinds = (
+    kinds: family.Kinds = (
         DEPLOYMENT,
         JOB,
         OwnerKind("batch", "CronJob", replacement=Replacement.AT_A_COST),

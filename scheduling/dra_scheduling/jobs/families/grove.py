@@ -1,17 +1,7 @@
 """Grove. It describes each gang in a PodGang, which its pods name in a label."""
 
-from dra_scheduling.jobs.families.family import (
-    GangShape,
-    GroupedBy,
-    Kinds,
-    MemberPlace,
-    OwnerKind,
-    Replacement,
-    ShapeInput,
-    UngroupableError,
-    WorkloadFamily,
-    subgroup_name,
-)
+from dra_scheduling.jobs.families import family
+from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlace, OwnerKind, Replacement, subgroup_name
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import SubGroup, TopologyConstraint
@@ -25,16 +15,16 @@ GROVE_GANG = OwnerKind(
 )
 
 
-class Grove(WorkloadFamily):
+class Grove(family.WorkloadFamily):
     """Grove's PodGangs. Grove ends a gang that stays below its minimum itself, after its `terminationDelay`."""
 
-    kinds: Kinds = (
+    kinds: family.Kinds = (
         OwnerKind("grove.io", "PodCliqueSet", GroupedBy.OWNER, "podcliquesets", ("v1alpha1",), ends_broken_gangs=True),
         GROVE_GANG,
     )
     label = POD_GANG
 
-    def describe(self, given: ShapeInput) -> GangShape:
+    def describe(self, given: family.ShapeInput) -> GangShape:
         """Return a subgroup for each PodClique, below those that share a constraint."""
         spec, topology = given.workload.spec, given.workload.metadata.annotations.get(GROVE_TOPOLOGY, "")
 
@@ -53,7 +43,7 @@ class Grove(WorkloadFamily):
             name, constraint = subgroup_name(one.name), packed(one.topology_constraint)
             groups.append(SubGroup(name, parents.get(one.name, ""), one.min_replicas, topology_constraint=constraint))
         if not groups:
-            raise UngroupableError("it lists no pod groups")
+            raise family.UngroupableError("it lists no pod groups")
         return GangShape(subgroups=tuple(groups), constraint=packed(spec.topology_constraint))
 
     def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:  # noqa: ARG002 - the labels say all

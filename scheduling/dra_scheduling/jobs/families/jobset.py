@@ -2,26 +2,9 @@
 
 from collections.abc import Iterator, Sequence
 
+from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.built_in import COMPLETION_INDEX
-from dra_scheduling.jobs.families.family import (
-    GangShape,
-    GroupedBy,
-    Kinds,
-    MemberPlace,
-    OwnerKind,
-    Replacement,
-    Run,
-    ShapeInput,
-    WorkloadFamily,
-    annotated,
-    carried,
-    constraint_of,
-    has_ended,
-    limited,
-    may_have_grown,
-    subgroup_name,
-    whole_number,
-)
+from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlace, OwnerKind, Replacement, subgroup_name
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import SubGroup
@@ -38,26 +21,29 @@ EXCLUSIVE_TOPOLOGY = "alpha.jobset.sigs.k8s.io/exclusive-topology"
 NODE_SELECTOR_STRATEGY = "alpha.jobset.sigs.k8s.io/node-selector"
 
 
-class JobSets(WorkloadFamily):
+class JobSets(family.WorkloadFamily):
     """JobSets, by the rules of JobSet 0.12."""
 
-    kinds: Kinds = (JOBSET, OwnerKind("trainer.kubeflow.org", "TrainJob", GroupedBy.OWNER, "trainjobs", ("v1alpha1",)))
+    kinds: family.Kinds = (
+        JOBSET,
+        OwnerKind("trainer.kubeflow.org", "TrainJob", GroupedBy.OWNER, "trainjobs", ("v1alpha1",)),
+    )
 
-    def describe(self, given: ShapeInput) -> GangShape:
+    def describe(self, given: family.ShapeInput) -> GangShape:
         """Return a subgroup for each replicated job; the minimum is those that are created at once."""
         workload = given.workload
         jobs = [one for one in workload.spec.replicated_jobs if one.size]
-        limited(sum(one.size for one in jobs))
-        written = max(annotated(given.terms.min_member, MIN_MEMBER_ANNOTATION, len(jobs)), 1)
+        family.limited(sum(one.size for one in jobs))
+        written = max(family.annotated(given.terms.min_member, MIN_MEMBER_ANNOTATION, len(jobs)), 1)
         # A restart takes all pods, so it makes up only for a loss of the whole gang.
         has_surplus = written < len(jobs) or any(_minimum(one) < _pods(one) for one in jobs)
         parts = list(_parts(workload, jobs, may_restart=not has_surplus))
         description = Description(
             parts=tuple(one for one in parts if one != DescribedPart(one.name)),
             needs=written if written < len(jobs) else None,
-            is_stopped=workload.spec.suspend or has_ended(workload, "Completed", "Failed"),
+            is_stopped=workload.spec.suspend or family.has_ended(workload, "Completed", "Failed"),
             attempt=workload.status.restarts,
-            may_grow=may_have_grown(workload, is_elastic=False),
+            may_grow=family.may_have_grown(workload, is_elastic=False),
         )
         minimum = max(min(written, sum(not one.is_later for one in parts)), 1)
         subgroups = tuple(group for one in jobs for group in _subgroups(one, given.terms))
@@ -75,7 +61,7 @@ class JobSets(WorkloadFamily):
             subgroup=f"{part}-replica-{labels.get(JOB_INDEX)}",
             part=part,
             is_first=(meta.annotations.get(COMPLETION_INDEX) or labels.get(COMPLETION_INDEX)) == "0",
-            run=Run(attempt=whole_number(labels.get(RESTART_ATTEMPT, ""), -1)),
+            run=family.Run(attempt=family.whole_number(labels.get(RESTART_ATTEMPT, ""), -1)),
         )
 
     def above_controller(self, meta: ObjectMeta) -> OwnerReference | None:
@@ -91,12 +77,12 @@ def _pods(job: ReplicatedJob) -> int:
 
 
 def _minimum(job: ReplicatedJob) -> int:
-    return annotated(OwnerTerms.of(job.template.metadata).min_member, MIN_MEMBER_ANNOTATION, _pods(job))
+    return family.annotated(OwnerTerms.of(job.template.metadata).min_member, MIN_MEMBER_ANNOTATION, _pods(job))
 
 
 def _subgroups(job: ReplicatedJob, terms: OwnerTerms) -> Iterator[SubGroup]:
     name, minimum = subgroup_name(job.name), _minimum(job)
-    constraint = constraint_of(terms, job.template.metadata, job.template.spec.template.metadata)
+    constraint = family.constraint_of(terms, job.template.metadata, job.template.spec.template.metadata)
     yield SubGroup(name, min_sub_group=job.size)
     for index in range(job.size):
         yield SubGroup(f"{name}-replica-{index}", name, minimum, topology_constraint=constraint)
@@ -121,7 +107,7 @@ def _parts(workload: CustomWorkload, jobs: Sequence[ReplicatedJob], *, may_resta
             exclusive_level=level,
             exclusive_size=_pods(job) if level else 0,
             survives_loss=may_restart and _restarts_after_failure(workload, job, restarts_left, all_jobs),
-            template=carried(job.template.spec.template) if ready else None,
+            template=family.carried(job.template.spec.template) if ready else None,
         )
 
 

@@ -5,26 +5,8 @@ from typing import ClassVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.jobs.families.family import (
-    BUILD,
-    GangShape,
-    GroupedBy,
-    Kinds,
-    MemberPlace,
-    OwnerKind,
-    Replacement,
-    ShapeInput,
-    UngroupableError,
-    WorkloadFamily,
-    carried,
-    constraint_of,
-    has_ended,
-    limited,
-    may_have_grown,
-    segmentation,
-    subgroup_name,
-    whole_number,
-)
+from dra_scheduling.jobs.families import family
+from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlace, OwnerKind, Replacement, subgroup_name
 from dra_scheduling.jobs.job import Segments
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
@@ -44,21 +26,21 @@ def _kind(kind: str, versions: tuple[str, ...] = ("v1",)) -> OwnerKind:
     return OwnerKind("kubeflow.org", kind, GroupedBy.SPEC, plural, versions, replacement=Replacement.AT_A_COST)
 
 
-class Kubeflow(WorkloadFamily):
+class Kubeflow(family.WorkloadFamily):
     """Kubeflow's jobs. The minimum is `minAvailable`, else `elasticPolicy.minReplicas`, else all replicas."""
 
-    kinds: Kinds = (
+    kinds: family.Kinds = (
         _kind("PyTorchJob"),
         _kind("MPIJob", ("v2beta1", "v1")),
         _kind("TFJob"),
         _kind("XGBoostJob"),
         _kind("JAXJob"),
         _kind("PaddleJob"),
-        OwnerKind("kubeflow.org", "Notebook", priority_class=BUILD),
+        OwnerKind("kubeflow.org", "Notebook", priority_class=family.BUILD),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {JOB_ROLE: frozenset({MASTER, LAUNCHER})}
 
-    def describe(self, given: ShapeInput) -> GangShape:
+    def describe(self, given: family.ShapeInput) -> GangShape:
         """Return one flat group, or a subgroup for each replica type where they must be told apart."""
         spec = given.workload.spec
         parts = _replica_specs(spec)
@@ -66,9 +48,9 @@ class Kubeflow(WorkloadFamily):
         minimum = written or sum(one.size for one in parts.values())
         is_elastic = bool(spec.mpi_replica_specs or spec.elastic_policy.min_replicas or spec.enable_dynamic_worker)
         description = Description(
-            is_stopped=spec.run_policy.suspend or has_ended(given.workload, "Succeeded", "Failed"),
+            is_stopped=spec.run_policy.suspend or family.has_ended(given.workload, "Succeeded", "Failed"),
             is_elastic=is_elastic,
-            may_grow=may_have_grown(given.workload, is_elastic=is_elastic),
+            may_grow=family.may_have_grown(given.workload, is_elastic=is_elastic),
         )
         if spec.launcher_creation_policy == "WaitForWorkersReady" and parts.get(WORKER, _ABSENT).size:
             return _workers_first(parts, minimum, given.terms, description)
@@ -78,7 +60,7 @@ class Kubeflow(WorkloadFamily):
         description = replace(description, parts=tuple(DescribedPart(name, survives_loss=True) for name in survivors))
         if spec.pytorch_replica_specs:
             return _pytorch(parts, minimum, given.terms, description)
-        has_constraints = any(constraint_of(given.terms, one.template.metadata).is_set for one in parts.values())
+        has_constraints = any(family.constraint_of(given.terms, one.template.metadata).is_set for one in parts.values())
         # In a flat group with a surplus, a worker and the launcher could stand in for each other.
         if has_constraints or (written and LAUNCHER in parts):
             return GangShape(subgroups=_by_type(parts, minimum, given.terms), description=description)
@@ -93,7 +75,7 @@ class Kubeflow(WorkloadFamily):
         """Return the pod's replica type. The MPI operator writes only the role."""
         labels = meta.labels
         part = subgroup_name(labels.get(REPLICA_TYPE) or labels.get(JOB_ROLE, ""))
-        return MemberPlace(part, part, whole_number(labels.get(REPLICA_INDEX, "")))
+        return MemberPlace(part, part, family.whole_number(labels.get(REPLICA_INDEX, "")))
 
     def place_of_job(self, meta: ObjectMeta) -> MemberPlace | None:  # noqa: ARG002 - there is only one Job
         """Return the place of an MPIJob's launcher."""
@@ -110,12 +92,12 @@ def _replica_specs(spec: CustomWorkloadSpec) -> Parts:
         or spec.paddle_replica_specs
     )
     if not written:
-        raise UngroupableError("there are no replica specs")
+        raise family.UngroupableError("there are no replica specs")
     return {subgroup_name(name): one for name, one in sorted(written.items())}
 
 
 def _subgroup(name: str, part: WorkloadPart, minimum: int, terms: OwnerTerms) -> SubGroup:
-    return SubGroup(name, "", minimum, topology_constraint=constraint_of(terms, part.template.metadata))
+    return SubGroup(name, "", minimum, topology_constraint=family.constraint_of(terms, part.template.metadata))
 
 
 def _by_type(parts: Parts, minimum: int, terms: OwnerTerms) -> tuple[SubGroup, ...]:
@@ -129,7 +111,7 @@ def _workers_first(parts: Parts, minimum: int, terms: OwnerTerms, description: D
     """Return the gang of an MPIJob whose launcher is created when all workers are ready, whatever the minimum."""
     launcher, workers = parts.get(LAUNCHER, WorkloadPart()), parts[WORKER]
     staged = [DescribedPart(WORKER, running_minimum=minimum)] if minimum < workers.size else []
-    staged.append(DescribedPart(LAUNCHER, after_ready=(WORKER,), template=carried(launcher.template)))
+    staged.append(DescribedPart(LAUNCHER, after_ready=(WORKER,), template=family.carried(launcher.template)))
     groups = _subgroup(WORKER, workers, workers.size, terms), _subgroup(LAUNCHER, launcher, launcher.size, terms)
     return GangShape(1, groups, description=replace(description, parts=tuple(staged), started_by=LAUNCHER))
 
@@ -137,11 +119,11 @@ def _workers_first(parts: Parts, minimum: int, terms: OwnerTerms, description: D
 def _pytorch(parts: Parts, minimum: int, terms: OwnerTerms, description: Description) -> GangShape:
     *groups, workers = _by_type(parts, minimum, terms)
     worker = parts.get(WORKER, _ABSENT)
-    size, constraint = segmentation(worker.template.metadata, terms)
+    size, constraint = family.segmentation(worker.template.metadata, terms)
     if not size or not worker.size:
         return GangShape(subgroups=(*groups, workers), description=description)
     starts = range(0, worker.size, size)
-    groups.append(SubGroup(WORKER, "", None, limited(len(starts)), workers.topology_constraint))
+    groups.append(SubGroup(WORKER, "", None, family.limited(len(starts)), workers.topology_constraint))
     for index, start in enumerate(starts):
         needed = min(size, worker.size - start) if start < (workers.min_member or 0) else 0
         groups.append(SubGroup(f"{WORKER}-{index}", WORKER, needed, topology_constraint=constraint))

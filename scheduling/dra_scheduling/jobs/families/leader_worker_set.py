@@ -4,22 +4,8 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from dra_scheduling.jobs.families.family import (
-    GangShape,
-    GroupedBy,
-    Kinds,
-    MemberPlace,
-    OwnerKind,
-    Replacement,
-    Run,
-    ShapeInput,
-    WorkloadFamily,
-    carried,
-    constraint_of,
-    limited,
-    segmentation,
-    whole_number,
-)
+from dra_scheduling.jobs.families import family
+from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlace, OwnerKind, Replacement
 from dra_scheduling.jobs.job import Segments
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
@@ -40,10 +26,10 @@ LEADER, WORKERS = "leader", "workers"
 _TOGETHER, _GANG = "replica", "group-"
 
 
-class LeaderWorkerSets(WorkloadFamily):
+class LeaderWorkerSets(family.WorkloadFamily):
     """LeaderWorkerSets, by the rules of LeaderWorkerSet 0.10."""
 
-    kinds: Kinds = (
+    kinds: family.Kinds = (
         OwnerKind(
             "leaderworkerset.x-k8s.io",
             "LeaderWorkerSet",
@@ -53,25 +39,25 @@ class LeaderWorkerSets(WorkloadFamily):
         ),
     )
 
-    def describe(self, given: ShapeInput) -> GangShape:
+    def describe(self, given: family.ShapeInput) -> GangShape:
         """Return the gang of a replica that is created now."""
         spec, notes = given.workload.spec, given.workload.metadata.annotations
         group, workers = spec.leader_worker_template, spec.leader_worker_template.worker_template
-        annotated, segment = segmentation(workers.metadata, given.terms)
+        annotated, segment = family.segmentation(workers.metadata, given.terms)
         layout = LeaderLayout(
             size=group.size,
             segment_size=group.sub_group_policy.sub_group_size or min(annotated, MOST_REPLICAS),
             is_leader_apart=group.sub_group_policy.sub_group_policy_type == "LeaderExcluded",
-            leader=constraint_of(given.terms, (group.leader_template or workers).metadata),
-            workers=constraint_of(given.terms, workers.metadata),
+            leader=family.constraint_of(given.terms, (group.leader_template or workers).metadata),
+            workers=family.constraint_of(given.terms, workers.metadata),
             segment=segment,
             exclusive_segment_level=notes.get(EXCLUSIVE_SEGMENTS, "") if group.sub_group_policy.sub_group_size else "",
         )
         is_later = spec.startup_policy == "LeaderReady" or EXCLUSIVE_TOPOLOGY in notes
-        parts = (DescribedPart(WORKERS, after_ready=(LEADER,), template=carried(workers)),) if is_later else ()
+        parts = (DescribedPart(WORKERS, after_ready=(LEADER,), template=family.carried(workers)),) if is_later else ()
         description = Description(
             parts,
-            is_spare=spec.replicas is not None and whole_number(given.gang.removeprefix(_GANG)) >= spec.replicas,
+            is_spare=spec.replicas is not None and family.whole_number(given.gang.removeprefix(_GANG)) >= spec.replicas,
             exclusive_level=notes.get(EXCLUSIVE_TOPOLOGY, ""),
             layout=layout,
         )
@@ -89,9 +75,9 @@ class LeaderWorkerSets(WorkloadFamily):
         labels = meta.labels
         index = labels.get(LWS_WORKER, "")
         part = LEADER if index == "0" else WORKERS
-        size = whole_number(meta.annotations.get(LWS_SIZE, ""))
-        run = Run(is_leader=part == LEADER, revision=labels.get(REVISION, ""), size=size)
-        return MemberPlace(part, part, whole_number(index), run=run, gang=f"{_GANG}{labels.get(LWS_GROUP, 0)}")
+        size = family.whole_number(meta.annotations.get(LWS_SIZE, ""))
+        run = family.Run(is_leader=part == LEADER, revision=labels.get(REVISION, ""), size=size)
+        return MemberPlace(part, part, family.whole_number(index), run=run, gang=f"{_GANG}{labels.get(LWS_GROUP, 0)}")
 
     def parent(self, meta: ObjectMeta) -> OwnerReference | None:
         """Return the leaders' StatefulSet, which is named after the set, for that of a leader pod's workers."""
@@ -158,7 +144,7 @@ def _shape(description: Description, layout: LeaderLayout) -> GangShape:
 
 def _segments(layout: LeaderLayout, first: int, parent: str) -> Iterator[SubGroup]:
     starts = range(first, layout.size, layout.segment_size)
-    limited(2 * len(starts))
+    family.limited(2 * len(starts))
     for index, start in enumerate(starts):
         workers = min(start + layout.segment_size, layout.size) - max(start, 1)
         yield SubGroup(f"segment-{index}", parent, topology_constraint=layout.segment)

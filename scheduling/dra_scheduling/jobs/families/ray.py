@@ -3,20 +3,8 @@
 from collections.abc import Mapping
 from typing import ClassVar
 
-from dra_scheduling.jobs.families.family import (
-    MOST_SUBGROUPS,
-    GangShape,
-    GroupedBy,
-    Kinds,
-    MemberPlace,
-    OwnerKind,
-    Replacement,
-    ShapeInput,
-    WorkloadFamily,
-    constraint_of,
-    may_have_grown,
-    subgroup_name,
-)
+from dra_scheduling.jobs.families import family
+from dra_scheduling.jobs.families.family import GangShape, GroupedBy, MemberPlace, OwnerKind, Replacement, subgroup_name
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import SubGroup
@@ -28,10 +16,10 @@ REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker
 RAY_HEAD = "headgroup"
 
 
-class Ray(WorkloadFamily):
+class Ray(family.WorkloadFamily):
     """Ray's workloads, by the rules of KubeRay 1.8."""
 
-    kinds: Kinds = (
+    kinds: family.Kinds = (
         OwnerKind(
             "ray.io", "RayCluster", GroupedBy.SPEC, "rayclusters", replacement=Replacement.FREE, has_helper_pods=True
         ),
@@ -40,25 +28,25 @@ class Ray(WorkloadFamily):
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
 
-    def describe(self, given: ShapeInput) -> GangShape:
+    def describe(self, given: family.ShapeInput) -> GangShape:
         """Return the head and a subgroup for each worker group."""
         spec, terms = given.workload.spec, given.terms
-        groups = [SubGroup(RAY_HEAD, "", 1, None, constraint_of(terms, spec.head_group_spec.template.metadata))]
+        groups = [SubGroup(RAY_HEAD, "", 1, None, family.constraint_of(terms, spec.head_group_spec.template.metadata))]
         parts = []
         for one in spec.worker_group_specs:
             name, hosts = subgroup_name(one.group_name), 0 if one.suspend else one.num_of_hosts
             # Without a minimum and an autoscaler, a cluster starts with all its workers, and may lose any.
             is_fixed = not one.min_replicas and not spec.enable_in_tree_autoscaling
             minimum = (_replicas(one) if is_fixed else one.min_replicas) * hosts
-            groups.append(SubGroup(name, "", minimum, None, constraint_of(terms, one.template.metadata)))
-            replicas = min(max(_replicas(one), one.min_replicas), MOST_SUBGROUPS) if hosts > 1 else 0
+            groups.append(SubGroup(name, "", minimum, None, family.constraint_of(terms, one.template.metadata)))
+            replicas = min(max(_replicas(one), one.min_replicas), family.MOST_SUBGROUPS) if hosts > 1 else 0
             running = 0 if is_fixed and minimum else None
             parts.append(DescribedPart(name, running_minimum=running, hosts=max(hosts, 1), replicas=replicas))
         description = Description(
             parts=tuple(one for one in parts if one != DescribedPart(one.name)),
             is_stopped=spec.suspend,
             is_elastic=True,
-            may_grow=may_have_grown(given.workload, is_elastic=True),
+            may_grow=family.may_have_grown(given.workload, is_elastic=True),
         )
         return GangShape(subgroups=tuple(groups), description=description)
 

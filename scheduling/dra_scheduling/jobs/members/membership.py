@@ -13,15 +13,8 @@ from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.owner_kinds import family_of, is_vital, labelled_family, owner_kind
 from dra_scheduling.jobs.priority_classes import class_name
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.crds.podgroups import (
-    DEFAULT_QUEUE,
-    POD_GROUP_ANNOTATION,
-    QUEUE_LABEL,
-    SUBGROUP_LABEL,
-    TASK_PRIORITY_LABEL,
-    PodGroup,
-    PriorityClass,
-)
+from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.crds.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, Rank
 
@@ -71,8 +64,8 @@ class Membership(NamedTuple):
 def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping) -> Membership | None:
     """Return the pod's group, None for a lone pod. A PodGroup of ours wins over one of Kubernetes."""
     meta = pod.metadata
-    if name := meta.annotations.get(POD_GROUP_ANNOTATION):
-        return Membership(JobKey(meta.namespace, name), subgroup=meta.labels.get(SUBGROUP_LABEL, ""))
+    if name := meta.annotations.get(podgroups.POD_GROUP_ANNOTATION):
+        return Membership(JobKey(meta.namespace, name), subgroup=meta.labels.get(podgroups.SUBGROUP_LABEL, ""))
     terms = lineage.terms.over(OwnerTerms.of(meta))
     if lineage.subject is not None and grouping is not Grouping.OFF and terms.skip != "true":
         if lineage.unseen is not None and grouping is Grouping.WATCHED and not pod.spec.node_name:
@@ -107,7 +100,7 @@ def task_order(pod: Pod) -> int:
     """Return a sort key within a job: a vital pod, then the highest task priority, then the rest."""
     if is_vital(pod):
         return -LAST_TASK
-    written = pod.metadata.labels.get(TASK_PRIORITY_LABEL)
+    written = pod.metadata.labels.get(podgroups.TASK_PRIORITY_LABEL)
     return -int(written) if written and _TASK_PRIORITY.fullmatch(written) else LAST_TASK
 
 
@@ -139,7 +132,7 @@ def queue_relay(group: PodGroup | None) -> ObjectMeta | None:
         group.is_managed and group.spec.queue and owners and owner_kind(owners[0]).has_helper_pods
     ):
         return None
-    return ObjectMeta(labels={QUEUE_LABEL: group.spec.queue}, owner_references=owners)
+    return ObjectMeta(labels={podgroups.QUEUE_LABEL: group.spec.queue}, owner_references=owners)
 
 
 def _in_gang(meta: ObjectMeta, owner: OwnerReference, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
@@ -178,7 +171,7 @@ def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -
         key=JobKey(meta.namespace, meta.name, LONE_POD),
         uid=meta.uid,
         created=meta.creation_timestamp,
-        queue=terms.queue_name or DEFAULT_QUEUE,
+        queue=terms.queue_name or podgroups.DEFAULT_QUEUE,
         priority=pod.spec.priority if named is None else named.value,
         preemptibility=terms.preemptibility,
         preemption_policy=pod.spec.preemption_policy if named is None else named.preemption_policy,

@@ -7,14 +7,8 @@ from msgspec.structs import astuple, replace
 
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.podgroups import (
-    NO_CONSTRAINT,
-    NON_PREEMPTIBLE,
-    PREEMPTIBILITY_LABEL,
-    PREEMPTIBLE,
-    QUEUE_LABEL,
-    TopologyConstraint,
-)
+from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, PREEMPTIBILITY_LABEL, QUEUE_LABEL, TopologyConstraint
 from dra_scheduling.model.expiry import expiring
 
 MIN_MEMBER_ANNOTATION = "kai.scheduler/batch-min-member"
@@ -132,7 +126,7 @@ def _terms_of(*values: str | None) -> OwnerTerms:
     """Return the terms for the values of all known labels and then annotations; None stands for an absent one."""
     fields = (*LABEL_FIELDS.values(), *ANNOTATION_FIELDS.values())
     found = {field: value for field, value in zip(fields, values, strict=True) if value is not None}
-    if found.get("preemptibility") not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
+    if found.get("preemptibility") not in {podgroups.PREEMPTIBLE, podgroups.NON_PREEMPTIBLE}:
         found.pop("preemptibility", None)
     # A label passes no admission, so it must not grant the priority of the control plane.
     if found.get("priority_class", "").startswith("system-"):

@@ -11,14 +11,8 @@ from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.family import GangShape
 from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup, Segments
 from dra_scheduling.jobs.owners.owner_kinds import family_of, owner_kind
-from dra_scheduling.model.crds.podgroups import (
-    DEFAULT_QUEUE,
-    LAST_START_ANNOTATION,
-    PodGroup,
-    PodGroupSpec,
-    SubGroup,
-    TopologyConstraint,
-)
+from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.crds.podgroups import PodGroup, PodGroupSpec, SubGroup, TopologyConstraint
 from dra_scheduling.model.metadata.format_versions import format_problems, json_problem
 from dra_scheduling.model.metadata.workload_descriptions import DESCRIPTION_ANNOTATION, Description
 from dra_scheduling.wire import InvalidObjectError, read_as
@@ -44,12 +38,12 @@ def job_of_group(group: PodGroup) -> Job:
         key=key,
         uid=meta.uid,
         created=meta.creation_timestamp,
-        queue=spec.queue or DEFAULT_QUEUE,
+        queue=spec.queue or podgroups.DEFAULT_QUEUE,
         priority_class=spec.priority_class_name,
         preemptibility=spec.preemptibility,
         root=tree_of(spec) if problem is None else ONE_POD,
         segments=_segments(group),
-        last_start=meta.annotations.get(LAST_START_ANNOTATION, ""),
+        last_start=meta.annotations.get(podgroups.LAST_START_ANNOTATION, ""),
         preemption_delay=duration_of(spec.preemption_delay) or 0.0,
         staleness_grace=-1.0 if is_left_to_owner else grace,
         may_grow=meta.generation > 1,
