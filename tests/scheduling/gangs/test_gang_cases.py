@@ -15,6 +15,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.invariants import checked_cycle
 from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.gangs.domain_choice import NodeScope
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
 from dra_scheduling.wire import KubernetesObject
 
@@ -57,3 +58,7 @@ def test_a_gang_is_placed_as_its_case_says(name: str, served_by: str) -> None:
     assert case.get("says", "") in messages, messages
     assert len(outcomes) == len(placed) + len(cluster.pending())
     assert not any(isinstance(one, OutOfBudget) for one in outcomes)
+
+
+def test_a_scope_takes_its_title_by_name_and_by_position() -> None:
+    assert NodeScope(1, title="in the rack, ") == NodeScope(1, "in the rack, ", None)
