@@ -8,8 +8,8 @@ from dra_builders.worlds import TYPE_LABEL
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, gpus, objects_of
 from dra_cases.invariants import checked_cycle
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.provisioning import provision
 from dra_scheduling.state.assignments import Assignment, Outcome
 
@@ -18,7 +18,7 @@ PLANS = {name: case for name, case in CASES.items() if "launched" in case}
 
 
 def one_by_one(cluster: Cluster) -> list[Outcome]:
-    return [schedule(cluster, [pod]).outcomes[0] for pod in cluster.pending()]
+    return [decide_pods(cluster, [pod]).outcomes[0] for pod in cluster.pending()]
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)

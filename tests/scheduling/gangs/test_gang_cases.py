@@ -14,7 +14,7 @@ from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.invariants import checked_cycle
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.gangs.domain_choice import NodeScope
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
 from dra_scheduling.wire import KubernetesObject
@@ -46,7 +46,7 @@ def objects_for(case: Json, served_by: str) -> list[KubernetesObject]:
 def test_a_gang_is_placed_as_its_case_says(name: str, served_by: str) -> None:
     case = CASES[name]
 
-    cluster, outcomes = checked_cycle(lambda one: schedule(one, one.pending()).outcomes, objects_for(case, served_by))
+    cluster, outcomes = checked_cycle(lambda one: decide_pods(one).outcomes, objects_for(case, served_by))
 
     placed = sorted((int(one.node[1:]), one.pod.metadata.name[0]) for one in outcomes if isinstance(one, Assignment))
     messages = "\n".join({one.message for one in outcomes if not isinstance(one, Assignment)})

@@ -11,6 +11,7 @@ from dra_cases.recount import assert_charges, without_holds
 from dra_cases.sampling import sample_size
 from dra_cases.trials import state_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.state.assignments import Outcome
 from dra_scheduling.wire import KubernetesObject, read
@@ -40,8 +41,12 @@ def checked_cycle(
 
     before = state_of(other), accounts(other)
     with other.statement():
-        assert cycle(other) == outcomes, "the order of the input matters"
+        # The loop never runs inside a statement, so its attempts are made by hand.
+        for pod in other.pending():
+            if other.is_pending(pod):
+                allocate_job(other, (pod, *other_members(other, pod)), by_steps())
     assert (state_of(other), accounts(other)) == before, "a rollback left something"
+    assert cycle(other) == outcomes, "the order of the input, or the rollback, matters"
 
     settled = state_of(cluster), accounts(cluster)
     for _ in range(quiet_cycles()):
