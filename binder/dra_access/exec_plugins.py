@@ -22,7 +22,7 @@ from dra_access.tls import private_file
 
 UNATTENDED_SECONDS = 120
 """How long a plugin may take that has no terminal to ask on."""
-LOOK_SECONDS = 0.1
+CHECK_SECONDS = 0.1
 LONGEST_TEXT = 1000
 EXTENSION = "client.authentication.k8s.io/exec"
 
@@ -110,7 +110,7 @@ def _wait_for(process: subprocess.Popen[bytes], seconds: float, stop: threading.
         try:
             while not stop.is_set() and time.monotonic() < deadline:
                 with suppress(subprocess.TimeoutExpired):
-                    return process.communicate(timeout=LOOK_SECONDS)[0]
+                    return process.communicate(timeout=CHECK_SECONDS)[0]
         finally:
             process.kill()
     return None

@@ -8,7 +8,7 @@ import msgspec
 from structlog.typing import FilteringBoundLogger
 
 from dra_binder.attempt import BindAttempt
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_binder.evictions import Evicted, EvictionAttempt
 from dra_binder.gang_barrier import Barriers, Verdict
 from dra_binder.outcomes import Foreign, GiveUp, Gone, Retry, Stop, stop_after
@@ -58,12 +58,12 @@ class Binder:
         self,
         ports: Ports,
         settings: BinderSettings = DEFAULTS,
-        turns: Turns | None = None,
+        turns: ClaimLocks | None = None,
         barriers: Barriers | None = None,
     ) -> None:
         self._ports: Ports = adapt_old_ports(ports)
         self._settings = settings
-        self._turns = turns if turns is not None else Turns()
+        self._turns = turns if turns is not None else ClaimLocks()
         self._barriers = barriers if barriers is not None else Barriers()
 
     async def run(self, request: BindRequest, log: FilteringBoundLogger) -> Ending:
@@ -98,7 +98,7 @@ class _Run:
 
     __slots__ = ("log", "ports", "progress", "request", "turns")
 
-    def __init__(self, progress: Progress, turns: Turns) -> None:
+    def __init__(self, progress: Progress, turns: ClaimLocks) -> None:
         self.progress = progress
         self.ports = progress.ports
         self.request = progress.request

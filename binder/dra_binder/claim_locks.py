@@ -6,7 +6,7 @@ from weakref import WeakValueDictionary
 from dra_scheduling.model.ids import ObjectKey
 
 
-class Turns:
+class ClaimLocks:
     """One lock a claim, for as long as somebody has it or waits for it.
 
     Writes hold for the version that was read, so of hundreds of pods that share a claim one would get through at a time

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 import msgspec
 
 from dra_binder.allocations import consumer_keys, is_reserved_for, released
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_binder.plan import special_names
 from dra_binder.ports import Claims, Ports, View
 from dra_kube.errors import ConflictError, MissingError, or_none
@@ -46,7 +46,9 @@ def leftover_of(request: BindRequest, pod: Pod | None, view: View) -> Leftover:
     return Leftover(pod=key, uid=uid, special=frozenset(special), regular=frozenset(regular))
 
 
-async def release(claims: Claims, turns: Turns, leftover: Leftover, ours: Iterable[AllocationResult] | None) -> None:
+async def release(
+    claims: Claims, turns: ClaimLocks, leftover: Leftover, ours: Iterable[AllocationResult] | None
+) -> None:
     """Delete the pod's special claims and take the pod out of the others.
 
     A claim that nobody else consumes loses its allocation too if that is one of `ours` (None: whatever it is). Nothing
@@ -58,7 +60,7 @@ async def release(claims: Claims, turns: Turns, leftover: Leftover, ours: Iterab
             await _release(claims, key, leftover, allocations)
 
 
-async def release_group_claims(ports: Ports, turns: Turns, request: BindRequest, aborted: BindGang | None) -> None:
+async def release_group_claims(ports: Ports, turns: ClaimLocks, request: BindRequest, aborted: BindGang | None) -> None:
     """Take the PodGroup out of its claims that no other pod uses or is about to use. Raises `ApiError`.
 
     The members of an `aborted` gang will not use them.
@@ -76,7 +78,7 @@ async def release_group_claims(ports: Ports, turns: Turns, request: BindRequest,
                 await ports.claims.replace_status(claim, released(claim, group.uid, None))
 
 
-async def release_as_asked(claims: Claims, view: View, turns: Turns, asked: ClaimRelease) -> bool:
+async def release_as_asked(claims: Claims, view: View, turns: ClaimLocks, asked: ClaimRelease) -> bool:
     """Carry out the scheduler's request; return False while a member seems to need the claim. Raises `ApiError`."""
     async with turns.at(asked.claim):
         claim = await find_claim(claims, asked.claim)

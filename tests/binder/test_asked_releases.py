@@ -5,7 +5,7 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_binder.rollback import release_as_asked
 from dra_binding.gang_world import GangWorld
 from dra_scheduling.model.crds.bindrequests import GroupClaims
@@ -28,6 +28,6 @@ def test_only_an_unchanged_and_unused_claim_is_released(
     world.server.put(replace(pod, spec=spec, status=replace(pod.status, phase=phase)))
     asked = ClaimRelease(claim.key, version or claim.metadata.resource_version, "uid-g")
 
-    assert asyncio.run(release_as_asked(world.ports.claims, world.ports.view, Turns(), asked)) == is_done
+    assert asyncio.run(release_as_asked(world.ports.claims, world.ports.view, ClaimLocks(), asked)) == is_done
 
     assert world.consumers("shared") == consumers

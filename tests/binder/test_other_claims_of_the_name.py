@@ -2,7 +2,7 @@
 
 import msgspec
 
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_binder.rollback import Leftover, discard, release
 from dra_binding.world import World
 from dra_scheduling.model.claims import ResourceClaim
@@ -14,7 +14,7 @@ async def test_a_claim_that_became_another_pods_before_the_undo_is_left_alone() 
     pod, theirs = world.pod(), world.add_stale("stale", uid="uid-of-another-pod")
     leftover = Leftover(pod=pod.key, uid=pod.metadata.uid, special=frozenset({theirs.key}), regular=frozenset())
 
-    await release(world.ports.claims, Turns(), leftover, None)
+    await release(world.ports.claims, ClaimLocks(), leftover, None)
 
     assert world.claim("stale") == theirs
 

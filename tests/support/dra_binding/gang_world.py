@@ -5,7 +5,7 @@ import asyncio
 from msgspec.structs import replace
 
 from dra_binder.binder import Binder, Unfinished
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_binder.gang_barrier import Barriers
 from dra_binding.world import LOG, NODE, World, allocation, bind_request, special
 from dra_builders.values import claim, pod, request
@@ -31,7 +31,7 @@ class _Process:
     def __init__(self, world: World, slots: int) -> None:
         world.start()
         self._world = world
-        self._hub, self._slots, self._turns, self._barriers = ChangeHub(), Slots(slots), Turns(), Barriers()
+        self._hub, self._slots, self._turns, self._barriers = ChangeHub(), Slots(slots), ClaimLocks(), Barriers()
         self._told = len(world.server.changes)
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._loop = VirtualLoop(world.server.clock.seconds)

@@ -14,7 +14,7 @@ from typing import Any, NoReturn
 import structlog
 
 from dra_operator.host import HOST, OperatorHost
-from dra_operator.roles.scheduler.background import PATIENCE_SECONDS
+from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS
 from dra_operator.roles.scheduler.scheduling_thread import SchedulingThread
 from dra_operator.runtime import Runtime
 from dra_operator.settings import Settings
@@ -215,7 +215,7 @@ class _Life(OperatorHost):
 
     def deadline(self, seconds: float) -> Callable[[], bool]:
         """Searches take no time here, so dice say which of them use up the loop's patience."""
-        if seconds > PATIENCE_SECONDS or self._dice.random() > LONG_SEARCHES:
+        if seconds > FOREGROUND_SECONDS or self._dice.random() > LONG_SEARCHES:
             return lambda: False
         answers = chain(repeat(False, self._dice.randrange(3)), repeat(True))  # noqa: FBT003  the answers themselves
         return answers.__next__

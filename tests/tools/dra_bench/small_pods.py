@@ -11,7 +11,7 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes, timed_line
 from dra_cases.victim_fleets import full, impossible_gang, scattered, with_gangs
-from dra_operator.roles.scheduler.samplers.queue_positions import LineSampler
+from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
 
@@ -109,7 +109,9 @@ def _warm_up(turns: TimedTurns, small: Json) -> None:
 
 def _start_forecast(turns: TimedTurns, pods: Sequence[Pod], *, in_background: bool) -> tuple[float, Callable[[], bool]]:
     cluster = turns.scheduler.cluster
-    line = LineSampler(cluster, DEFAULT_RESERVATION_SECONDS, background=turns.background if in_background else None)
+    line = QueuePositionSampler(
+        cluster, DEFAULT_RESERVATION_SECONDS, background=turns.background if in_background else None
+    )
     for pod in pods:
         line.note(cluster.jobs.job_of(pod).key, turns.monotonic(), is_waiting=True)
 

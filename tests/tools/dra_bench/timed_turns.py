@@ -20,7 +20,7 @@ from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import gpu_resource
 from dra_loop.bare_loop import BareLoop
 from dra_operator.host import HOST, OperatorHost
-from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
+from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
 from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread
 from dra_scheduling.cycle.decisions import Decisions
@@ -48,7 +48,7 @@ class TimedTurns(OperatorHost):
         settings = SchedulerSettings(gpu=gpu_resource(), plan=PlanSettings() if plans else None)
         self.scheduler = BareLoop(
             objects,
-            replace(settings, patience_seconds=PATIENCE_SECONDS if in_background else None),
+            replace(settings, patience_seconds=FOREGROUND_SECONDS if in_background else None),
             NOW,
             deadlines=HostDeadlines(),
             reporter=MetricsReporter(),

@@ -6,7 +6,7 @@ from collections.abc import Callable, Coroutine
 from structlog.typing import FilteringBoundLogger
 
 from dra_binder.binder import Binder, Ending
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_binder.gang_barrier import Barriers
 from dra_binder.ports import Ports, WaitCause
 from dra_binder.rollback import Leftover, release_as_asked
@@ -98,7 +98,7 @@ class GatedBinder:
         self._ports = ports
         self._rules = rules
         self._gate = gate
-        self._turns = Turns()
+        self._turns = ClaimLocks()
         self._barriers = Barriers()
 
     async def run(self, request: BindRequest, log: FilteringBoundLogger, slot: Slot) -> Ending:

@@ -6,6 +6,7 @@ from http import HTTPStatus
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import JSON, Api, Json
 from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api.cluster_api_kinds import CORE_VERSION, ClonedKind, cloned_version, collection_in
@@ -28,7 +29,7 @@ from dra_operator.watch.following import METADATA, WatchingApi
 from dra_scheduling.basics.times import seconds_of
 
 REFUSALS = frozenset({HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.UNPROCESSABLE_ENTITY})
-ROLLOUT_LOOK_SECONDS = 10.0
+ROLLOUT_CHECK_SECONDS = 10.0
 
 _log = log("cluster-api")
 
@@ -231,7 +232,7 @@ class ClusterApiProvider(MachineProvider):
     async def _await_rollouts(self, come: Callable[[], None]) -> None:
         now = wall_time()
         while True:
-            await asyncio.sleep(ROLLOUT_LOOK_SECONDS)
+            await asyncio.sleep(ROLLOUT_CHECK_SECONDS)
             before, now = now, wall_time()
             if any(before < patterns.rollout_time(one) <= now for one in self._deployments.objects.values()):
                 come()
@@ -283,3 +284,6 @@ async def _create(collection: FollowedCollection, body: Json) -> None:
         if error.code in REFUSALS:
             raise LaunchFailedError(str(error), reason="MachineRefused") from error
         raise
+
+
+keep_old_names(__name__)

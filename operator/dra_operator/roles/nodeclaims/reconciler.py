@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from contextlib import nullcontext
 from http import HTTPStatus
 
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_kube.errors import ApiError, UnclearError
 from dra_operator.api.events import Recorder, Regarding, normal, warning
 from dra_operator.api_resources import INSTANCE_TYPES, PODS, SLICES
@@ -52,7 +52,7 @@ class Stepper:
         self._recorder = recorder
         self._reported: dict[tuple[str, str], None] = {}
         # A type has one Event for each reason. The message of a slow write must not replace that of the next.
-        self._types = Turns()
+        self._types = ClaimLocks()
 
     async def take(self, claim: NodeClaim, step: Step, instance_type: InstanceType | None) -> float | None:
         """Take one step; return the seconds until the next reconcile, None for not before something changes.

@@ -4,6 +4,7 @@ import threading
 from collections.abc import Callable
 from typing import TypeVar
 
+from dra_deprecated.old_places import keep_old_names
 from dra_operator.host import HOST
 from dra_operator.logs import log
 from dra_operator.metrics import BACKGROUND_SEARCHES
@@ -13,7 +14,7 @@ from dra_scheduling.cycle.events import SearchEnded
 
 T = TypeVar("T")
 
-PATIENCE_SECONDS = 0.04
+FOREGROUND_SECONDS = 0.04
 """The CPU time that one search may take on the scheduling thread."""
 
 _log = log("cycle")
@@ -73,3 +74,6 @@ class CopyBackground:
         kill, self._kill = self._kill, None
         if kill is not None:
             kill()
+
+
+keep_old_names(__name__)

@@ -15,14 +15,14 @@ from dra_operator.api_resources import DEVICE_USAGES, HOLD_SETS, POD_GROUPS
 from dra_operator.host import HOST, monotonic, wall_time
 from dra_operator.logs import log
 from dra_operator.rate_limiting import CaughtUpGate, Clock
-from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
+from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter, measure_waits
 from dra_operator.roles.scheduler.leadership.takeover import Takeover
 from dra_operator.roles.scheduler.leadership.term import Term
 from dra_operator.roles.scheduler.recordings import RecordingFiles
 from dra_operator.roles.scheduler.samplers.faults import FaultSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
-from dra_operator.roles.scheduler.samplers.queue_positions import LineSampler
+from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
 from dra_operator.roles.scheduler.samplers.queues import QueueSampler
 from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread, Stop
 from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
@@ -111,7 +111,7 @@ class SchedulerRole:
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = False
         background = self._background if settings.background_searches else None
-        positions = LineSampler(loop.cluster, settings.reservation_seconds, background=background)
+        positions = QueuePositionSampler(loop.cluster, settings.reservation_seconds, background=background)
         deliver_groups = partial(self._call, self._groups.submit)
         self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
@@ -341,7 +341,7 @@ def _loop(
 def _loop_settings(settings: Settings, served: tuple[Resource, ...]) -> SchedulerSettings:
     # Without the CRD nobody could create the groups that pods would wait for.
     found = scheduler_settings(settings, Grouping.WATCHED if POD_GROUPS in served else Grouping.OFF)
-    patience = PATIENCE_SECONDS if settings.background_searches else None
+    patience = FOREGROUND_SECONDS if settings.background_searches else None
     return replace(found, cache_seconds=CACHE_SECONDS, patience_seconds=patience)
 
 

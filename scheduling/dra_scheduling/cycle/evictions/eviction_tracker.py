@@ -25,7 +25,7 @@ from dra_scheduling.victims.final_check import Stranded, below_minimum, eviction
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 BRAKED, REFUSED = "EvictionBrake", "EvictionFailed"
-LOOK_SECONDS = 1.0
+CHECK_SECONDS = 1.0
 SETTLE_SECONDS = 5.0
 """So long after the end of a promise an eviction may still show up, or a replacement make the gang whole again."""
 RETRY_SECONDS = 15.0
@@ -112,14 +112,14 @@ class DecidedEvictions(LoopPart):
             )
             self._set(key, replace(spec, under_way=under_way), now)
             if not self._deadlines:
-                self._next_check = now + LOOK_SECONDS
+                self._next_check = now + CHECK_SECONDS
             self._deadlines[key] = now + patience
 
     def permitted(self, stale: Iterable[EvictionRequest], now: float) -> tuple[EvictionRequest, ...]:
         """Return those of the stale gangs that pass the last check, and the rest of gangs that are half evicted."""
         found = [gang for gang in stale if self.passes(gang, now)]
         if self._deadlines and self._next_check <= now:
-            self._next_check = now + LOOK_SECONDS
+            self._next_check = now + CHECK_SECONDS
             found += (gang for key in sorted(self._deadlines) for gang in self._check(key, now))
         return tuple(found)
 

@@ -31,8 +31,8 @@ CALM_SECONDS = 60.0
 """So long evictions wait after the guard is released, since false taints also go one by one."""
 RETRY_SECONDS = 10.0
 """A pod that is still there is evicted again after this time."""
-LOOK_SECONDS = 1.0
-LOOKS_PER_SECOND = 100
+CHECK_SECONDS = 1.0
+CHECKS_PER_SECOND = 100
 """Spared pods are judged again at most once in that time, and thousands of them less often."""
 
 
@@ -99,7 +99,7 @@ class FaultEvictions(LoopPart):
         else:
             may_matter = is_retainted or isinstance(value, ResourceSlice) or bool(value.metadata.namespace)
         if may_matter:
-            self._next_look = change.now + max(LOOK_SECONDS, len(faults.spared) / LOOKS_PER_SECOND)
+            self._next_look = change.now + max(CHECK_SECONDS, len(faults.spared) / CHECKS_PER_SECOND)
 
     def decide(self, now: float) -> tuple[EvictionRequest, ...]:
         """Judge the pods that have changed or are due, and return their evictions."""

@@ -27,7 +27,7 @@ from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.waiting import pending_members
 
-LOOK_SECONDS = 1.0
+CHECK_SECONDS = 1.0
 """A gang is counted at most this often, however many of its members change."""
 RETRY_SECONDS = 10.0
 """Pods that are still there, for example because of a PodDisruptionBudget, are evicted again after this time."""
@@ -117,7 +117,7 @@ class StaleGangs(GangTimers):
                 continue
             if pod.spec.node_name or job.key in self._held_back or job.key in self._since:
                 self._changed[job.key] = self.now
-                self._check_by(job.key, self.now + LOOK_SECONDS)
+                self._check_by(job.key, self.now + CHECK_SECONDS)
             # A start or a completion may be over before the next check.
             if self._is_leading and pod.spec.node_name and job.key not in noted and self._is_news(job, pod):
                 noted.add(job.key)
@@ -138,7 +138,7 @@ class StaleGangs(GangTimers):
         jobs = self._cluster.jobs
         for job in (one for one in jobs if is_leading and self._grace_of(one) < math.inf):
             if self._note_reached(job) is not None:
-                self._check_by(job.key, self.now + LOOK_SECONDS)
+                self._check_by(job.key, self.now + CHECK_SECONDS)
                 self._changed[job.key] = self.now
                 if since := noted_since(jobs, job):
                     self._since[job.key] = since

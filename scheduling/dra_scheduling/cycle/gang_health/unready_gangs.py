@@ -29,7 +29,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import group_record_key
 
 NO_TIMEOUT = -1.0
-LOOK_SECONDS = 1.0
+CHECK_SECONDS = 1.0
 """A gang is counted at most this often, however many of its members change."""
 RETRY_SECONDS = 15.0
 FIRST_BACKOFF, LONGEST_BACKOFF = 60.0, 3_600.0
@@ -69,7 +69,7 @@ class UnreadyGangs(GangTimers):
         """Follow records, and members that are bound or get ready."""
         value = change.value
         if isinstance(value, EvictionRecord) and value.spec.readiness is not None:
-            self._check_by(group_of_record(value.key, value.spec.readiness), change.now + LOOK_SECONDS)
+            self._check_by(group_of_record(value.key, value.spec.readiness), change.now + CHECK_SECONDS)
         elif self._seconds > 0 and isinstance(value, Pod):
             if change.before is not None and (change.is_removed or change.before.metadata.uid != value.metadata.uid):
                 self._since.pop(change.before.metadata.uid, None)
@@ -94,7 +94,7 @@ class UnreadyGangs(GangTimers):
 
     def _touch(self, key: JobKey) -> None:
         if self._cluster.jobs.get(key) is not None or self._stored(key) is not None:
-            self._check_by(key, self.now + LOOK_SECONDS)
+            self._check_by(key, self.now + CHECK_SECONDS)
         else:
             # A standby replica never checks, and must not gather the groups that have come and gone.
             self._due.pop(key, None)

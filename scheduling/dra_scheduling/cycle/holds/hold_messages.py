@@ -1,4 +1,4 @@
-"""Tells a pod that a held place or a reservation keeps out for whom it is held."""
+"""Messages for a pod that a held place or a reservation keeps out: for whom the room is held."""
 
 from collections.abc import Iterator, Sequence
 

@@ -30,9 +30,9 @@ MOST_NODES = 25
 MOST_SECONDS = 1.0
 LEAST_REST = 10.0
 """The pause after a search without a decision is at least so many times as long as that search."""
-TOLD_SECONDS = 900.0
+NOTICE_SECONDS = 900.0
 """The shortest time between two Events about a NodeClaim that stays."""
-MOST_TOLD = 10
+MOST_NOTICES = 10
 """The NodeClaims that get such an Event in one search; the others get theirs in the next."""
 
 
@@ -62,7 +62,7 @@ class StayNotices:
 
     def news(self, kept: Iterable[Ineligible], now: float) -> tuple[Stay, ...]:
         """Return the notices that are due; they count as reported."""
-        new = [one for one in kept if self._is_new(one, now)][:MOST_TOLD]
+        new = [one for one in kept if self._is_new(one, now)][:MOST_NOTICES]
         self.last.update({one.claim.metadata.uid: (one.message, now) for one in new})
         return tuple(Stay(claim=one.claim, notice=one.message) for one in new)
 
@@ -72,7 +72,7 @@ class StayNotices:
 
     def _is_new(self, kept: Ineligible, now: float) -> bool:
         last = self.last.get(kept.claim.metadata.uid)
-        return last is None or (kept.message != last[0] and now >= last[1] + TOLD_SECONDS)
+        return last is None or (kept.message != last[0] and now >= last[1] + NOTICE_SECONDS)
 
 
 class Disruptor(LoopPart):

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_operator.logs import log
 from dra_operator.metrics import WAITING_GANGS
-from dra_operator.roles.scheduler.samplers.queue_positions import LineSampler
+from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.status.group_status import GroupReport, child_reports, group_report
@@ -34,7 +34,7 @@ class GroupSampler:
 
     cluster: Cluster
     deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None]
-    line: LineSampler | None = None
+    line: QueuePositionSampler | None = None
     shard: Shard | None = None
 
     def __post_init__(self) -> None:

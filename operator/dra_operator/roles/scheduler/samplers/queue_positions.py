@@ -7,7 +7,7 @@ from functools import partial
 
 from dra_deprecated.old_members import OldAttribute
 from dra_operator.host import cpu_seconds
-from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground
+from dra_operator.roles.scheduler.background import FOREGROUND_SECONDS, CopyBackground
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.queue_positions import find_positions, is_outdated, stored_position
 from dra_scheduling.jobs.job import JobKey
@@ -28,7 +28,7 @@ _Round = tuple[dict[JobKey, QueuePosition], float]
 
 
 @dataclass(eq=False)
-class LineSampler:
+class QueuePositionSampler:
     """The sampler of queue positions. It runs only while a group waits. `reserve_after` is the loop's setting."""
 
     told = OldAttribute("reported")
@@ -92,7 +92,7 @@ class LineSampler:
         return {key: places[key] for key in changed}, self._took
 
     def _is_long(self) -> bool:
-        return len(self.cluster.placements.pods) > FEW_PODS or self._took > PATIENCE_SECONDS
+        return len(self.cluster.placements.pods) > FEW_PODS or self._took > FOREGROUND_SECONDS
 
     def _in_background(self, now: float) -> bool:
         """Return whether the round is left to the background for now. Searches go first there, but not for ever."""

@@ -6,7 +6,7 @@ from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass, field
 from functools import partial
 
-from dra_binder.claim_locks import Turns
+from dra_binder.claim_locks import ClaimLocks
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.retry import Backoff, RetryPolicy, retry
@@ -68,7 +68,7 @@ class BindRequestWriter(QueuedWriter):
         super().__init__()
         self._crd = InstalledCrd()
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
-        self._turns = Turns()
+        self._turns = ClaimLocks()
         self._unrevoked: dict[ObjectKey, Pod] = {}
         # Apart from the writers: pods whose status cannot be written must not hold them up.
         self._revocations: WorkQueue[ObjectKey] = WorkQueue("bindrequests")

@@ -14,7 +14,7 @@ from dra_operator.roles.scheduler.samplers.queue_positions import (
     FIRST_SECONDS,
     MOST_REPORTED,
     ROUND_SECONDS,
-    LineSampler,
+    QueuePositionSampler,
 )
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.status.group_status import kubernetes_conditions, pod_group_status
@@ -39,7 +39,9 @@ class StoredLine:
         self.restart(cpu_step)
 
     def restart(self, cpu_step: float = 0.0, background=None) -> None:
-        line = LineSampler(self.cluster, DEFAULT_RESERVATION_SECONDS, count(0.0, cpu_step).__next__, background)
+        line = QueuePositionSampler(
+            self.cluster, DEFAULT_RESERVATION_SECONDS, count(0.0, cpu_step).__next__, background
+        )
         self.sampler = GroupSampler(self.cluster, self._store, line)
         for name in self.names:
             self.cluster.jobs.group_watchers[-1](JobKey("default", name))

@@ -16,7 +16,7 @@ from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.events import DisruptionWrites
-from dra_scheduling.cycle.nodes.disrupt import MOST_TOLD, TOLD_SECONDS, Disruptor, StayNotices
+from dra_scheduling.cycle.nodes.disrupt import MOST_NOTICES, NOTICE_SECONDS, Disruptor, StayNotices
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
 from dra_scheduling.disruption import Close, Create, DecisionRecord, Ineligible, MarkNodeClaim, Stay, Step
@@ -322,9 +322,9 @@ async def test_nobody_is_told_why_a_node_stays_while_another_one_goes(world: Wor
 @pytest.mark.parametrize(
     ("message", "seconds", "is_told"),
     [
-        ("one", TOLD_SECONDS, False),
-        ("other", TOLD_SECONDS - 1.0, False),
-        ("other", TOLD_SECONDS, True),
+        ("one", NOTICE_SECONDS, False),
+        ("other", NOTICE_SECONDS - 1.0, False),
+        ("other", NOTICE_SECONDS, True),
     ],
 )
 def test_only_another_sentence_is_told_and_not_soon(
@@ -339,9 +339,9 @@ def test_only_another_sentence_is_told_and_not_soon(
 
 
 def test_many_nodes_that_stay_are_told_of_one_part_after_the_other() -> None:
-    told, kept = StayNotices(), staying("one", count=MOST_TOLD + 1)
+    told, kept = StayNotices(), staying("one", count=MOST_NOTICES + 1)
 
-    assert [len(told.news(kept, START)) for _ in range(3)] == [MOST_TOLD, 1, 0]
+    assert [len(told.news(kept, START)) for _ in range(3)] == [MOST_NOTICES, 1, 0]
 
 
 def test_what_was_told_of_a_node_claim_that_is_gone_is_forgotten() -> None:
