@@ -243,10 +243,9 @@ def test_python_3_13_takes_an_authority_without_key_usage(control_plane: Control
     """
     authority = control_plane.ca.with_name("ca-without-key-usage.crt")
     command = [program("python3.13"), "-B", "-c", code, control_plane.url, str(authority)]
+    environment = {"PYTHONPATH": f"{ROOT / 'binder'}:{ROOT / 'scheduling'}"}
 
-    ended = subprocess.run(
-        command, env={"PYTHONPATH": str(ROOT / "binder")}, capture_output=True, text=True, check=False
-    )
+    ended = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
 
     assert ended.stdout == "200\n"
     assert "key usage" in ended.stderr

@@ -6,7 +6,6 @@ import msgspec
 
 from dra_cases.catalogue_runner import kube_settings
 from dra_loop.bare_loop import BareLoop
-from dra_loop.decide_pods import decide_pods
 from dra_oracle.world import Json
 from dra_pod_oracle.decisions import as_decided
 from dra_pod_oracle.kube_scheduler import Evaluation, KubeScheduler, Question
@@ -15,6 +14,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import NodeScores, node_scores, plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
@@ -87,7 +87,8 @@ def _ask(cluster: Cluster, manifest: Json) -> OurAnswer | Refusal:
         return pod_class
     refusals = {node: plugin_refusals(cluster, pod_class, node) for node in cluster.nodes}
     scores = node_scores(cluster, pod_class)
-    (outcome,) = decide_pods(cluster, [pod]).outcomes
+    # One attempt, also for pods that the loop would not try, such as gated ones.
+    (outcome,), _ = allocate_job(cluster, [pod], by_steps())
     cluster.forget(pod.metadata.uid)
     return OurAnswer(refusals=refusals, scores=scores, assignment=outcome if isinstance(outcome, Assignment) else None)
 
