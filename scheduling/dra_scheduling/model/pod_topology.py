@@ -1,10 +1,15 @@
 """Inter-pod affinity and topology spread constraints (core/v1), and kube-scheduler's arguments for them."""
 
+from typing import Annotated
+
+from msgspec import Meta
+
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.node_selectors import LabelSelector
 
 DO_NOT_SCHEDULE, SCHEDULE_ANYWAY = "DoNotSchedule", "ScheduleAnyway"
 HONOR, IGNORE = "Honor", "Ignore"
+Int32 = Annotated[int, Meta(ge=-(2**31), lt=2**31)]
 
 
 class PodAffinityTerm(Value, frozen=True):
@@ -21,7 +26,7 @@ class PodAffinityTerm(Value, frozen=True):
 class WeightedPodAffinityTerm(Value, frozen=True):
     """A term that is worth `weight` (1 to 100) for each pod that matches it."""
 
-    weight: int = 0
+    weight: Int32 = 0
     pod_affinity_term: PodAffinityTerm = PodAffinityTerm()
 
 
@@ -37,9 +42,9 @@ class TopologySpreadConstraint(Value, frozen=True):
 
     topology_key: str = ""
     when_unsatisfiable: str = ""
-    max_skew: int = 0
+    max_skew: Int32 = 0
     label_selector: LabelSelector | None = None
-    min_domains: int = 1
+    min_domains: Int32 = 1
     node_affinity_policy: str = HONOR
     node_taints_policy: str = IGNORE
     match_label_keys: tuple[str, ...] = ()

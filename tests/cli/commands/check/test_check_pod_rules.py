@@ -23,3 +23,21 @@ def test_check_finds_this_and_nothing_else(name: str) -> None:
     assert len(found) == len(patterns), found
     for finding, pattern in zip(found, patterns, strict=True):
         assert re.fullmatch(re.escape(pattern).replace(r"\*", ".*"), finding), finding
+
+
+SPREAD = {"topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule", "maxSkew": 1}
+PREFERRED = [{"weight": 10**40, "podAffinityTerm": {"topologyKey": "zone"}}]
+TOO_LARGE = {
+    "maxSkew": {"topologySpreadConstraints": [SPREAD | {"maxSkew": 10**40}]},
+    "minDomains": {"topologySpreadConstraints": [SPREAD | {"minDomains": 10**40}]},
+    "weight": {"affinity": {"podAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": PREFERRED}}},
+}
+
+
+@pytest.mark.parametrize("field", TOO_LARGE)
+def test_a_number_beyond_32_bits_is_an_error_with_its_path(field: str) -> None:
+    spec = {"schedulerName": "dra-scheduler", "containers": [{"name": "c", "image": "i"}], **TOO_LARGE[field]}
+
+    found = findings(as_list([{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "web"}, "spec": spec}]))
+
+    assert [one for one in found if re.match(rf"error .*\[0\]\.{field}: .*214748364", one)], found
