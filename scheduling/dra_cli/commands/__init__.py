@@ -1,1 +1,4 @@
-"""The commands of `dra`. Each has a folder: `flags.py` has its help and imports nothing heavy, `run.py` its work."""
+"""The commands of `dra`. Most have a folder: `flags.py` has the help and imports nothing heavy, `run.py` the work.
+
+`completion` and `version` are single files, and `dra ui` is in `dra_cli/ui`.
+"""

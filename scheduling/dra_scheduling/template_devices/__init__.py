@@ -1,4 +1,4 @@
-"""Devices for a pod on a candidate: a node, a node being set up, or a NodeClaim that may become one of many types."""
+"""Devices for a pod on a `DeviceHost`: a node, a node being set up, or a NodeClaim with several possible types."""
 
 from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.template_devices.allocated_claims import Replanning

@@ -1,1 +1,1 @@
-"""The role `scheduler`: the thread of the scheduling loop, and the writers of what it decides."""
+"""The role `scheduler`: the loop's thread, the writers of its decisions, samplers of its state, and leadership."""

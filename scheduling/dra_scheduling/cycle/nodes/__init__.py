@@ -1,1 +1,1 @@
-"""The steps that add and remove nodes, and the NodeClaims that pods wait for."""
+"""The parts that add and remove nodes, and the NodeClaims that pods wait for."""
