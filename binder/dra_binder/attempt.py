@@ -3,9 +3,9 @@
 import math
 
 from dra_binder import steps
-from dra_binder.allocations import devices_of, has_binding_conditions
 from dra_binder.binding_conditions import NotReady, check_readiness, combine, latest, seconds_between
 from dra_binder.claim_locks import ClaimLocks
+from dra_binder.claim_queries import devices_of, has_binding_conditions
 from dra_binder.device_conflicts import find_conflict
 from dra_binder.gang_barrier import RECHECK_SECONDS, Member
 from dra_binder.outcomes import GiveUp, Retry, Stop

@@ -8,7 +8,7 @@ from datetime import datetime
 
 import msgspec
 
-from dra_binder.allocations import has_binding_conditions, is_reserved_for, is_same_allocation
+from dra_binder.claim_queries import has_binding_conditions, is_reserved_for, is_same_allocation
 from dra_binder.outcomes import GiveUp
 from dra_binder.ports import View, WaitCause
 from dra_scheduling.model.claims import (

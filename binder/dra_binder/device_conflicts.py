@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 
 import msgspec
 
-from dra_binder.allocations import clash, consumer_keys, devices_of
+from dra_binder.claim_queries import clash, consumer_keys, devices_of
 from dra_binder.ports import Account, View
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID

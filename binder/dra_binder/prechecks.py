@@ -3,7 +3,14 @@
 from collections.abc import Container, Iterator, Mapping
 from contextlib import suppress
 
-from dra_binder.allocations import clash, classes_of, devices_of, is_reserved_for, is_same_allocation, is_same_requests
+from dra_binder.claim_queries import (
+    clash,
+    classes_of,
+    devices_of,
+    is_reserved_for,
+    is_same_allocation,
+    is_same_requests,
+)
 from dra_binder.device_conflicts import drawn
 from dra_binder.outcomes import Foreign, GiveUp, Retry
 from dra_binder.plan import Plan, RegularClaim, binding_state, unknown_request

@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 import msgspec
 
-from dra_binder.allocations import consumer_keys, is_reserved_for, released
 from dra_binder.claim_locks import ClaimLocks
+from dra_binder.claim_queries import consumer_keys, is_reserved_for, released
 from dra_binder.plan import special_names
 from dra_binder.ports import Claims, Ports, View
 from dra_kube.errors import ConflictError, MissingError, or_none

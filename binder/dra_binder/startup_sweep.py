@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
-from dra_binder.allocations import consumer_keys, is_reserved_for
+from dra_binder.claim_queries import consumer_keys, is_reserved_for
 from dra_binder.rollback import Leftover
 from dra_deprecated.old_members import as_names, old_arguments
 from dra_scheduling.model.claims import ResourceClaim

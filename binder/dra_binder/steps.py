@@ -4,7 +4,7 @@ from collections.abc import Awaitable, Callable, Iterable
 
 import msgspec
 
-from dra_binder.allocations import classes_of, devices_of, has_binding_conditions, is_reserved_for, reserved
+from dra_binder.claim_queries import classes_of, devices_of, has_binding_conditions, is_reserved_for, reserved
 from dra_binder.device_conflicts import find_conflict
 from dra_binder.outcomes import GiveUp, Retry, Stop
 from dra_binder.plan import Bound, Plan, RegularClaim, binding_state, special_claim, special_names

@@ -47,7 +47,10 @@ def _is_submodule(module: str, name: str) -> bool:
     return PathFinder.find_spec(f"{module}.{name}", getattr(sys.modules.get(module), "__path__", ())) is not None
 
 
-def _moved_value(module: str, name: str) -> object:
+def _moved_value(module: str, exported: list[str] | None, name: str) -> object:
+    if name == "__all__":
+        today = exported or [one for one in vars(sys.modules[module]) if not one.startswith("_")]
+        return sorted({*today, *moved().get(module, ()), *dropped().get(module, ())})
     place = None if name.startswith("_") or _is_submodule(module, name) else moved().get(module, {}).get(name)
     if place is None and name.isupper() and name in dropped().get(module, ()):
         warnings.warn(f"{module}.{name} is deprecated: nothing reads it", DeprecationWarning, stacklevel=2)
@@ -59,8 +62,10 @@ def _moved_value(module: str, name: str) -> object:
 
 
 def keep_old_names(module: str) -> None:
-    """Let a module that still exists answer for the names that have left it."""
-    vars(sys.modules[module])["__getattr__"] = partial(_moved_value, module)
+    """Let a module answer for the names that have left it. `import *` brings them too."""
+    names = vars(sys.modules[module])
+    if "__getattr__" not in names:
+        names["__getattr__"] = partial(_moved_value, module, names.pop("__all__", None))
 
 
 class _OldModules:
@@ -86,8 +91,6 @@ class _OldModules:
             warnings.warn(f"{name} is deprecated: use {new}", DeprecationWarning, stacklevel=2)
             # The same object, so that a program which sets one of its constants still has an effect.
             sys.modules[name] = import_module(new)
-        else:
-            vars(module)["__all__"] = sorted({*moved().get(name, ()), *dropped().get(name, ())})
         keep_old_names(new or name)
 
 

@@ -5,10 +5,17 @@ Derivation; `evaluate` asks it about one DeviceView at a time.
 """
 
 from dra_deprecated.old_places import keep_old_modules
-from kube_cel.device import AttributeValue, DeviceView
+from kube_cel.device_view import AttributeValue, DeviceView
 from kube_cel.error_hints import error_text
 from kube_cel.errors import CelErrorKind, CompileError, EvaluationError
-from kube_cel.program import Derivation, Program, admission_problem, compile_derivation, compile_selector, estimate_cost
+from kube_cel.selector import (
+    Derivation,
+    Program,
+    admission_problem,
+    compile_derivation,
+    compile_selector,
+    estimate_cost,
+)
 
 __all__ = [
     "AttributeValue",

@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from kube_cel import evaluation, tree
 from kube_cel.cost.runtime_cost import CALL_COSTS
-from kube_cel.device import FIELDS
+from kube_cel.device_view import FIELDS
 from kube_cel.errors import EvaluationError
 from kube_cel.functions.library import FUNCTIONS
 from kube_cel.functions.strings import compiled

@@ -3,7 +3,7 @@
 from collections.abc import Collection
 from difflib import get_close_matches
 
-from kube_cel.device import DeviceView
+from kube_cel.device_view import DeviceView
 from kube_cel.errors import EvaluationError
 from kube_cel.values import NO_NAMES
 

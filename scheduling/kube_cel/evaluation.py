@@ -9,7 +9,7 @@ from functools import partial
 from typing import NoReturn
 
 from kube_cel.cost.runtime_cost import CALL_COSTS
-from kube_cel.device import FIELDS, AttributeValue, DeviceView
+from kube_cel.device_view import FIELDS, AttributeValue, DeviceView
 from kube_cel.errors import CelErrorKind, CostExceededError, EvaluationError, no_such_overload
 from kube_cel.functions.strings import text
 from kube_cel.operators import MAPS, contained, has_key, index, optional_index

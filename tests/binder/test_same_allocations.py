@@ -5,7 +5,7 @@ from collections.abc import Mapping
 import pytest
 from msgspec.structs import replace
 
-from dra_binder.allocations import is_same_allocation
+from dra_binder.claim_queries import is_same_allocation
 from dra_binding.world import allocation
 from dra_builders.values import quantities
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult

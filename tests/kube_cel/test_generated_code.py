@@ -5,7 +5,7 @@ import pytest
 
 from kube_cel import CompileError, DeviceView, EvaluationError, compile_selector
 from kube_cel.codegen import Mode, generate
-from kube_cel.device import FIELDS
+from kube_cel.device_view import FIELDS
 from kube_cel.parser import parse
 from kube_cel.typecheck import check
 

@@ -17,7 +17,7 @@ from dra_releases.offers import opened
 from dra_scheduling import Cluster, __version__, read
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, Stage
-from dra_scheduling.cluster.pod_refusals import class_of
+from dra_scheduling.cluster.pod_prechecks import class_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec
 from dra_scheduling.model.ids import DeviceID
@@ -99,6 +99,29 @@ def test_a_warning_names_the_new_place_and_the_line_of_the_caller():
         "scheduler_name of Cluster is deprecated: use scheduler_names",
         "scheduler_name of BinderSettings is deprecated: use scheduler_names",
     }
+
+
+@pytest.mark.parametrize(
+    ("module", "old", "todays"),
+    [
+        ("dra_scheduling.disruption", "Prospect", "ConditionInputs"),
+        ("dra_scheduling.cycle.decisions", "StaleGang", "EvictionRequest"),
+        ("dra_binder.turns", "Turns", "ClaimLocks"),
+    ],
+)
+def test_a_star_brings_old_names_beside_todays(module, old, todays):
+    names = {}
+
+    exec(f"from {module} import *", names)  # noqa: S102  a star is allowed only at the top of a module
+
+    assert names[old] is names[todays]
+
+
+def test_a_star_works_on_every_module_with_old_names():
+    for module in moved().keys() | dropped().keys():
+        names = {}
+        exec(f"from {former_path(module)} import *", names)  # noqa: S102  as above
+        assert names.keys() >= {*moved().get(module, ()), *dropped().get(module, ())}, module
 
 
 def test_what_never_existed_is_still_missing():

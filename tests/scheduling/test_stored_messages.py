@@ -4,7 +4,7 @@ import pytest
 
 from dra_cases.gpu_clusters import cluster_of
 from dra_scheduling.allocation.refusals import NO_MATCH, NOT_ENOUGH, stored_device_reason, without_subject
-from dra_scheduling.basics.reasons import ClusterEvent, fold, one_line, read_line
+from dra_scheduling.basics.refusals import ClusterEvent, fold, one_line, read_line
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.nodes import nomination_messages as messages

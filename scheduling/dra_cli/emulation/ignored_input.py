@@ -5,7 +5,7 @@ import sys
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.terminal.output import Block, counted
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.pods import Pod

@@ -12,7 +12,7 @@ from dra_cli.manifests.load import Manifest
 from dra_cli.terminal.kind_words import means
 from dra_cli.terminal.near_names import near_keys
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF, REGISTRY

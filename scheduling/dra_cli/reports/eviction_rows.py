@@ -5,7 +5,7 @@ from collections.abc import Sequence
 import msgspec
 
 from dra_cli.terminal.output import Table
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_cli.reports.gang_states import GangState, SubgroupState
 from dra_cli.terminal.output import Table
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
 
 SHOWN = 5

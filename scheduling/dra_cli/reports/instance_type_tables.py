@@ -7,7 +7,7 @@ from dra_cli.reports.explain.node_rows import group_title
 from dra_cli.reports.explain.request_counts import COUNT_HEADERS, count_cells, request_in_plain_values
 from dra_cli.reports.instance_type_views import ProvisioningExplanation, TypeGroup
 from dra_cli.terminal.output import Block, Table, paragraph
-from dra_scheduling.basics.reasons import FoldedReason, fold
+from dra_scheduling.basics.refusals import FoldedReason, fold
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of, requested_drivers
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

@@ -6,7 +6,7 @@ from typing import ClassVar
 import msgspec
 
 from dra_cli.reports.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster

@@ -6,7 +6,7 @@ import msgspec
 
 from dra_cli.reports import instance_type_tables as tables
 from dra_cli.reports.instance_type_views import Surveyor, TypeGroup, grouped
-from dra_scheduling.basics.reasons import Refusal, fold
+from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, NODE_POOL_LABEL
 from dra_scheduling.inventory import Nominee

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.output import counted
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.expected_starts import Forecast

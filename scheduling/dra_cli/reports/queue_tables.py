@@ -6,7 +6,7 @@ from typing import NamedTuple
 from dra_cli.reports.queue_states import QueueSummary, queue_states, tree_lines
 from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_cli.reports.device_census import MODEL_ATTRIBUTES
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.requirements import FORMER_NAMES
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.extended_resources.resource_names import is_extended_name

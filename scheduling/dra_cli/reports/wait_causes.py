@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from dra_cli.terminal.output import counted
 from dra_scheduling.allocation import refusals
-from dra_scheduling.basics.reasons import read_line
+from dra_scheduling.basics.refusals import read_line
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, WaitFor, stored_nomination

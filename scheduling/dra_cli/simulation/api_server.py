@@ -4,7 +4,7 @@ from typing import Protocol, cast
 
 from msgspec.structs import replace
 
-from dra_binder.allocations import consumer_keys, released, reserved
+from dra_binder.claim_queries import consumer_keys, released, reserved
 from dra_binder.plan import Plan, make_plan, special_claim, special_names
 from dra_cli.manifests.names_and_uids import T, owned_by, uid_of, with_uid
 from dra_scheduling.basics.times import time_of

@@ -8,7 +8,7 @@ from dra_cli.emulation.instance_catalogue import Catalogue
 from dra_cli.reports.instance_type_tables import claims_table, price_text
 from dra_cli.terminal.output import Block, Table
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.reasons import Refusal, one_line
+from dra_scheduling.basics.refusals import Refusal, one_line
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import Move, WhatIf, WhatIfOptions, simulate_without
 from dra_scheduling.disruption.simulate_scheduling import Stuck

@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, speakers_of
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey

@@ -9,7 +9,7 @@ import msgspec
 
 from dra_cli.terminal.escaping import escaped, escaped_json
 from dra_cli.terminal.kubectl_yaml import write_yaml
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 
 # Not only at the start: a spreadsheet may split cells at semicolons or spaces. Some read the full-width signs too.
 _FORMULA = re.compile(r"(?<![A-Za-z0-9._-])(?=[-=+@\uff0d\uff1d\uff0b\uff20])")

@@ -19,7 +19,7 @@ from dra_scheduling.allocation.solver.constraints import (
 )
 from dra_scheduling.allocation.solver.search_space import Group, SearchSpace
 from dra_scheduling.allocation.solver.shortage_proofs import shortage
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.devices.attributes import AttributeSource, values_of
 from dra_scheduling.devices.bits import members, union
 

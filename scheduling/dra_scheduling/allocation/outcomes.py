@@ -4,7 +4,7 @@ from typing import final
 
 import msgspec
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.claims import AllocationResult
 
 

@@ -47,7 +47,7 @@ from dra_scheduling.allocation.solver.device_masks import candidates_of, wanted_
 from dra_scheduling.allocation.solver.relaxation import Candidates, Relaxation
 from dra_scheduling.allocation.solver.reporter import NamedSteps, Reporter
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 
 Clash = dict[int, frozenset[int]]
 """Alternatives by request: no one of each can go together. A request with all of its alternatives is left out."""

@@ -13,7 +13,7 @@ from dra_scheduling.allocation.claims.validation import subject
 from dra_scheduling.allocation.partitionable_devices import Overdraft
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.features import LIST_ATTRIBUTES
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.selections import DeviceCriteria, Selection

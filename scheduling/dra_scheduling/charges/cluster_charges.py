@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.charges.barriers import barrier_of
 from dra_scheduling.charges.capacity import Capacity, ResourceView
 from dra_scheduling.charges.charge_book import ChargeBook

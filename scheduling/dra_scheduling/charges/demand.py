@@ -13,7 +13,7 @@ from msgspec.structs import astuple
 from dra_deprecated.old_members import OldTuple
 from dra_scheduling.allocation.claims.requests import Alternative, parse_claim
 from dra_scheduling.basics.mappings import add_count
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.charges.capacity import Capacity
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, alternatives_of, fraction_of

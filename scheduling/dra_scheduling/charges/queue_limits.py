@@ -11,7 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.demand import ChargeRange, sum_of

@@ -16,7 +16,7 @@ from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, CloseAttribute
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import exchange, move_member
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -29,10 +29,10 @@ from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClassCache
 from dra_scheduling.fit.ranking.node_signatures import SignatureIndex
-from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.validation import class_selector_texts
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.device_measure import alternatives_of, counts_for
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.cel_views import device_view, marks

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 
 import msgspec
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
 from dra_scheduling.fit.node_host import NodeHost

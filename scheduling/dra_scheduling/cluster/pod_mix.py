@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims.requests import Alternative, parse_claim
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import CPU, Resources
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.pool_shares import ONE, PoolShares

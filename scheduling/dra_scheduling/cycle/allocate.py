@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints, waiting

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from operator import attrgetter
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.model.claims import ResourceClaim

@@ -13,9 +13,9 @@ from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
 from dra_scheduling.cycle.gang_health.repair import GangMoveState, SpareState
 from dra_scheduling.cycle.gang_health.stale_gangs import StaleState
 from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyState
-from dra_scheduling.cycle.holds.backfill_reservations import ReserveState
 from dra_scheduling.cycle.holds.forced_deletions import PodCooldown
 from dra_scheduling.cycle.holds.held_moves import HeldMove
+from dra_scheduling.cycle.holds.reservations import ReserveState
 from dra_scheduling.cycle.nodes.disrupt import DisruptState
 from dra_scheduling.cycle.nodes.provisioner import ProvisionState
 from dra_scheduling.cycle.pending.new_eviction_rights import Shares, VictimChangeState

@@ -22,7 +22,7 @@ from msgspec.structs import replace
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.search_budget import DEFAULT_BUDGET, SECONDS_PER_POD, IsLate, SearchBudget, never
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.wiring import Wiring

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Generator, Sequence
 from typing import Any
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import StatementDecisions
@@ -22,9 +22,9 @@ from dra_scheduling.cycle.gang_health.repair import GangRepair
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.gang_health.stale_gangs import StaleGangs
 from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyGangs
-from dra_scheduling.cycle.holds.backfill_reservations import Reservations
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
+from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.nodes.disrupt import Disruptor
 from dra_scheduling.cycle.nodes.provisioner import NewNodes, Provisioner

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import container_requests, is_pod_level, taken_by_claims, taken_by_containers
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.ids import DeviceID

@@ -11,7 +11,7 @@ import msgspec
 
 from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
 from dra_scheduling.disruption.drift import Drift
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 import msgspec
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import Refusal, fold
+from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.disruption.prices import price_of

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 import msgspec
 
 from dra_scheduling.basics.pod_requests import container_requests, is_sidecar, pod_requests
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names, split
 from dra_scheduling.model.claims import EXACT_COUNT, MAX_DEVICES_PER_CLAIM, DeviceRequest, ExactDeviceRequest

@@ -8,7 +8,7 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.outcomes import Allocated, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.allocation.solver.reporter import Reporter
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices, NodeHost
 from dra_scheduling.fit.pod_class import PodClass

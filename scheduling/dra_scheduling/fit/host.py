@@ -8,7 +8,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from typing import ClassVar, NamedTuple, Protocol
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.charges.device_measure import CounterLookup
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup

@@ -12,7 +12,7 @@ from dra_scheduling.allocation.outcomes import Allocated, Answer, Chosen, Exhaus
 from dra_scheduling.allocation.refusals import out_of_time
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.allocation.solver.reporter import Reporter
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import PODS, Resources
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Ledger

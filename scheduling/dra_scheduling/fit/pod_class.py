@@ -42,7 +42,7 @@ from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking.domain_ranking import DomainRanking, OrderedNodes

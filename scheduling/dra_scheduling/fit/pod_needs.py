@@ -13,7 +13,7 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import Title
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.pod_resize import incoming_surplus
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import Split, extended_names, split

@@ -13,13 +13,13 @@ from typing import Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.charges.queue_limits import Headroom
+from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking.node_ranking import OnlyNodes
-from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.jobs.gang_nodes import GangNodes

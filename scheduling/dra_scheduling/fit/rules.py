@@ -7,7 +7,7 @@ import msgspec
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import COMPARISON_OPERATORS, DEFAULT_FEATURES, Features
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.fit.host import Host, ResourceHost

@@ -13,7 +13,7 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.outcomes import Chosen, Exhausted
 from dra_scheduling.allocation.prioritized_list import ATTEMPT_COST, choose
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members, smallest

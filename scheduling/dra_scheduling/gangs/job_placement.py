@@ -11,10 +11,10 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold, one_line
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, assignment_of, decide_pod, no_hints, waiting
-from dra_scheduling.cluster.pod_refusals import class_of, present_class, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, present_class, usable_claims
 from dra_scheduling.cluster.statement import Checkpoint, Statement
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.fit.node_host import ClaimDevices

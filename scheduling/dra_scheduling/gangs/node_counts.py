@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.query import ClaimQuery
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.fit.pod_class import PodClass

@@ -7,11 +7,11 @@ from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.queue_limits import FREES_QUOTA, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import nodes_meant_for
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.member_view import MemberView, SearchEffort

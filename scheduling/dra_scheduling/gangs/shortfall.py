@@ -7,10 +7,10 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.topology_domains import Levels, levels_of

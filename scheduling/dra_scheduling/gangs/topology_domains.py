@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.podgroups import TopologyConstraint

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 from msgspec.structs import replace
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.instancetypes.expansion import Expanded, expand
 from dra_scheduling.instancetypes.faults import InstanceTypeFault
 from dra_scheduling.model.conditions import Condition, with_condition

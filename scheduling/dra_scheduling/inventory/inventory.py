@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from msgspec.structs import replace
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement
 from dra_scheduling.instancetypes import Expanded, attribute_bindings, expand
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, DaemonSets, requested_by, takes_devices

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.crds.holds import GANG_NODE, Beneficiary, Hold

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
 from dra_scheduling.model.pods import Pod, PodResourceClaim, Rank
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange, move_member
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, LONE_POD, Job, JobKey, LaterMembers

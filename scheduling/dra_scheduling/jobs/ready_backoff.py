@@ -1,7 +1,7 @@
 """The gangs that were freed because they did not get ready: which back off, and which nodes they avoid."""
 
 from dra_scheduling.basics.mappings import exchange
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex

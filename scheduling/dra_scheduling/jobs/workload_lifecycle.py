@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.basics.mappings import add_count, exchange
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.jobs.families.built_in import JOB, progress_of
 from dra_scheduling.jobs.families.family import GroupedBy, MemberPlace, UngroupableError
 from dra_scheduling.jobs.job import Job, JobKey, LaterMembers

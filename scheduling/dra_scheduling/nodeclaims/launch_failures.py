@@ -8,7 +8,7 @@ A failed launch never backs off more than its offering: that two zones are sold 
 
 from collections.abc import Iterable
 
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.model.conditions import Condition

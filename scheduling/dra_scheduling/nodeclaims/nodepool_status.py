@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.instancetypes import InstanceTypeFault
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.model.conditions import Condition, with_condition

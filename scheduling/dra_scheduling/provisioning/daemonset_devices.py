@@ -9,7 +9,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, admin_refusal
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import plus
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, Requirement, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.node_allocatable_resources import total_requests

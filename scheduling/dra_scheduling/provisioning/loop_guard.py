@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.taint_toleration import taint_text, untolerated

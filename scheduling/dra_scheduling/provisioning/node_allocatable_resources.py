@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members

@@ -5,7 +5,7 @@ from functools import cached_property
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster

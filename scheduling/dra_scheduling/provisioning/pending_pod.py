@@ -9,10 +9,10 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, resolve
 from dra_scheduling.allocation.claims.validation import Called
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import on_new_nodes
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.devices.ledger import special_holder
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.special_claim import SpecialClaim

@@ -10,7 +10,7 @@ from itertools import islice
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import ZONE_LABEL, Requirement, Requirements, merged, on_new_nodes
 from dra_scheduling.fit.plugins.node_volume_limits import limit_exceeded, wanted_attachments
 from dra_scheduling.fit.plugins.volume_restrictions import WantedDisks, restrictions

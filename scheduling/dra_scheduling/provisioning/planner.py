@@ -15,7 +15,7 @@ import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.basics.resources import CPU, PODS
 from dra_scheduling.cluster import Cluster

@@ -1,6 +1,6 @@
 """Queue limits in a plan: what planned devices will be charged, and what that leaves to the next pod."""
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.device_measure import ClaimResults
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey

@@ -3,7 +3,7 @@
 import msgspec
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
-from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
+from dra_scheduling.basics.refusals import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

@@ -7,7 +7,7 @@ scheduler writes that reason, and so decides: it plans first, and shows the reas
 from collections.abc import Iterable
 
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import base_units
 from dra_scheduling.cluster import Cluster

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Mapping
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.crds.queues import QueueStatus
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, MEMORY, Amounts, figure

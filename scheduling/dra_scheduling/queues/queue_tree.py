@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueUsage
 from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, DeviceResource

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterator, Mapping
 
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, figure
 from dra_scheduling.queues.queue_spec import QueueProblem, QueueTerms

@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure
 from dra_scheduling.queues.fair_shares import ShareTable
 

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds import bindrequests

@@ -10,7 +10,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import move_member
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source, held_by, holder_of, special_holder, special_owner
 from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, AllocationResult, ResourceClaim

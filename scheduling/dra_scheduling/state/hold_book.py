@@ -9,7 +9,7 @@ from typing import TypeVar
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import exchange
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.model.ids import ObjectKey
 

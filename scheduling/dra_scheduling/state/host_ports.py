@@ -4,7 +4,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import is_sidecar
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 

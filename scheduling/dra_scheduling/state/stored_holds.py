@@ -8,7 +8,7 @@ from msgspec import json
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet, HoldSetSpec, upgraded
 from dra_scheduling.model.ids import ObjectKey

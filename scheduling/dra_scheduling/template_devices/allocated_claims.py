@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, Requirement, Requirements, matches, merged, on_new_nodes
 from dra_scheduling.devices.ledger import Holder, holder_of
 from dra_scheduling.model.claims import ResourceClaim

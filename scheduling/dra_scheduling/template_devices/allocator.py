@@ -28,7 +28,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.ids import ObjectKey

@@ -8,7 +8,7 @@ from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.outcomes import Impossible
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.refusals import ANY_DEVICE_CHANGE, OUT_OF_BUDGET, claims_of
-from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
+from dra_scheduling.basics.refusals import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.model.ids import ObjectKey

@@ -9,7 +9,7 @@ from dra_scheduling.allocation.outcomes import Answer, Chosen, Exhausted
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.refusals import POOL_BROKEN
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeSource

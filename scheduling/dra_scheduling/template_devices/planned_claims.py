@@ -12,7 +12,7 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import Called, NotCompiled
 from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.basics.features import DEFAULT_FEATURES, PRIORITIZED_LIST, Features
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.devices import INCOMPLETE, INVALID, PoolOnNode
 from dra_scheduling.model.claims import DeviceSubRequest, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.ids import ObjectKey

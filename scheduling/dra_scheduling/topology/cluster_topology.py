@@ -11,7 +11,7 @@ import msgspec
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import Node, Pod

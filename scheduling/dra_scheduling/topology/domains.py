@@ -6,7 +6,7 @@ Neither keeps a verdict. Both read the present counts, so they are right after a
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Hashable, Mapping
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.topology.domain_counts import CountQuery, DomainCounts, SelectedPods, toggle

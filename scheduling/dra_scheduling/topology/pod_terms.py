@@ -6,7 +6,7 @@ from functools import lru_cache
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pod_topology import (

@@ -9,9 +9,9 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from math import inf
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass

@@ -1,7 +1,7 @@
 """Explains devices that no eviction frees: a PodGroup without pods keeps its claims until it is deleted."""
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.devices.ledger import held_by

@@ -5,10 +5,10 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 
 import msgspec
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import usable_claims
+from dra_scheduling.cluster.pod_prechecks import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.gangs.topology_domains import required_domains

@@ -6,7 +6,7 @@ from copy import copy
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import RECLAIM

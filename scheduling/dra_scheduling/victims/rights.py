@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import ClassVar
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod

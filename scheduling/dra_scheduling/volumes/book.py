@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model import storage
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import AVAILABLE, PersistentVolume, PersistentVolumeClaim, volume_claims

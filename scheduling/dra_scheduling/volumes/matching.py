@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.crds.bindrequests import VolumeBinding
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod

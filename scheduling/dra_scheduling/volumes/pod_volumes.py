@@ -8,7 +8,7 @@ from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.persistent_volumes import (
     LOST,

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, TypeGuard, Union, get_args, get_origin
 
 import msgspec
 
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 
 UNNAMED = "[...]"
 ProblemPath = Callable[[object], str]

@@ -5,7 +5,7 @@ import math
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
-from dra_binder.allocations import devices_of
+from dra_binder.claim_queries import devices_of
 from dra_binder.gang_barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence

@@ -7,7 +7,7 @@ from dra_builders.values import cel, claim, claim_spec, device, driver_class, no
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass

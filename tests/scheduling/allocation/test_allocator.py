@@ -26,7 +26,7 @@ from dra_scheduling.allocation.allocator import allocate
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.outcomes import Allocated, Exhausted, Impossible
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger, Source
 from dra_scheduling.model.claims import DeviceClaimConfiguration, DeviceRequest, ResourceClaimSpec

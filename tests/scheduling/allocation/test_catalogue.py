@@ -11,7 +11,7 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.outcomes import Allocated, Impossible
 from dra_scheduling.allocation.results import with_share_ids
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import Refusal, fold
+from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule

@@ -3,7 +3,7 @@ import pytest
 
 from dra_builders.values import allocated, claim, pod, request
 from dra_scheduling.allocation.claims.pod_claims import leftover_refusal
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION, ResourceClaim
 from dra_scheduling.model.ids import DeviceID

@@ -21,7 +21,7 @@ from dra_scheduling.allocation.allocator import allocate, fulfil, known_answer, 
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.outcomes import Allocated, Impossible
-from dra_scheduling.basics.reasons import fold
+from dra_scheduling.basics.refusals import fold
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.claims import DeviceRequest

@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from dra_cases.gpu_clusters import cluster_of, cluster_with, gpus, objects_of
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.gangs.lost_places import left_place
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet

@@ -18,7 +18,7 @@ from dra_builders.values import (
 )
 from dra_builders.zone_terms import APP, JOINS, KEEPS_OUT, ZONE, labelled
 from dra_cases.trials import answers_of, nodes_for, state_of
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved

@@ -1,6 +1,6 @@
 from dra_builders.values import container, devices, driver_class, node, pod, resource_slice, templated_pod
 from dra_loop.decide_pods import decide_pods
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.inventory import Nominee

@@ -6,7 +6,7 @@ from dra_cli.emulation.workload_pods import pinned
 from dra_loop.decide_pods import decide_pods
 from dra_operating.planning import POOL_LABEL, World, names, said
 from dra_operating.supply import instance_type, node_pool
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.plugins.node_affinity import NodeAffinityRule

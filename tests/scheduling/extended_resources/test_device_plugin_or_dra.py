@@ -1,7 +1,7 @@
 import pytest
 
 from dra_builders.values import device_class
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import Split, extended_names, split

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from dra_builders.values import container, device_class, pod
 from dra_cases.case_files import load_yaml
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import Split, split
 from dra_scheduling.extended_resources.resource_names import implicit_name

@@ -9,7 +9,7 @@ from dra_builders import worlds
 from dra_builders.values import claim, container, driver_class, pod, request
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import usable_claims
+from dra_scheduling.cluster.pod_prechecks import usable_claims
 from dra_scheduling.cycle.pending.equivalence import kind_of
 from dra_scheduling.fit.pod_class import KEPT_CLASSES, PodClass, PodClassCache
 from dra_scheduling.fit.pod_needs import ExtendedNeed

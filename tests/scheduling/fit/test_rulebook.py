@@ -13,7 +13,7 @@ from dra_cli.reports.instance_type_tables import types_of
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.simulate_scheduling import simulate_without

@@ -2,7 +2,7 @@ import msgspec
 import pytest
 
 from dra_builders.values import labelled, node, on_node, pod
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.fit.rules import RULES, BarePod, prepare, static_refusal
 from dra_scheduling.model.node_selectors import (
     NodeSelector,

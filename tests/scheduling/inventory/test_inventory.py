@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import claim_template, manifests
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.instancetypes import namesake_fault
 from dra_scheduling.inventory import Inventory, MachineTable, Nominee, nominees_of, requested_drivers
 from dra_scheduling.inventory.nominations import NOMINATED_PODS

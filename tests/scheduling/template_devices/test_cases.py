@@ -9,7 +9,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cases.planning import Plan, given, needs_of
-from dra_scheduling.basics.reasons import fold
+from dra_scheduling.basics.refusals import fold
 from dra_scheduling.template_devices import Allotment, CandidateAnswer, Denied
 
 FOLDER = Path(__file__).parent

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from dra_builders.shorthand import Json
 from dra_cases.naive_topology import NaiveTopology
 from dra_cases.shorthand_cluster import ShorthandCluster
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster.plugin_results import node_scores
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.fit.scoring.profiles import KUBE_SCHEDULER, PACK

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_cases.storage_worlds import place, pod_of, using, why_not, with_objects, zoned_nodes
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import bind_request

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import msgspec
 
-from dra_binder.allocations import devices_of
+from dra_binder.claim_queries import devices_of
 from dra_binding.world import POD, SPECIAL_REQUEST, World, allocation, bind_request, special
 from dra_builders.values import claim, pod, request
 from dra_scheduling.model.claims import AllocatedDeviceStatus, AllocationResult, DeviceCondition, ResourceClaim

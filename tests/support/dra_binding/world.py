@@ -3,8 +3,8 @@
 import msgspec
 import structlog
 
-from dra_binder.allocations import devices_of
 from dra_binder.binder import Binder, Ending
+from dra_binder.claim_queries import devices_of
 from dra_binder.settings import BinderSettings
 from dra_binder.startup_sweep import sweep
 from dra_builders.values import claim, node, on_node, pod, request, reserved_for, templated_pod

@@ -8,10 +8,10 @@ from dra_cases.catalogue import Entry, Step, Texts, listed
 from dra_loop.bare_loop import BareLoop
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import Refusal, fold
+from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import node_scores, plugin_refusals
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.pods import Pod

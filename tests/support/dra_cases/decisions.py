@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 import msgspec
 
 from dra_cases.case import Expectation, ExpectedAssignment, ExpectedPending, full_name
-from dra_scheduling.basics.reasons import FoldedReason
+from dra_scheduling.basics.refusals import FoldedReason
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID, ObjectKey

@@ -4,7 +4,7 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.pods import Pod

@@ -7,9 +7,9 @@ from typing import TypeVar
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.model.claims import ResourceClaim

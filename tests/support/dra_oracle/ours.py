@@ -10,7 +10,7 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.outcomes import Allocated, Exhausted
 from dra_scheduling.allocation.results import with_share_ids
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger, Source, held_by
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim

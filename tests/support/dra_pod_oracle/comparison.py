@@ -10,10 +10,10 @@ from dra_oracle.world import Json
 from dra_pod_oracle.decisions import as_decided
 from dra_pod_oracle.kube_scheduler import Evaluation, KubeScheduler, Question
 from dra_pod_oracle.world import Objects, PodWorld, key_of
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import NodeScores, node_scores, plugin_refusals
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment

@@ -100,7 +100,7 @@ def _exported():
         if (spec := importlib.util.find_spec(package)) and Path(spec.origin).is_relative_to(Path.cwd()):
             below = pkgutil.walk_packages(spec.submodule_search_locations, f"{package}.")
             for module in (package, *(one.name for one in below if one.ispkg)):
-                yield from ((module, name) for name in vars(importlib.import_module(module)).get("__all__", ()))
+                yield from ((module, name) for name in getattr(importlib.import_module(module), "__all__", ()))
 
 
 def _documented():

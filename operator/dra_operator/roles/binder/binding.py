@@ -7,8 +7,8 @@ from typing import Protocol
 
 from structlog.typing import FilteringBoundLogger
 
-from dra_binder.allocations import consumer_keys
 from dra_binder.binder import Ending, Unfinished
+from dra_binder.claim_queries import consumer_keys
 from dra_binder.rollback import Leftover
 from dra_binder.startup_sweep import sweep
 from dra_deprecated.old_members import OldAttribute

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from dra_binder.allocations import classes_of
+from dra_binder.claim_queries import classes_of
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_scheduling.extended_resources.resource_names import implicit_name, is_extended_name

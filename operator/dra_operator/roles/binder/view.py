@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import starmap
 from typing import TypeVar
 
-from dra_binder.allocations import consumer_keys, devices_of
+from dra_binder.claim_queries import consumer_keys, devices_of
 from dra_binder.gang_barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence

@@ -12,12 +12,12 @@ from dra_cli.commands.check.findings import Remark, Remarks, warning
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import Refusal, in_short
+from dra_scheduling.basics.refusals import Refusal, in_short
 from dra_scheduling.basics.requirements import ZONE_LABEL
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import plugin_refusals
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.nodes.nomination_messages import combine
 from dra_scheduling.fit.pod_class import PodClass

@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from functools import lru_cache
 
 from dra_cli.commands.check.findings import Remarks, warning
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELDS
 from dra_scheduling.jobs.run_time_annotations import TIME_ANNOTATIONS, time_problems

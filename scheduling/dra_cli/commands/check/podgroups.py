@@ -7,7 +7,7 @@ from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.job_metadata import priority_class_remarks, time_remarks
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.topology_domains import named_levels
 from dra_scheduling.jobs.ignored_topology import ignored_levels

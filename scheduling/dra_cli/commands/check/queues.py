@@ -6,7 +6,7 @@ from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue

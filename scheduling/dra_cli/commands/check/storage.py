@@ -4,7 +4,7 @@ from dra_cli.commands.check.findings import Remark, Remarks, error, warning
 from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Pod

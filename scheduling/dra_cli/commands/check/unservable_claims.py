@@ -19,7 +19,7 @@ from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.allocation.claims.requests import parse_claim
 from dra_scheduling.allocation.claims.validation import INVALID_CLAIM
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import Refusal, fold, one_line, without_repeated_hints
+from dra_scheduling.basics.refusals import Refusal, fold, one_line, without_repeated_hints
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices import PoolIndex

@@ -13,7 +13,7 @@ from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import HoldSet

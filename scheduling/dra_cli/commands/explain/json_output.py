@@ -9,7 +9,7 @@ from dra_cli.reports.explain.held_devices import HeldDevice
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, Served
 from dra_cli.reports.explain.request_counts import request_in_plain_values
 from dra_cli.reports.instance_type_tables import supply_in_plain_values
-from dra_scheduling.basics.reasons import FoldedReason
+from dra_scheduling.basics.refusals import FoldedReason
 
 
 def explanation_as_json(explanation: Explanation) -> dict[str, object]:

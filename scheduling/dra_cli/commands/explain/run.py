@@ -22,7 +22,7 @@ from dra_cli.terminal.kind_words import means
 from dra_cli.terminal.output import Block, Table, counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.pods import Node, Pod

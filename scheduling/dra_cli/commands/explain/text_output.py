@@ -13,7 +13,7 @@ from dra_cli.reports.explain.score_rows import score_blocks
 from dra_cli.reports.instance_type_tables import reasons_text, supply_blocks
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Table, paragraph
-from dra_scheduling.basics.reasons import one_line
+from dra_scheduling.basics.refusals import one_line
 from dra_scheduling.basics.resources import amount_text
 
 MOST_SHOWN = 20

@@ -20,7 +20,7 @@ from dra_cli.terminal.kind_words import Named
 from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table, chosen_format
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
 from dra_scheduling.cycle.status.group_status import PENDING

@@ -16,7 +16,7 @@ from dra_cli.terminal.escaping import escaped
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.kubectl_yaml import write_yaml
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.instancetypes.status import decimal_text
 from dra_scheduling.model.crds.instancetypes import InstanceType

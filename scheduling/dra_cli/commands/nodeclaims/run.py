@@ -12,7 +12,7 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import bare_name
 from dra_cli.terminal.near_names import not_found
 from dra_cli.terminal.output import Block, Table, paragraph
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, REGISTERED

@@ -21,10 +21,10 @@ from dra_cli.reports.instance_type_views import ProvisioningExplanation, explain
 from dra_cli.reports.queue_tables import QueueReport, queue_report
 from dra_cli.reports.simulation_result import Simulation
 from dra_cli.reports.volume_claims import VolumeRow, volume_rows
-from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
+from dra_scheduling.basics.refusals import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
 from dra_scheduling.cycle.nodes.gang_batches import node_holds

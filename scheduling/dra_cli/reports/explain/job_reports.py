@@ -18,7 +18,7 @@ from dra_cli.reports.gang_states import GangState, job_state
 from dra_cli.reports.queue_positions import bounded_positions
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey

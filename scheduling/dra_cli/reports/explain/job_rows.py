@@ -6,7 +6,7 @@ from itertools import islice
 from dra_cli.reports.eviction_rows import SHOWN, VictimChoice, choice_of, choice_text, job_title, spared_table
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.terminal.output import Block, Table
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import by_steps, other_members
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job

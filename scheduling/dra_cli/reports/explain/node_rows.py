@@ -9,7 +9,7 @@ from dra_cli.reports.explain.request_counts import RequestCount, counts_on, miss
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.equivalent_nodes import DeviceState
 from dra_scheduling.fit.node_host import ClaimDevices, NodeHost

@@ -7,7 +7,7 @@ from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_positions import positions_in, start_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.queue_positions import SHOWN_NODES, QueuePositions, stored_position

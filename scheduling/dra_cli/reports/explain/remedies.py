@@ -19,7 +19,7 @@ from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.refusals import SHOWN_SELECTOR
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.ledger import Holder, Source, holder_of, special_holder

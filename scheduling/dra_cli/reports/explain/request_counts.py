@@ -8,7 +8,7 @@ import msgspec
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.ledger import Ledger

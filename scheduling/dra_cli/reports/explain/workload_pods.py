@@ -8,7 +8,7 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import means
 from dra_cli.terminal.near_names import near_keys
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import LONE_POD
 from dra_scheduling.model.base import ObjectMeta

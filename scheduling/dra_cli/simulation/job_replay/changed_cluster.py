@@ -16,7 +16,7 @@ from dra_cli.simulation.without_nodes import refuse_unknown_nodes
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
 from dra_scheduling.model.base import ObjectMeta

@@ -11,7 +11,7 @@ from dra_cli.simulation.job_tables.rows import JobRow
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.resource_names import is_explicit_name

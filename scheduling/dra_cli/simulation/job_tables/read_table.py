@@ -10,11 +10,11 @@ from dra_cli.manifests.file_text import text_of
 from dra_cli.manifests.input_limits import MOST_DAYS
 from dra_cli.manifests.load import load, load_text
 from dra_cli.manifests.syntax_errors import BrokenTextError
-from dra_cli.simulation.job_tables.finished_jobs import finished_jobs
+from dra_cli.simulation.job_tables.csv_and_sacct import sheet_jobs
+from dra_cli.simulation.job_tables.jobs_of_a_dump import finished_jobs
 from dra_cli.simulation.job_tables.number_cells import DECIMALS
 from dra_cli.simulation.job_tables.rows import DAY, JobTable
 from dra_cli.simulation.job_tables.sheet import JobSheet
-from dra_cli.simulation.job_tables.sheet_jobs import sheet_jobs
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.queues.amounts import DeviceResource

@@ -24,7 +24,7 @@ from dra_cli.simulation.whatif.question_and_answer import (
     WhatIfVictim,
 )
 from dra_cli.terminal.problems import UnusableInputError
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.inventory import nominees_of

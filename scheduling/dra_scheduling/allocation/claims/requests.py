@@ -10,7 +10,7 @@ from dra_deprecated.old_members import OldAttribute, OldKeywords, without_old_ke
 from dra_scheduling.allocation.claims import validation
 from dra_scheduling.allocation.claims.validation import Asked, Called, Title
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.devices.attributes import AttributeSource
 from dra_scheduling.devices.selections import DeviceCriteria, device_criteria, selection
 from dra_scheduling.model.claims import (

@@ -16,7 +16,7 @@ from dra_scheduling.basics.features import (
     PRIORITIZED_LIST,
     Features,
 )
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.devices.selections import SelectorText, selection
 from dra_scheduling.model.claims import (
     ALL_DEVICES,

@@ -7,7 +7,7 @@ from dra_scheduling.allocation.claims.validation import too_many_configurations,
 from dra_scheduling.allocation.match_attribute import AttributeConflict
 from dra_scheduling.allocation.refusals import no_match, not_all_free, not_all_supported, pool_not_usable
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.claims import MAX_CONFIGURATIONS_PER_ALLOCATION, MAX_DEVICES_PER_CLAIM
 
 

@@ -17,7 +17,7 @@ from dra_scheduling.allocation.solver.backtracking import Demand
 from dra_scheduling.allocation.solver.device_masks import wanted_of
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.allocation.solver.shortage_proofs import shortage
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 
 Candidates = Callable[[int, int], int | Refusal]
 """The devices of an alternative, by the place of its request and its position there."""

@@ -6,7 +6,7 @@ from typing import Protocol
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.ids import DeviceID
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.prechecks import PrecheckResult, Prechecks
 from dra_scheduling.cycle.evictions.preempt import Preemption

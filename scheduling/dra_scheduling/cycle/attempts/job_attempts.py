@@ -12,7 +12,7 @@ from typing import cast
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
@@ -24,10 +24,10 @@ from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, T
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
 from dra_scheduling.cycle.evictions.preempt import Preemption
-from dra_scheduling.cycle.holds.backfill_reservations import Reservations
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_messages import held_place_remark, reservation_remark, with_remark
 from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to, passing_reservations
+from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
 from dra_scheduling.cycle.nodes.nodes_and_victims import NodesAndVictims
 from dra_scheduling.cycle.nodes.provisioner import FindPlan, Provisioner

@@ -11,10 +11,10 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import usable_claims
+from dra_scheduling.cluster.pod_prechecks import usable_claims
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.pending.queue_state import QueueEntry
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet

@@ -14,10 +14,10 @@ from typing import Protocol
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.allocate import PlaceSearch, allocate_job
 from dra_scheduling.cycle.background import result_checks

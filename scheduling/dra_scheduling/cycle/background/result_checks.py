@@ -11,11 +11,11 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.digests import digest_of
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cluster.pod_placement import HintsOf, assignment_of
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.background import search_results
 from dra_scheduling.cycle.background.search_results import FoundPlace, FoundRefusal, FoundUnit, FoundVictims

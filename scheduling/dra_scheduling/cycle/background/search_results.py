@@ -4,7 +4,7 @@ from typing import Literal
 
 from msgspec import field
 
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.provisioning.result import ProvisioningResult

@@ -11,7 +11,7 @@ from typing import Protocol
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
@@ -20,7 +20,7 @@ from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import MOST_ATTEMPTS, TWINS, foreground_part, is_hard_gang
-from dra_scheduling.fit.reserved_nodes import ShareRank
+from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest

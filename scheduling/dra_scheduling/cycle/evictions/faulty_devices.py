@@ -6,7 +6,7 @@ then nobody is evicted. A pod that the last check spares is judged again when so
 
 from collections.abc import Mapping
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.basics.reasons import ClusterEvent, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import waiting
-from dra_scheduling.cluster.pod_refusals import being_released
+from dra_scheduling.cluster.pod_prechecks import being_released
 from dra_scheduling.cycle.decisions import Decisions, ReleaseRequest
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds

@@ -12,7 +12,7 @@ from math import inf
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import IsLate
-from dra_scheduling.basics.reasons import ClusterEvent, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members

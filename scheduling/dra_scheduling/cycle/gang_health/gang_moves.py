@@ -14,7 +14,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, place_hold
 from dra_scheduling.cluster.statement import EvictedAs, Statement

@@ -11,7 +11,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest

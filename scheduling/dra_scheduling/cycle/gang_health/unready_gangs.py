@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import field
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, in_short
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest

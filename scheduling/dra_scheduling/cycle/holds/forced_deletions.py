@@ -11,10 +11,10 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
+from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
 from dra_scheduling.model.base import Value

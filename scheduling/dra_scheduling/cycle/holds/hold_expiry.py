@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.cycle.holds.held_moves import needless_moves

@@ -4,12 +4,12 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import SHOWN_REASONS, ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of, is_usable
-from dra_scheduling.cluster.pod_refusals import nodes_that_may_help, present_class
+from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help, present_class
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.model.crds.holds import RESERVATION, Hold

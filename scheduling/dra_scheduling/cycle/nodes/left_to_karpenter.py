@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.plan_refusals import PlanRefusals
 from dra_scheduling.model.pods import Pod

@@ -5,7 +5,7 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, without_repeated_hints
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, without_repeated_hints
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey

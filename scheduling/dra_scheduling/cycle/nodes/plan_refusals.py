@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from msgspec import field
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod

@@ -7,7 +7,7 @@ Pods that compete for the static volumes of one StorageClass are tied in the sam
 
 from collections.abc import Iterator, Mapping
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

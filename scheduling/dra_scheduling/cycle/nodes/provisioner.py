@@ -11,10 +11,10 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
+from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help
 from dra_scheduling.cycle.background.searches import BackgroundSearches, TooLongError
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.events import Event, LeadershipChanged, NodeClaimWrite, WriteResult

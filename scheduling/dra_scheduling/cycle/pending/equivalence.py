@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.digests import digest_of
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cycle.pending.queue_state import EquivalenceKey
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import member_rank

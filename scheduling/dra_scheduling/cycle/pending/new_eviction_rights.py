@@ -6,7 +6,7 @@ raises the shares of other queues.
 
 from collections.abc import Mapping, Sequence, Sized
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.part import LoopPart, ObservedChange

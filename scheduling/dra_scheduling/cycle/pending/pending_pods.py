@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from msgspec import field
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_nodes import with_failure

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey, SortKey, sort_key_of
 from dra_scheduling.cycle.search_policy import FloodTerms
 from dra_scheduling.model.base import Value

@@ -15,7 +15,7 @@ from typing import TypeVar
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
 from dra_scheduling.cycle.pending.sort_keys import SortKey

@@ -6,7 +6,7 @@ No device is given out meanwhile, but plans count on these devices and disruptio
 
 from collections.abc import Mapping
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.ids import PoolKey

@@ -6,7 +6,7 @@ from math import inf
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.mappings import move_member
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.queue_state import EquivalenceKey, QueueEntry, SetSeat, SetTerms
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey
 from dra_scheduling.jobs.members.membership import member_rank

@@ -15,19 +15,19 @@ from typing import NamedTuple
 
 from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import present_class, usable_claims
+from dra_scheduling.cluster.pod_prechecks import present_class, usable_claims
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import other_members
-from dra_scheduling.cycle.holds.backfill_reservations import MOST_RESERVATIONS
 from dra_scheduling.cycle.holds.lent_holds import places_for
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
+from dra_scheduling.cycle.holds.reservations import MOST_RESERVATIONS
 from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
+from dra_scheduling.fit.backfill import ShareRank, passes_reservation, share_rank
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.reserved_nodes import ShareRank, passes_reservation, share_rank
 from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.run_times import RunTime, end_of, run_time_of

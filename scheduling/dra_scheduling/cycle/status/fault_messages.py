@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.device_faults import DEVICE_FAULT

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.expected_starts import FORECAST_STEPS, Forecast, forecast

@@ -7,7 +7,7 @@ must therefore not be used until all pods that were served by the old one have e
 from collections.abc import Sequence
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.devices.selections import selection
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, RuleView, Wanted

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, reach_refusal
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, Rule, RuleView, Wanted
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, RuleView, Wanted

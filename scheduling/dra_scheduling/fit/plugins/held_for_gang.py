@@ -1,6 +1,6 @@
 """Keeps other pods off the first nodes of a gang. A backlog of small pods would take each node as it comes up."""
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.jobs.gang_nodes import GangNodes

@@ -2,7 +2,7 @@
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.rule import DomainRule, RuleView, Wanted
 from dra_scheduling.fit.scoring.terms import MOST
 from dra_scheduling.model.pods import Pod

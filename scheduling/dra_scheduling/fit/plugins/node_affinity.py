@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, term_matches, terms_text
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.ranking.node_ranking import OnlyNodes

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.pod_requests import pod_requests, taken_by_claims
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.node_allocatable_resources import taken_of_node
 from dra_scheduling.fit.host import MachineDevices, ResourceHost

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod

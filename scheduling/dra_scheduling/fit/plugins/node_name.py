@@ -1,6 +1,6 @@
 """Pods that name the node they want."""
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.model.pods import Pod

@@ -1,6 +1,6 @@
 """Host ports: what somebody on the node listens on already."""
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from functools import lru_cache
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import Resources, amount_text
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted

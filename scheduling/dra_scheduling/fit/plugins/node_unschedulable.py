@@ -1,6 +1,6 @@
 """Nodes that take no pods now: those that are not set up yet, and cordoned ones."""
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.plugins.taint_toleration import is_tolerated

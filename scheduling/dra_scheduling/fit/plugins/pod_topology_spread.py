@@ -5,7 +5,7 @@ from collections.abc import Hashable, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.fit.rule import DomainRule, RuleView, Wanted

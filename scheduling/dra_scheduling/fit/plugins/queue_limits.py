@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice, product
 
 from dra_scheduling.allocation.claims.requests import Alternative
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.demand import bounds_of, sum_of
 from dra_scheduling.charges.device_measure import ClaimResults
 from dra_scheduling.charges.queue_limits import Headroom

@@ -2,11 +2,11 @@
 
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.pod_needs import ExtendedNeed
-from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.crds.holds import Hold, ReservedRoom
 from dra_scheduling.model.pods import Pod

@@ -1,6 +1,6 @@
 """Scheduling gates, which keep a pod off every host."""
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.pods import Pod
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from dra_scheduling.basics.features import COMPARISON_OPERATORS
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted

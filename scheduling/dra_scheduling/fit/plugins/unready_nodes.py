@@ -1,6 +1,6 @@
 """Keeps a gang off the nodes on which it did not get ready."""
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.model.crds.eviction_records import GangReadiness

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.ranking.node_ranking import OnlyNodes

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims

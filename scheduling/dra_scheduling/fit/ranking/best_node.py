@@ -7,7 +7,7 @@ nodes. It is faster where many classes meet many nodes, but cannot judge every c
 from collections.abc import Callable, Iterator, Mapping
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.node_ranking import Evaluate, Summary

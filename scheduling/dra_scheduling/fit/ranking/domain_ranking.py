@@ -12,7 +12,7 @@ from bisect import bisect_left, insort
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from typing import NamedTuple, Protocol
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold
 from dra_scheduling.fit.ranking.node_ranking import Evaluate, Ranking, Summary
 from dra_scheduling.fit.scoring.profiles import DomainPoints, Profile, Score, ScoreOrder
 from dra_scheduling.state.change_log import ChangeLog, Everything

@@ -15,7 +15,7 @@ import msgspec
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.fit.scoring.profiles import AS_THEY_ARE, Score, ScoreOrder
 from dra_scheduling.state.change_log import ChangeLog, Everything, LogMark
 

@@ -13,7 +13,7 @@ from dra_scheduling.allocation.allocator import survey
 from dra_scheduling.allocation.claims.query import MAX_KEPT_ANSWERS, ClaimQuery
 from dra_scheduling.allocation.outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold
 from dra_scheduling.devices.bits import members
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import PodClass

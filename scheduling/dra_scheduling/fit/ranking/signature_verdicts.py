@@ -6,7 +6,7 @@ from typing import Any
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.outcomes import Chosen, Impossible
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.fit.plugins.image_locality import ImageLocality
 from dra_scheduling.fit.rule import Rule

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from enum import Enum, auto
 from typing import NamedTuple
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.jobs.families.family import GroupedBy, MemberPlace
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.family import GangShape
 from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup, Segments

@@ -7,7 +7,7 @@ from itertools import filterfalse
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange, move_member
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, ONE_POD, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.membership import Membership
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms

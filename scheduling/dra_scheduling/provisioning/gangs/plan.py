@@ -14,7 +14,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains

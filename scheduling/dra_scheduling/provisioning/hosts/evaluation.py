@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.rules import first_resource_refusal
 from dra_scheduling.inventory import MachineTable
 from dra_scheduling.inventory.daemonset_overhead import Term

@@ -9,7 +9,7 @@ import msgspec
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.mappings import summed
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_needs import ExtendedNeed

@@ -12,7 +12,7 @@ from typing import ClassVar, Self
 import msgspec
 
 from dra_scheduling.basics.mappings import plus
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost

@@ -5,7 +5,7 @@ from math import inf
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.pods import Pod

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import NO_MATCH
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short, nearest_of
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short, nearest_of
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.fit.plugins.taint_toleration import AVOIDING_EFFECT, taint_text, untolerated
 from dra_scheduling.model.pods import Pod

@@ -7,7 +7,7 @@ that the next pod can count this one. All other labels stay open for the provide
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirement, on_new_nodes
 from dra_scheduling.provisioning.hosts.labels import HostLabels, pinned
 from dra_scheduling.provisioning.hosts.refusals import as_host_refusal

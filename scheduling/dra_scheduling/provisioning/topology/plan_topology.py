@@ -11,7 +11,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirement
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains, AntiAffinityDomains

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from itertools import groupby
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.result import Nomination
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology, PoolDomains

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_class import PodClass

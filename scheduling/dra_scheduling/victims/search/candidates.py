@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from itertools import groupby, islice
 
 from dra_scheduling.allocation.search_budget import never
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims

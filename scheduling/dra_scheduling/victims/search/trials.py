@@ -6,10 +6,10 @@ from contextlib import contextmanager
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget, never
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.gangs.gang_search import PLACEMENT_STEPS

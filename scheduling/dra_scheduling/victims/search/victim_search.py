@@ -11,7 +11,7 @@ from math import inf
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.occupants import Occupant, Occupants

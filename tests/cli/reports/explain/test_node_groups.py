@@ -12,7 +12,7 @@ from dra_cli.reports.explain.node_rows import folded, node_groups, view_of
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.simulation.simulate import cluster_of
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.wire import read
 
 

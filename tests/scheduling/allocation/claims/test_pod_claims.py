@@ -5,7 +5,7 @@ import pytest
 
 from dra_builders.values import allocated, claim, labelled, on_node, pod, request, reserved_for, templated_pod
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, reach_refusal, resolve
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.rules import BareNode
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.claims import (

@@ -12,7 +12,7 @@ from dra_scheduling.allocation.claims.requests import (
     parse_claim,
 )
 from dra_scheduling.basics.features import DEFAULT_FEATURES, ON_BY_DEFAULT, Features
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, one_line
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold, one_line
 from dra_scheduling.model.claims import (
     CapacityRequirements,
     DeviceAllocationConfiguration,

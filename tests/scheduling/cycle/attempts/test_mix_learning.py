@@ -14,7 +14,7 @@ from dra_cases.sampling import sample_size
 from dra_loop.loop import Loop
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_mix import MOST_EXPRESSIONS, MOST_SELECTIONS, mix_of
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.recording.file_format import InvalidRecordingError, header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.fit.evaluate import Evaluator

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_builders.values import node
 from dra_operating.planning import POOL_LABEL, World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES, SchedulingQueue
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.nodeclaims import NodeClaimStatus

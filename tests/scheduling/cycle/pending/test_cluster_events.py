@@ -17,7 +17,7 @@ from dra_builders.values import (
     resource_slice,
 )
 from dra_loop.decide_pods import decide_pods
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimConsumerReference

@@ -18,7 +18,7 @@ from dra_builders.values import (
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.features import NODE_ALLOCATABLE, Features
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, is_mapped, taken_of_node

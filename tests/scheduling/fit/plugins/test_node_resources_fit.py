@@ -3,7 +3,7 @@ import pytest
 from dra_builders.values import node, pod
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, one_line
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold, one_line
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.node_host import ClaimDevices, NodeHost

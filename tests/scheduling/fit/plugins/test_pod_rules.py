@@ -1,7 +1,7 @@
 import msgspec
 
 from dra_builders.values import pod
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal
 from dra_scheduling.model.pods import PodSchedulingGate, PodSpec
 

@@ -2,7 +2,7 @@ from random import Random
 
 import pytest
 
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.ranking.node_ranking import Fit, Ranking, Refused, Unknown, Verdict
 from dra_scheduling.state.change_log import ChangeLog, LogMark
 

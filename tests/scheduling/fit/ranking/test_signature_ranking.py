@@ -10,10 +10,10 @@ from dra_builders import manifests
 from dra_cases.sampling import sample_size
 from dra_scheduling.allocation.allocator import allocate, fulfil
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints, decide_pod
-from dra_scheduling.cluster.pod_refusals import nodes_that_may_help, present_class
+from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help, present_class
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
 from dra_scheduling.fit.ranking.signature_ranking import judge_by_signature

@@ -9,7 +9,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_loop.loop import Loop
 from dra_scheduling.cluster.plugin_results import node_scores
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 
 FILE = load_yaml(Path(__file__).with_name("device_waste.yaml").read_text())

@@ -18,7 +18,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.scoring import SCORED_RULES
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import node_scores
-from dra_scheduling.cluster.pod_refusals import class_of
+from dra_scheduling.cluster.pod_prechecks import class_of
 from dra_scheduling.fit.plugins.node_affinity import preferred_weight
 from dra_scheduling.fit.plugins.taint_toleration import avoided_taints
 from dra_scheduling.fit.pod_class import PodClass

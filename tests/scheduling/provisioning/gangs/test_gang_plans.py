@@ -12,7 +12,7 @@ from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.turns import NOW, Play
 from dra_cli.reports.explain.explain_pod import explain_with_supply
 from dra_loop.loop import Loop
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult

@@ -11,7 +11,7 @@ from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.watch.cache import Cache
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.pods import PodStatus as Status
 from dra_scheduling.state.assignments import Nominated

@@ -4,7 +4,7 @@ from math import inf
 
 import pytest
 
-from dra_scheduling.fit.reserved_nodes import passes_reservation
+from dra_scheduling.fit.backfill import passes_reservation
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE, SYSTEM_PRIORITY
 from dra_scheduling.model.crds.holds import ReservationTerms

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, admin_refusal, leftover_refusal, resolve
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.node_allocatable_resources import is_mapped
 from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal

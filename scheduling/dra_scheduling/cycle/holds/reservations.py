@@ -2,7 +2,7 @@
 
 Overdue jobs are classed by queue and kind of hardware. After each change that matters, the job of each class that is
 first in queue order is reviewed: it gets a hold on each node of the room that will be free soonest. Jobs that end
-earlier may still use that room (`fit/reserved_nodes.py`). A reservation that no review renews ends, so none can leak.
+earlier may still use that room (`fit/backfill.py`). A reservation that no review renews ends, so none can leak.
 """
 
 import heapq
@@ -16,7 +16,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of

@@ -14,7 +14,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.sampling import sample_size
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.holds import RESERVATION

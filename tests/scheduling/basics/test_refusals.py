@@ -2,7 +2,7 @@ from itertools import permutations
 
 import pytest
 
-from dra_scheduling.basics.reasons import (
+from dra_scheduling.basics.refusals import (
     ClusterEvent,
     FoldedReason,
     Refusal,

@@ -8,7 +8,7 @@ from typing import Generic, TypeVar
 
 from kube_cel.codegen import Ending, Mode, assemble
 from kube_cel.cost.estimate import COST_LIMIT, estimate
-from kube_cel.device import AttributeValue, DeviceView
+from kube_cel.device_view import AttributeValue, DeviceView
 from kube_cel.errors import CelErrorKind, CompileError, EvaluationError
 from kube_cel.evaluation import CostBudget, attribute_value, verdict
 from kube_cel.literal_checks import check_literals
