@@ -10,9 +10,9 @@ import msgspec
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.consumable_capacity import full_name
-from dra_scheduling.devices.generations import Pool
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.partitionable_devices import charge_of
+from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Node

@@ -8,7 +8,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.selections import SelectorText, device_criteria, selection
+from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod, claim_keys
 from kube_cel import CompileError

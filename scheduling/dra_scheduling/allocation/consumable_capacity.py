@@ -5,7 +5,7 @@ from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dra_scheduling.allocation.solver.backtracking import Demand
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices.consumable_capacity import Amounts
-from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 
 
 class RemainingCapacity:

@@ -15,8 +15,8 @@ from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.features import LIST_ATTRIBUTES
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.devices import NodePlace, PoolIndex
+from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection
 from dra_scheduling.devices.node_view import PoolOnNode
-from dra_scheduling.devices.selections import DeviceCriteria, Selection
 from kube_cel.quantity import Family, Quantity
 
 NO_MATCH = "NoMatchingDevice"

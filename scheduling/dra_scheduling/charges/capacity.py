@@ -11,14 +11,14 @@ from typing import NamedTuple
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.mappings import add_count, exchange
-from dra_scheduling.charges.barriers import OPEN, NodeBarrier, add_under, barrier_of, has_capacity
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, drawn_from_cards, extended_names_of
+from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, add_under, barrier_of, has_capacity
 from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.devices.ledger import Charge
 from dra_scheduling.devices.partitionable_devices import charge_of
-from dra_scheduling.devices.selections import DeviceCriteria, device_criteria, selection
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import Device

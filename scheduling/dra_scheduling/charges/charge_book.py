@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
-from dra_scheduling.charges.barriers import BarrierSums, add_under
 from dra_scheduling.charges.device_measure import ONE_DEVICE
 from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
+from dra_scheduling.charges.restricted_nodes import BarrierSums, add_under
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.queues.amounts import NODE_RESOURCES

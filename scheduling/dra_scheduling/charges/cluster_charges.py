@@ -6,13 +6,13 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.charges.barriers import barrier_of
 from dra_scheduling.charges.capacity import Capacity, ResourceView
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
+from dra_scheduling.charges.restricted_nodes import barrier_of
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate

@@ -19,7 +19,7 @@ from dra_scheduling.charges.capacity import Capacity
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, alternatives_of, fraction_of
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import portion
-from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.model.claims import (
     EXACT_COUNT,

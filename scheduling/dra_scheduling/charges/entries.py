@@ -8,10 +8,10 @@ from types import MappingProxyType
 from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.tolerations import effective_tolerations
-from dra_scheduling.charges.barriers import ANYWHERE, OPEN, barrier_of, has_capacity
 from dra_scheduling.charges.demand import ChargeRange, Estimator
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
+from dra_scheduling.charges.restricted_nodes import ANYWHERE, OPEN, barrier_of, has_capacity
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex

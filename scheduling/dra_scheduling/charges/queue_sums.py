@@ -7,8 +7,8 @@ from itertools import takewhile
 
 from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.mappings import plus
-from dra_scheduling.charges.barriers import OPEN, NodeBarrier, Tolerations
 from dra_scheduling.charges.demand import ChargeRange
+from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, Tolerations
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
 OTHER_SCHEDULERS = "~other schedulers"

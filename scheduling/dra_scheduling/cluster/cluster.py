@@ -23,7 +23,7 @@ from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.cluster.faulty_pods import FaultyPods
 from dra_scheduling.cluster.gpu_fractions import GpuSharing
-from dra_scheduling.cluster.served_nodes import ServedNodes
+from dra_scheduling.cluster.karpenter_initialization import ServedNodes
 from dra_scheduling.cluster.statement import Statement, StatementParts
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
@@ -38,13 +38,13 @@ from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory, nominees_of
+from dra_scheduling.jobs.broken_gangs import Repairs
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums
 from dra_scheduling.jobs.ready_backoff import FailedStarts
-from dra_scheduling.jobs.repairs import Repairs
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage

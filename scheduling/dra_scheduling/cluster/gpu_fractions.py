@@ -19,7 +19,7 @@ from dra_scheduling.charges.device_measure import alternatives_of, counts_for
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.cel_views import device_view, marks
 from dra_scheduling.devices.consumable_capacity import full_name
-from dra_scheduling.devices.selections import selection
+from dra_scheduling.devices.device_criteria import selection
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.instancetypes.expansion import Expanded, expand

@@ -12,7 +12,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold, one_line
 from dra_scheduling.cluster.cluster import Cluster
-from dra_scheduling.cluster.failed_nodes import least_recently_failed
+from dra_scheduling.cluster.failed_volume_binds import least_recently_failed
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.special_claim import over_limit_everywhere

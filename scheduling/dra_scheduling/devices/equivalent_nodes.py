@@ -8,12 +8,12 @@ from weakref import WeakValueDictionary
 
 from dra_scheduling.devices.cel_views import marks
 from dra_scheduling.devices.consumable_capacity import Amounts, portions_of
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.free_devices import NO_PROFILE, FreeDevices
 from dra_scheduling.devices.indexed_slice import NodePlace, SliceOnNode
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.pool_index import PoolIndex
-from dra_scheduling.devices.selections import DeviceCriteria
 from kube_cel.reads import Read
 
 KEPT_SIGHTS = 32

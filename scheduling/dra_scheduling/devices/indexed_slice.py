@@ -19,10 +19,10 @@ from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.devices.bits import mask_of
 from dra_scheduling.devices.cel_views import Views, device_view
 from dra_scheduling.devices.compatibility_groups import Memberships, memberships_of
+from dra_scheduling.devices.device_criteria import EvaluationBudget
 from dra_scheduling.devices.ledger import Charge
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.devices.required_features import unmet_needs
-from dra_scheduling.devices.selections import EvaluationBudget
 from dra_scheduling.devices.taints import SliceTaints, blocking_taints, may_taint
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import PoolKey

@@ -22,6 +22,7 @@ from dra_scheduling.devices.consumable_capacity import (
     too_small,
     whole_rooms,
 )
+from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection, SelectorMasks
 from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
 from dra_scheduling.devices.indexed_slice import FEW_ANSWERS, MAX_KEPT_ANSWERS, DevicePlacement, SliceOnNode
 from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger, TakenDevices
@@ -34,7 +35,6 @@ from dra_scheduling.devices.pool_signature import (
     exact_content,
     signature_of,
 )
-from dra_scheduling.devices.selections import DeviceCriteria, Selection, SelectorMasks
 from dra_scheduling.devices.taints import SliceTaints
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.slices import Device

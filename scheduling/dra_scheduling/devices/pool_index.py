@@ -11,7 +11,6 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.close_attributes import CloseAttributes
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
 from dra_scheduling.basics.requirements import matches
-from dra_scheduling.devices.generations import Pool, number_of
 from dra_scheduling.devices.indexed_slice import (
     EVERY_NODE,
     NO_NODE,
@@ -24,6 +23,7 @@ from dra_scheduling.devices.indexed_slice import (
 from dra_scheduling.devices.layout import DeviceLayout, layout_of
 from dra_scheduling.devices.ledger import CounterKey, Ledger
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem, in_search_order
+from dra_scheduling.devices.pool_validity import Pool, number_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector, Taint

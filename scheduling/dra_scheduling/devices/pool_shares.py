@@ -11,11 +11,11 @@ from functools import lru_cache
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import marks
 from dra_scheduling.devices.consumable_capacity import Sizes, whole_rooms
+from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection, device_criteria, selection
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.partitionable_devices import charge_of
-from dra_scheduling.devices.selections import DeviceCriteria, Selection, device_criteria, selection
 from kube_cel.reads import Read
 
 ONE = 1000

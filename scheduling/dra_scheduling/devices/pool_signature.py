@@ -11,8 +11,8 @@ from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource
 from dra_scheduling.devices.bits import packed
 from dra_scheduling.devices.consumable_capacity import Amounts
+from dra_scheduling.devices.device_criteria import DeviceCriteria, SelectorMasks
 from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices
-from dra_scheduling.devices.selections import DeviceCriteria, SelectorMasks
 from dra_scheduling.model.ids import PoolKey
 
 LARGEST_TO_PACK = 64

@@ -9,7 +9,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_of
-from dra_scheduling.disruption.protection import gang_protection, is_protected, pod_protection
+from dra_scheduling.disruption.do_not_disrupt import gang_protection, is_protected, pod_protection
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go

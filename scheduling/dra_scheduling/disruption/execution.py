@@ -12,9 +12,9 @@ from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import awaited_use, cannot_be_moved, is_being_bound_to, still_replaced
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, as_replacement, record_of
+from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, Decision
 from dra_scheduling.disruption.next_decision import expired
-from dra_scheduling.disruption.protection import is_protected
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go

@@ -17,8 +17,8 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members, smallest
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.ledger import Ledger
-from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, NodePlacement, find_placement
 from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass

@@ -13,7 +13,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.fit.plugins.pod_topology_spread import SpreadDomains
 from dra_scheduling.gangs.domain_room import fullest_first
 from dra_scheduling.gangs.member_view import MemberView

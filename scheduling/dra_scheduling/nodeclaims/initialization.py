@@ -10,8 +10,8 @@ import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import Features
-from dra_scheduling.devices.generations import Generation
 from dra_scheduling.devices.indexed_slice import IndexedSlice
+from dra_scheduling.devices.pool_validity import Generation
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory import requested_drivers
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

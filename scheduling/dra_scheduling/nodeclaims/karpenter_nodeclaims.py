@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cluster.served_nodes import awaited_resources
+from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory.delegation import REQUESTED_RESOURCES, listed_in
 from dra_scheduling.inventory.nodepool_templates import required

@@ -6,7 +6,7 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.selections import SelectorText, device_criteria, selection
+from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.model.crds.queues import QueueUsage
 from dra_scheduling.queues.amounts import Amounts, QueueCharges, granule
-from dra_scheduling.queues.division import Bid, divide
 from dra_scheduling.queues.queue_spec import QueueTerms, exact
 from dra_scheduling.queues.queue_tree import DEEPEST, ROOT, QueueTree
+from dra_scheduling.queues.share_division import Bid, divide
 from kube_cel.quantity import NANO_PER_UNIT
 
 _NO_BID = Bid(0, 0, 0, 0)

@@ -9,9 +9,9 @@ from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.devices import NodePlace
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.compatibility_groups import common_groups, memberships_of
-from dra_scheduling.devices.generations import Pool
 from dra_scheduling.devices.ledger import CounterKey, Holder, Ledger, TakenDevices
 from dra_scheduling.devices.partitionable_devices import CounterState, charge_of
+from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.slices import Device
 from dra_scheduling.template_devices.device_host import DeviceHost, TemplateDevices

@@ -9,8 +9,8 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import NodePlace, PoolOnNode
 from dra_scheduling.devices.free_devices import FreeDevices
-from dra_scheduling.devices.generations import Pool
 from dra_scheduling.devices.indexed_slice import IndexedSlice
+from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import PoolKey

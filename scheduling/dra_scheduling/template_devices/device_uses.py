@@ -12,9 +12,9 @@ from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.compatibility_groups import Memberships, memberships_of
 from dra_scheduling.devices.consumable_capacity import Amounts
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.ledger import Charge
 from dra_scheduling.devices.partitionable_devices import charge_of
-from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.template_devices.search_space import TemplateSearchSpace
 

@@ -8,8 +8,8 @@ from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.requirements import Requirement, Requirements, on_new_nodes
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
-from dra_scheduling.devices.generations import Pool, line_up
 from dra_scheduling.devices.indexed_slice import DevicePlacement, IndexedSlice
+from dra_scheduling.devices.pool_validity import Pool, line_up
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.template_devices.seen_devices import SeenTemplatePool
 

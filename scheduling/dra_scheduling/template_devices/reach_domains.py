@@ -8,7 +8,7 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import mask_of, members, union
-from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.template_devices.device_host import DeviceHost
 from dra_scheduling.template_devices.device_uses import Place, required_by
 from dra_scheduling.template_devices.published_devices import Published, ReachableDevices, Term, narrowed

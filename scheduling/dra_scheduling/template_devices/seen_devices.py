@@ -12,10 +12,10 @@ import msgspec
 
 from dra_scheduling.devices.compatibility_groups import common_groups
 from dra_scheduling.devices.consumable_capacity import full_name
-from dra_scheduling.devices.generations import Pool
 from dra_scheduling.devices.ledger import CounterKey, Holder, Source, TakenDevices
 from dra_scheduling.devices.node_view import PoolProblem
 from dra_scheduling.devices.partitionable_devices import CounterState
+from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.template_devices.device_uses import DeviceUse
 
 K = TypeVar("K", bound=Hashable)

@@ -12,6 +12,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay
 from dra_scheduling.victims.consolidation import Consolidate, may_move
+from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
@@ -20,7 +21,6 @@ from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemP
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_scheduling.victims.units import FREE
 
 SPARING_STEPS = 2_000
 """What the second search of a reclaim may spend, on top of three times the first."""

@@ -19,12 +19,12 @@ from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.queues.amounts import NODE_RESOURCES
+from dra_scheduling.victims.eviction_units import Cost, Unit, occupants_of
 from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms
-from dra_scheduling.victims.units import Cost, Unit, occupants_of
 
 GAINED_SECONDS = 3_600.0
 """How much earlier a job is taken to start by a move, unless run times say that it is less."""

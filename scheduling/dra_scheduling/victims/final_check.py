@@ -19,6 +19,7 @@ from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
+from dra_scheduling.victims.eviction_units import Tier, Unit, occupants_of
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, is_blocking, listed_faults
 from dra_scheduling.victims.occupants import Occupant, Occupants
@@ -28,7 +29,6 @@ from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt
 from dra_scheduling.victims.rights import FOREIGN, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
-from dra_scheduling.victims.units import Tier, Unit, occupants_of
 
 
 class ForJob(msgspec.Struct, frozen=True):

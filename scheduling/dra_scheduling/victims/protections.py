@@ -5,18 +5,18 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.disruption.do_not_disrupt import stays_until
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
-from dra_scheduling.disruption.protection import stays_until
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
+from dra_scheduling.victims.eviction_units import FREE, Tier, Unit
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
-from dra_scheduling.victims.units import FREE, Tier, Unit
 
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""

@@ -8,9 +8,9 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
 from dra_scheduling.victims.occupants import Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.units import FREE, Cost, Tier, Unit
 
 FOREIGN = "held by pods of other schedulers"
 BEING_BOUND = "not bound yet"

@@ -10,11 +10,11 @@ from dra_loop.decide_pods import decide_pods
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.actions import find_victims
+from dra_scheduling.victims.eviction_units import FREE, Unit
 from dra_scheduling.victims.final_check import ForJob, Stranded, eviction_refusal
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import preemptor_of
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
-from dra_scheduling.victims.units import FREE, Unit
 
 OWN = {"runs": "a", "gpus": 1, "queue": "q", "moves": True}
 WORLD = {

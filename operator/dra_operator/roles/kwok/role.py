@@ -16,10 +16,10 @@ from dra_operator.providers.launcher import Launcher
 from dra_operator.providers.machine_steps import may_be_removed
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses, behaviour_of, usual
 from dra_operator.roles.kwok.drivers import Drivers
+from dra_operator.roles.kwok.fake_cloud import FakeProvider
 from dra_operator.roles.kwok.heartbeats import Heartbeats
 from dra_operator.roles.kwok.kubelet import BAD_ANNOTATION, Kubelet, NodeBoot
 from dra_operator.roles.kwok.node_index import NodeIndex
-from dra_operator.roles.kwok.provider import FakeProvider
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache

@@ -7,7 +7,7 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cluster.served_nodes import awaited_resources
+from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.delegation import GANGS, is_delegated, listed_in
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, InstanceType

@@ -14,7 +14,7 @@ from dra_kube.api import Json
 from dra_operator.settings import Role, Settings
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.served_nodes import awaited_resources
+from dra_scheduling.cluster.karpenter_initialization import awaited_resources
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim

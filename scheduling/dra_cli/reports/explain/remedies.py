@@ -22,8 +22,8 @@ from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
 from dra_scheduling.devices.ledger import Holder, Source, holder_of, special_holder
-from dra_scheduling.devices.selections import SelectorText, device_criteria, selection
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.node_selectors import Toleration
 

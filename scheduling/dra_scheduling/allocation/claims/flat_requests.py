@@ -13,7 +13,7 @@ from dra_scheduling.allocation.claims.requests import (
 )
 from dra_scheduling.allocation.solver.backtracking import NO_TWIN, NORMAL
 from dra_scheduling.devices.attributes import AttributeSource
-from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 
 RequestKey = tuple[DeviceCriteria, int, int, tuple[AttributeSource, ...], int]
 BlockKey = tuple[tuple[RequestKey, ...], tuple[tuple[ConstraintKind, str, tuple[int, ...]], ...]]

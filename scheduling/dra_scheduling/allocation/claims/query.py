@@ -13,9 +13,9 @@ from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeKey
+from dra_scheduling.devices.device_criteria import DeviceCriteria, EvaluationBudget
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.pool_signature import PoolSignature, claim_interest
-from dra_scheduling.devices.selections import DeviceCriteria, EvaluationBudget
 
 MAX_KEPT_FRAMES = 256
 MAX_KEPT_ANSWERS = 16_384

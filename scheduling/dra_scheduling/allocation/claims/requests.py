@@ -12,7 +12,7 @@ from dra_scheduling.allocation.claims.validation import Asked, Called, Title
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.devices.attributes import AttributeSource
-from dra_scheduling.devices.selections import DeviceCriteria, device_criteria, selection
+from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
 from dra_scheduling.model.claims import (
     EXACT_COUNT,
     DeviceAllocationConfiguration,

@@ -17,7 +17,7 @@ from dra_scheduling.basics.features import (
     Features,
 )
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.devices.selections import SelectorText, selection
+from dra_scheduling.devices.device_criteria import SelectorText, selection
 from dra_scheduling.model.claims import (
     ALL_DEVICES,
     EXACT_COUNT,

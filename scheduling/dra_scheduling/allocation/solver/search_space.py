@@ -4,11 +4,11 @@ from collections.abc import Callable, Iterator, Sequence
 
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource
 from dra_scheduling.devices.consumable_capacity import Amounts
+from dra_scheduling.devices.device_criteria import DeviceCriteria, SelectorMasks
 from dra_scheduling.devices.free_devices import FreeDevices
-from dra_scheduling.devices.generations import SUPERSEDED
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.node_view import PoolOnNode, in_search_order
-from dra_scheduling.devices.selections import DeviceCriteria, SelectorMasks
+from dra_scheduling.devices.pool_validity import SUPERSEDED
 
 Group = tuple[int, ...]
 """Devices that have a value in common, for each source in which they are looked up."""

@@ -24,12 +24,12 @@ from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Refused, Unschedulable, Waiting
 from dra_scheduling.victims.actions import SearchResult
+from dra_scheduling.victims.eviction_units import FREE, Unit, cost_of, occupants_of
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import Victims
-from dra_scheduling.victims.units import FREE, Unit, cost_of, occupants_of
 
 _KINDS = {kind.__name__: kind for kind in (Unschedulable, Waiting, OutOfBudget)}
 

@@ -9,7 +9,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.provisioning.result import ProvisioningResult
 from dra_scheduling.state.gang_refusals import GangRefusal
-from dra_scheduling.victims.units import Tier
+from dra_scheduling.victims.eviction_units import Tier
 
 
 class FoundPlace(Value, frozen=True):

@@ -27,6 +27,7 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Outcome, PreemptionDelay, Refused, Unschedulable
 from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
+from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.occupants import Occupants
@@ -34,7 +35,6 @@ from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.rights import BEING_BOUND, Preempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
-from dra_scheduling.victims.units import FREE
 
 NEW_RIGHTS = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.VICTIMS
 MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES

@@ -7,7 +7,7 @@ from msgspec import field
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.failed_nodes import with_failure
+from dra_scheduling.cluster.failed_volume_binds import with_failure
 from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.queue_state import QueueState

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
-from dra_scheduling.devices.selections import selection
+from dra_scheduling.devices.device_criteria import selection
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.rule import OnlyRequests, ResourceRule, RuleView, Wanted
 from kube_cel import CompileError

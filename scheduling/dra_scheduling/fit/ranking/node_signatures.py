@@ -11,8 +11,8 @@ from weakref import WeakKeyDictionary
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.bit_planes import BitPlanes
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.equivalent_nodes import DeviceState, DeviceStates
-from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.ranking.signature_verdicts import GroupAnswers, GroupMask, GroupVerdicts
 from dra_scheduling.fit.scoring.device_waste import BySource, DeviceWaste, PodMix

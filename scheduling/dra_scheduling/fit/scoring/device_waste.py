@@ -11,9 +11,9 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.basics.resources import CPU, Resources
 from dra_scheduling.devices import PoolIndex, PoolOnNode
+from dra_scheduling.devices.device_criteria import DeviceCriteria, SelectorText, device_criteria, selection
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.pool_shares import ONE, PoolShares
-from dra_scheduling.devices.selections import DeviceCriteria, SelectorText, device_criteria, selection
 from dra_scheduling.model.base import Value
 from dra_scheduling.queues.amounts import MEMORY
 from dra_scheduling.state.node_state import NodeState

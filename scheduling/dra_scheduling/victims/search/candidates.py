@@ -14,13 +14,13 @@ from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.topology.domains import Domains
+from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, units_of
 from dra_scheduling.victims.lost_work import loss_of, stop_loss
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
 from dra_scheduling.victims.search.node_bounds import NodeBounds
-from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, units_of
 
 LIMIT_VICTIMS = 32
 """For each pod that a limit refuses, so many pods on other nodes are candidates."""

@@ -11,10 +11,10 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.eviction_units import FREE, Cost, Unit, cost_of, loss_by, occupants_of
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.bounds import RoomBound
 from dra_scheduling.victims.search.trials import Trials
-from dra_scheduling.victims.units import FREE, Cost, Unit, cost_of, loss_by, occupants_of
 
 FEW_UNITS = 10
 """The subsets of so many units are searched for a cheaper set."""

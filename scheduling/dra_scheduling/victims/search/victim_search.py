@@ -14,6 +14,16 @@ import msgspec
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
+from dra_scheduling.victims.eviction_units import (
+    FREE,
+    Cost,
+    Tier,
+    Unit,
+    beyond_surplus,
+    cost_of,
+    counted_units,
+    occupants_of,
+)
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Budgets, Protections
@@ -23,7 +33,6 @@ from dra_scheduling.victims.search.candidates import Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.settings import BudgetPolicy
-from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, beyond_surplus, cost_of, counted_units, occupants_of
 
 COMPARED_DOMAINS = 8
 """The search ends after so many different solutions, even if the bounds leave room for a better one."""

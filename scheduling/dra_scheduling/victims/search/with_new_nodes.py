@@ -15,6 +15,7 @@ from dra_scheduling.provisioning.result import Nomination
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.actions import ineligible, rights_of
 from dra_scheduling.victims.consolidation import Consolidate
+from dra_scheduling.victims.eviction_units import Unit, cost_of, occupants_of, units_of
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
@@ -23,7 +24,6 @@ from dra_scheduling.victims.protections import Budgets, Protections
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
-from dra_scheduling.victims.units import Unit, cost_of, occupants_of, units_of
 
 MOST_CANDIDATES = 2_000
 ROUNDS = 3

@@ -18,7 +18,7 @@ from dra_operating.machines import (
     TYPES,
     Machines,
 )
-from dra_operator.roles.kwok.provider import FakeProvider
+from dra_operator.roles.kwok.fake_cloud import FakeProvider
 
 CLAIM = f"{NODE_CLAIMS}/n"
 NODE = f"{NODES}/n"

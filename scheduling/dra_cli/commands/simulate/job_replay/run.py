@@ -16,7 +16,7 @@ from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.emulation.simulated_settings import FOR_JOBS, simulated_settings
 from dra_cli.manifests.load import RawManifests, load
-from dra_cli.simulation.job_replay import changed_cluster
+from dra_cli.simulation.job_replay import starting_cluster as changed_cluster
 from dra_cli.simulation.job_replay.options import DEFAULT_OPTIONS, ReplayOptions
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.simulation.job_replay.result import ReplayResult, run_seconds

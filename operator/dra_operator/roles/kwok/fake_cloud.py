@@ -3,7 +3,6 @@
 import asyncio
 from collections.abc import Callable, Sequence
 
-from dra_deprecated.old_places import keep_old_names
 from dra_operator.api_resources import PODS
 from dra_operator.providers import MachineOrder, MachineProvider, ProviderMachine
 from dra_operator.providers.instances import KWOK
@@ -101,6 +100,3 @@ class FakeProvider(MachineProvider):
 
 def _machine(name: str, claim_uid: str) -> ProviderMachine:
     return ProviderMachine(name=name, claim_uid=claim_uid, provider_id=f"{PROVIDER}{name}", image_id=KWOK)
-
-
-keep_old_names(__name__)

@@ -6,7 +6,6 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.model.node_selectors import Toleration
 from kube_cel import Program, compile_selector
@@ -117,6 +116,3 @@ class EvaluationBudget:
             self._left = COST_PER_READING
             self.was_late = self._is_late()
         return self.was_late
-
-
-keep_old_names(__name__)

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import (
     COMPATIBILITY_GROUPS,
     OPTIONAL_NODE_OPERATIONS,
@@ -328,6 +327,3 @@ def number_of(home: IndexedSlice, name: str) -> int:
         return home.names.index(name)
     except ValueError:
         raise KeyError(name) from None
-
-
-keep_old_names(__name__)
