@@ -17,10 +17,15 @@ def _rows(file: str) -> list[str]:
 
 
 @cache
+def _moved_rows() -> list[list[str]]:
+    return [row.split() for row in _rows("moved.txt")]
+
+
+@cache
 def moved() -> dict[str, dict[str, tuple[str, str]]]:
     """Return for each module the names that have left it, each with today's module and name."""
     table: dict[str, dict[str, tuple[str, str]]] = {}
-    for old, new, *names in map(str.split, _rows("moved.txt")):
+    for old, new, *names in _moved_rows():
         for name, _, today in (name.partition("=") for name in names):
             table.setdefault(old, {})[name] = (new, today or name)
     return table
@@ -29,7 +34,7 @@ def moved() -> dict[str, dict[str, tuple[str, str]]]:
 @cache
 def aliases() -> dict[str, str]:
     """Return today's name of each module that has moved as a whole."""
-    return {old: new for old, new, *names in map(str.split, _rows("moved.txt")) if not names}
+    return {old: new for old, new, *names in _moved_rows() if not names}
 
 
 @cache
@@ -40,6 +45,14 @@ def dropped() -> dict[str, dict[str, object]]:
         value = literal_eval(text)
         table.setdefault(module, {})[name] = frozenset(value) if isinstance(value, set) else value
     return table
+
+
+@cache
+def _old_modules() -> dict[str, bool]:
+    """Return the modules of both tables and the packages above them, each with whether it is such a package."""
+    known = aliases().keys() | moved().keys() | dropped().keys()
+    packages = {old.rsplit(".", up)[0] for old in known for up in range(1, old.count(".") + 1)}
+    return {name: name in packages for name in known | packages}
 
 
 def _is_submodule(module: str, name: str) -> bool:
@@ -75,12 +88,9 @@ class _OldModules:
         self._prefix = f"{package}."
 
     def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
-        if not name.startswith(self._prefix):
+        if not name.startswith(self._prefix) or name not in _old_modules():
             return None
-        known = aliases().keys() | moved().keys() | dropped().keys()
-        is_package = any(old.startswith(f"{name}.") for old in known)
-        is_known = is_package or name in known
-        return ModuleSpec(name, self, is_package=is_package) if is_known else None  # type: ignore[arg-type]
+        return ModuleSpec(name, self, is_package=_old_modules()[name])  # type: ignore[arg-type]
 
     def create_module(self, _: ModuleSpec) -> None:
         return None
