@@ -21,7 +21,7 @@ from dra_cli.simulation.provider import Arrival, Provider
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.gang_health.unready_gangs import LONGEST_BACKOFF
@@ -261,9 +261,9 @@ class SimulatedCluster:
         for pod in daemons:
             ours = replace(pod, spec=replace(pod.spec, scheduler_name=min(self.cluster.scheduler_names)))
             self.cluster.apply(ours)
-            result = schedule(self.cluster, [ours])
-            self._daemon_steps += result.search_steps
-            if not any(isinstance(outcome, Assignment) for outcome in result.outcomes):
+            outcomes, steps = allocate_job(self.cluster, (ours, *other_members(self.cluster, ours)), by_steps())
+            self._daemon_steps += steps
+            if not any(isinstance(outcome, Assignment) for outcome in outcomes):
                 self.api.put(pod)
 
     def _decide(self) -> bool:

@@ -18,17 +18,19 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import plugin_refusals
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
-from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.nodes.nomination_messages import combine
+from dra_scheduling.cycle.pending.job_order import in_job_order
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import PodAffinity
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import VolumeAttachment
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
-from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.state.assignments import Outcome, Unschedulable
 from dra_scheduling.topology.pod_terms import terms_of
 
 MOST_REPLICAS = 1_000
@@ -108,12 +110,22 @@ class EmptyCluster:
         for pod in pods:
             self.cluster.apply(pod)
         with self.cluster.statement():
-            left = [one for one in schedule(self.cluster, pods).outcomes if isinstance(one, Unschedulable)]
+            left = [one for one in self._attempts(pods) if isinstance(one, Unschedulable)]
             if left and self.cluster.inventory.pools:
                 on_nodes = {one.pod.key: one for one in left}
                 refused = Planner(self.cluster, self._options).run([one.pod for one in left]).refused
                 left = [combine(on_nodes[one.pod.key], one) for one in refused if isinstance(one, Unschedulable)]
         return left
+
+    def _attempts(self, pods: Sequence[Pod]) -> Iterable[Outcome]:
+        """Return the outcomes on existing nodes. Not by the loop, whose state a statement cannot roll back."""
+        outcomes: dict[ObjectKey, Outcome] = {}
+        for pod in in_job_order(self.cluster, pods):
+            # A member that the minimum does without is tried again as surplus.
+            while pod.key not in outcomes:
+                found, _ = allocate_job(self.cluster, (pod, *other_members(self.cluster, pod)), by_steps())
+                outcomes |= {one.pod.key: one for one in found}
+        return outcomes.values()
 
     def _fits_nowhere(self, refused: Unschedulable) -> Remark:
         pod, pod_class = refused.pod, self.class_of(refused.pod)
