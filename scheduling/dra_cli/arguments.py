@@ -66,6 +66,10 @@ class _CommandParser(argparse.ArgumentParser):
             self.error(str(error))
         return arguments, left
 
+    def format_usage(self) -> str:
+        """Return what stands above an error, which a list of all flags would bury."""
+        return f"usage: see `{self.prog} --help`\n"
+
     def _get_option_tuples(self, option_string: str) -> list[Any]:
         found = super()._get_option_tuples(option_string)
         oldest = min((_RELEASE_OF.get(one[1], 0) for one in found), default=0)

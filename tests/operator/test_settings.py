@@ -76,7 +76,7 @@ def test_an_empty_variable_is_one_that_is_not_set() -> None:
         ("DRA_LOG_LEVEL", "loud", "expected one of debug"),
         ("DRA_CYCLE_PODS", "0", "expected a whole number from 1 to 10000"),
         ("DRA_SETTLE_SECONDS", "soon", "expected seconds from 0 to 60"),
-        ("DRA_SETTLE_SECONDS", "2m", "expected seconds from 0 to 60, plain or with units as in 1h30m"),
+        ("DRA_SETTLE_SECONDS", "2m", "expected seconds from 0 to 60, plain or with units as in 30s"),
         ("DRA_GATE_TIMEOUT_SECONDS", "off", "expected seconds from 0 to 86400"),
         ("DRA_STALENESS_SECONDS", "1d", "expected seconds from -1 to 86400, plain or with units as in 1h30m, or off"),
         ("DRA_LEASE_SECONDS", "3500ms", "expected seconds from 3 to 600"),

@@ -2,6 +2,7 @@
 
 import argparse
 from collections.abc import Container
+from enum import Enum
 from functools import partial
 from typing import Any
 
@@ -40,14 +41,15 @@ def add_setting_flags(command: argparse._ActionsContainer, fields: Container[str
             how = {"action": "store_const", "const": True}
         elif field in _ATTRIBUTES:
             how |= {"default": getattr(FOR_FILES, field)}
-        elif setting.expected.startswith("one of "):
+        elif isinstance(getattr(FOR_FILES, field), Enum):
             how |= {"choices": values.split("|")}
         names = (setting.flag, *_OTHER_NAMES.get(field, ()))
-        command.add_argument(*names, dest=_ATTRIBUTES.get(field, field), help=_help(setting), **how)
+        either = command.add_mutually_exclusive_group() if field in _SWITCHES else command
+        either.add_argument(*names, dest=_ATTRIBUTES.get(field, field), help=_help(setting), **how)
         if field in _SWITCHES:
             flag, value, meaning = _SWITCHES[field]
             meaning += f", as {setting.flag} {str(value).lower()}"
-            command.add_argument(flag, dest=field, action="store_const", const=value, help=meaning)
+            either.add_argument(flag, dest=field, action="store_const", const=value, help=meaning)
 
 
 def given_settings(arguments: argparse.Namespace) -> dict[str, Any]:

@@ -14,6 +14,8 @@ from dra_scheduling.basics.times import seconds_named
 
 OFF_WORDS = ("off", "never", "false", "-1")
 """What switches a duration off. YAML makes `false` of an `off` without quotes."""
+_SWITCH_WORDS = {"on": "true", "off": "false"}
+_EXAMPLES = (("1h30m", 5400), ("1m30s", 90), ("30s", 30))
 
 
 class SettingsError(ValueError):
@@ -33,7 +35,9 @@ def described(
 
 def duration(help_text: str, least: float, most: float, *, off: float | None = None, is_advanced: bool = False) -> Meta:
     """Return the annotation of a duration in seconds. `off` is the number that means never, where there is one."""
-    expected = f"seconds from {least:g} to {most:g}, plain or with units as in 1h30m{'' if off is None else ', or off'}"
+    example = next((text for text, seconds in _EXAMPLES if least <= seconds <= most), f"{most:g}s")
+    expected = f"seconds from {least:g} to {most:g}, plain or with units as in {example}"
+    expected += "" if off is None else ", or off"
     extra = {"expected": expected, "is_duration": True, "off": off, "is_advanced": is_advanced}
     return Meta(description=help_text, extra=extra, ge=least, le=most)
 
@@ -153,6 +157,8 @@ def _plain(text: str, kind: Any) -> object:  # noqa: ANN401  an annotated type
         return meta.extra["off"]
     if meta.extra.get("is_duration") and (seconds := seconds_named(text)) is not None:
         return seconds
+    if base is bool:
+        return _SWITCH_WORDS.get(text.lower(), text)
     if base is Features:
         return features_named(text)
     if get_origin(base) is frozenset:

@@ -87,7 +87,7 @@ def test_a_duration_has_many_spellings(flag, text, seconds):
     [
         ("--staleness-seconds=soon", "--staleness-seconds: expected seconds from -1 to 86400, plain or with units"),
         ("--reservation-seconds=-5", "--reservation-seconds: expected seconds from -1"),
-        ("--batch-idle-seconds=off", "--batch-idle-seconds: expected seconds from 0 to 60"),
+        ("--batch-idle-seconds=off", "from 0 to 60, plain or with units as in 30s"),
         ("--eviction=maybe", "--eviction: expected one of on, report, off, got 'maybe'"),
         ("--disruption=false", "--disruption needs a table of jobs"),
     ],
@@ -96,6 +96,22 @@ def test_a_bad_value_is_refused_with_its_flag(flag, said):
     ended = dra("simulate", "-", flag)
 
     assert (ended.code, said in ended.err) == (2, True)
+
+
+@pytest.mark.parametrize(
+    "flags",
+    ["--eviction on --no-evict", "--no-brake --eviction-brake true", "--pod-consolidation on --no-consolidation"],
+)
+def test_a_setting_and_its_switch_exclude_each_other_in_two_lines(flags):
+    ended = dra("simulate", "-", *flags.split())
+
+    usage, error = ended.err.splitlines()
+    assert (ended.code, usage.endswith("simulate --help`"), "not allowed with" in error) == (2, True, True)
+
+
+@pytest.mark.parametrize(("text", "value"), [("off", False), ("ON", True), ("false", False)])
+def test_a_switch_takes_on_and_off(text, value):
+    assert given_settings(PARSER.parse_args([*JOBS, "--grouping", text]))["grouping"] is value
 
 
 def test_help_does_not_load_the_search():
