@@ -73,6 +73,13 @@ def test_a_refusal_of_devices_gives_back_its_reason(gpus, reason, short):
     assert without_subject(refused.message, has_one_request=True) == short
 
 
+def test_a_sentence_about_a_job_gives_back_its_predicate():
+    key, other = JobKey("team", "a"), JobKey("team", "ab")
+
+    assert key.predicate_of(key.sentence("waits for pods")) == "waits for pods"
+    assert key.predicate_of(other.sentence("waits")) == f"{other} waits"
+
+
 def test_the_refusal_of_a_reserved_node_is_recognized():
     hold = Hold(kind=RESERVATION, id="r", node="n", reason=f"for {GANG}")
 

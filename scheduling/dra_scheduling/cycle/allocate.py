@@ -233,7 +233,7 @@ def _awaited_member(cluster: Cluster, job: Job) -> str | Refusal:
     tally, root = cluster.jobs.tally(job), job.root
     # Victims go one by one. The replacement of the first must not be bound as if the others were staying.
     if tally.victims and not root.is_satisfied_above(tally.victims, tally.counts - tally.victims):
-        return Refusal(reason="GangBeingEvicted", message=f"{job.key} is being evicted", wake=SETTLED)
+        return Refusal(reason="GangBeingEvicted", message=job.key.sentence("is being evicted"), wake=SETTLED)
     if tally.bound or not (tally.being_bound or tally.followers) or not (root.minimum > 1 or root.children):
         return ""
     # If a follower stood in for a lost member of the minimum, the two would wait for each other.
@@ -241,7 +241,7 @@ def _awaited_member(cluster: Cluster, job: Job) -> str | Refusal:
         return min(tally.being_bound)
     # A bind has failed, or a restart found only some BindRequests. The others are about to be undone, so members
     # that were bound now would run below the minimum.
-    message = f"{job.key} waits until the BindRequests of its last attempt have ended"
+    message = job.key.sentence("waits until the BindRequests of its last attempt have ended")
     return Refusal(reason="GangBeingBound", message=message, wake=SETTLED)
 
 

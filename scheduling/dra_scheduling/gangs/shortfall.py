@@ -113,7 +113,7 @@ class NextStep:
         """Return what is to be placed, or what the job has to wait for."""
         cluster, job, self.hints = self._cluster, self.job, hints
         if not self._path:
-            message = f'{job.key} has no subgroup "{self._leaf}" that pods can join'
+            message = job.key.sentence(f'has no subgroup "{self._leaf}" that pods can join')
             return Refusal(reason="SubGroupUnknown", message=message, wake=ClusterEvent.POD)
         for group in job.root.walk():
             if group.constraint.is_set:
@@ -145,13 +145,15 @@ class NextStep:
         if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
             # It has no condition of its own that could say this.
             why = self.unready[stand_in.key]
-            message = f"{self.job.key} waits for pod {stand_in.metadata.name}: {why.message}"
+            message = self.job.key.sentence(f"waits for pod {stand_in.metadata.name}: {why.message}")
             return Refusal(reason=why.reason, message=message, wake=why.wake | ClusterEvent.MEMBERS)
         while child := next((one for one in group.children if not one.is_satisfied(counts)), None):
             group = child
         # Without the present number: each new pod would rewrite the condition of all others.
         which = f"subgroup {group.name}" if group.name else "it"
-        message = f"{self.job.key} waits for pods: {which} needs {group.minimum}, and fewer are ready to be scheduled"
+        message = self.job.key.sentence(
+            f"waits for pods: {which} needs {group.minimum}, and fewer are ready to be scheduled"
+        )
         return Refusal(reason="GangIncomplete", message=message, wake=ClusterEvent.POD | ClusterEvent.MEMBERS)
 
     def _resolve_claims(self) -> list[Pod]:

@@ -25,6 +25,14 @@ class JobKey(NamedTuple):
     def __str__(self) -> str:
         return f"{self.kind} {self.namespace}/{self.name}"
 
+    def sentence(self, predicate: str) -> str:
+        """Return a message about the job that begins with its name."""
+        return f"{self} {predicate}"
+
+    def predicate_of(self, message: str) -> str:
+        """Return what `sentence` has made a message of, and any other message as it is."""
+        return message.removeprefix(self.sentence(""))
+
 
 class Segments(NamedTuple):
     """Cuts a subgroup into the leaves `<subgroup>-0`, `<subgroup>-1`, ... by replica index, from index `first` on."""

@@ -68,15 +68,16 @@ class GangRefusal(Value, frozen=True):
     gave_up: str = ""
     """How the search has ended, if that was before it had tried everything."""
 
-    def text(self, known_domain: str = "") -> str:
-        """Return the sentence with which the message of each member begins."""
+    def text(self, known_domain: str = "", *, is_job_known: bool = False) -> str:
+        """Return the sentence with which each member's message begins, without the names that the reader knows."""
+        subject = "" if is_job_known else f"{self.job} "
         if self.obstacle.kind is ObstacleKind.MEMBER:
-            return f"{self.job} cannot place {self.obstacle}"
+            return f"{subject}cannot place {self.obstacle}"
         placed = f"with {self.placed} of its pods placed, " if self.placed > 0 else ""
         dead_end = f"{placed}{self.domain.text(known_domain) if self.domain else ''}{self.obstacle}"
         if self.gave_up:
             return f"the search for {self.job} {self.gave_up}; {dead_end}"
-        verdict = f"{self.job}{' has its minimum, but the surplus' if self.is_surplus else ''} does not fit"
+        verdict = f"{subject}{'has its minimum, but the surplus ' if self.is_surplus else ''}does not fit"
         if self.later:
             verdict += f" with the {f'{self.later} pods that are' if self.later > 1 else 'pod that is'} not created yet"
         return f"{verdict}: {dead_end}"

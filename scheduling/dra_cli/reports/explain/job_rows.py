@@ -124,7 +124,7 @@ def _verdict(job: Job, tried: JobPlacement, domain: str = "") -> str:
     refusal = tried.refusal
     if refusal is not None:
         gang = refusal.gang if isinstance(refusal, Refused) else None
-        return (gang.text(domain) if gang else refusal.message).removeprefix(f"{job.key} ")
+        return gang.text(domain, is_job_known=True) if gang else job.key.predicate_of(refusal.message)
     return f"fits on {in_short(sorted({one.node for one in tried.assignments}), SHOWN)}"
 
 

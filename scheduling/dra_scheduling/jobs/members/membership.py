@@ -182,7 +182,7 @@ def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -
 def missing_group(membership: Membership) -> Refusal:
     """Return why a pod waits whose group does not exist."""
     key, owner = membership.job, f"{membership.owner.kind} {membership.owner.name}"
-    message = f"{key} does not exist"
+    message = key.sentence("does not exist")
     if membership.source is GroupSource.UNSEEN_OWNER:
         message = f"the pod's owner, {owner}, has not been seen yet"
     elif membership.source is GroupSource.OWNER:

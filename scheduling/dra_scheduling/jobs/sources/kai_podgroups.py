@@ -94,7 +94,7 @@ def _description(text: str | None) -> Description | str | None:
 
 def invalid_group(key: JobKey, problem: str) -> Refusal:
     """Return the refusal for the members of a group that cannot be used."""
-    return Refusal(reason="PodGroupInvalid", message=f"{key} is invalid: {problem}", wake=ClusterEvent.POD)
+    return Refusal(reason="PodGroupInvalid", message=key.sentence(f"is invalid: {problem}"), wake=ClusterEvent.POD)
 
 
 def group_problems(spec: PodGroupSpec) -> Iterator[str]:
