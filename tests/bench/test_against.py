@@ -19,7 +19,7 @@ def test_the_clock_on_the_wall_and_what_kubernetes_takes_are_not_compared() -> N
     assert figures("searches", [TIMED]) == {("searches", "T1", "ours.cpu"): 2.0}
 
 
-def test_medians_of_all_runs_are_compared_and_what_only_one_commit_has_is_left_out() -> None:
+def test_the_median_pair_of_runs_is_compared_and_what_only_one_commit_has_is_left_out() -> None:
     place, new = ("s", "row", "cpu"), ("s", "row", "new")
 
     found = list(changes([{place: one} for one in (1.0, 9.0, 2.0)], [{place: 4.0, new: 1.0}] * 3))
@@ -42,6 +42,13 @@ def test_over_a_tenth_more_is_dearer(measure: str, before: float, after: float, 
 
     assert bool(dearer([one])) is is_dearer
     assert ("dearer" in table([one], "abc").rows[0][-1]) is is_dearer
+
+
+def test_a_machine_that_is_slower_for_both_runs_of_a_pair_makes_nothing_dearer() -> None:
+    place = ("s", "row", "cpu")
+    before, after = (1.0, 1.0, 1.0, 2.0, 2.0), (1.0, 1.0, 2.0, 2.0, 2.0)
+
+    assert dearer(list(changes([{place: one} for one in before], [{place: one} for one in after]))) == []
 
 
 def test_a_commit_that_is_not_there_is_named() -> None:

@@ -1,16 +1,19 @@
-"""`make bench BENCH="--against COMMIT"`: another commit beside this one, measured in turn.
+"""`make bench BENCH="--against COMMIT"`: another commit beside this one, measured at the same time.
 
 This tree's benchmark measures both, so that the same is timed. A section that fails on the other commit is measured by
 that commit's own benchmark; measures are found again by their names.
+The two runs of a pair share one core, because the speed of a shared machine drifts by more than is to be found.
 Kubernetes' allocator, which the usual page shows beside ours, is left out: it is the same for both.
 """
 
+import os
 import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from statistics import median
+from queue import SimpleQueue
 from typing import Any
 
 import msgspec
@@ -20,6 +23,8 @@ from dra_bench.report import Say, Table
 from dra_checkout.other_commits import environment, unpacked
 
 RUNS = 5
+MOST_CORES = 2
+"""Each run of a large section takes gigabytes."""
 DEARER_BY = 0.10
 USUAL = ("decisions", "searches", "one-pod", "memory", "candidates", "planning", "disruption")
 """The sections that need no server: what they give is time of the processor and memory."""
@@ -44,7 +49,7 @@ Figures = Mapping[Place, float]
 
 
 class Change(msgspec.Struct, frozen=True):
-    """The medians of one measure before and after."""
+    """One measure before and after, in the pair of runs whose ratio is the median."""
 
     place: Place
     before: float
@@ -59,7 +64,7 @@ class Change(msgspec.Struct, frozen=True):
 
 
 def compare(commit: str, sections: Sequence[str], say: Say) -> list[Change]:
-    """Return how each measure of the sections changed since the commit: medians of five runs, in turn with this tree.
+    """Return how each measure of the sections changed since the commit: the median of five pairs of runs.
 
     Raises:
         RuntimeError: the commit is not there, or a benchmark failed.
@@ -74,29 +79,45 @@ def compare(commit: str, sections: Sequence[str], say: Say) -> list[Change]:
 
 
 def _section(section: str, other: Path, say: Say) -> Iterator[Change]:
-    before: list[Figures] = []
-    after: list[Figures] = []
-    benchmark = ROOT
-    for number in range(1, RUNS + 1):
-        say(f"{section}: run {number} of {RUNS}")
-        # Whatever else the machine does in between falls on both alike.
-        try:
-            before.append(_measured(section, other, benchmark))
-        except RuntimeError as error:
-            if before:
-                raise
-            say(f"{error}\nthat commit is measured by its own benchmark, which may time other calls")
-            benchmark = other
-            before.append(_measured(section, other, benchmark))
-        after.append(_measured(section, ROOT, ROOT))
+    say(f"{section}: {RUNS} pairs of runs")
+    try:
+        before, after = _pairs(section, other, ROOT)
+    except RuntimeError as error:
+        say(f"{error}\nthat commit is measured by its own benchmark, which may time other calls")
+        before, after = _pairs(section, other, other)
     yield from changes(before, after)
+
+
+def _pairs(section: str, other: Path, benchmark: Path) -> tuple[tuple[Figures, ...], ...]:
+    """Return the runs of the other commit and those of this tree, with a pair on each of the first cores."""
+    cores = sorted(os.sched_getaffinity(0))[:MOST_CORES] if sys.platform == "linux" else [0]
+    free = SimpleQueue()
+    for core in cores:
+        free.put(core)
+
+    def pair(_: int) -> tuple[Figures, Figures]:
+        core = free.get()
+        try:
+            if sys.platform == "linux":
+                # This pins the thread, and with it the threads and processes that it starts.
+                os.sched_setaffinity(0, {core})
+            with ThreadPoolExecutor(1) as beside:
+                before = beside.submit(_measured, section, other, benchmark)
+                after = _measured(section, ROOT, ROOT)
+                return before.result(), after
+        finally:
+            free.put(core)
+
+    with ThreadPoolExecutor(len(cores)) as pool:
+        return tuple(zip(*pool.map(pair, range(RUNS)), strict=True))
 
 
 def changes(before: Sequence[Figures], after: Sequence[Figures]) -> Iterator[Change]:
     """Yield what all runs of both have, in the order of the runs."""
     for place in after[0]:
         if all(place in run for run in (*before, *after)):
-            yield Change(place, median(run[place] for run in before), median(run[place] for run in after))
+            pairs = [Change(place, old[place], new[place]) for old, new in zip(before, after, strict=True)]
+            yield sorted(pairs, key=lambda one: one.dearer)[len(pairs) // 2]
 
 
 def figures(section: str, rows: Sequence[Mapping[str, Any]]) -> Figures:
