@@ -43,16 +43,6 @@ class LoopPart:
     def advance(self, now: float) -> ClusterEvent | None:
         """Let time pass, before each event and each call of `decide`; not while a plan is being made."""
 
-    def begin(self) -> None:
-        """Get ready for a call of `decide` by the leader; not while a plan is being made."""
-
-    def update(self, now: float) -> None:
-        """Act on what has changed. This is no hook: only a step that names the part calls it."""
-
-    def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
-        """Observe what that call is about to return, and return it with the part's own changes."""
-        return decisions
-
     def next_time(self) -> float | None:
         """Return when there is something to decide if nothing happens, None for never."""
 
@@ -64,6 +54,18 @@ class LoopPart:
         """Return the part's fields of `SchedulerState`."""
         return {}
 
+    # These are no hooks: only a step that names the part calls them.
+
+    def begin(self) -> None:
+        """Get ready for a call of `decide` by the leader."""
+
+    def update(self, now: float) -> None:
+        """Act on what has changed."""
+
+    def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
+        """Return what a call of `decide` has decided, with the part's own changes."""
+        return decisions
+
 
 class LoopParts:
     """The parts in their order, and for each method those that implement it: an event pays for no others."""
@@ -74,8 +76,6 @@ class LoopParts:
         self.after_change = self._with("after_change")
         self.observing = self._with("observe_event", "set_leading")
         self.advancing = self._with("advance")
-        self.beginning = self._with("begin")
-        self.settling = self._with("settled")
         self.timed = self._with("next_time")
 
     def _with(self, *hooks: str) -> tuple[LoopPart, ...]:

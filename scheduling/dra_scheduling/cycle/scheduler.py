@@ -8,7 +8,6 @@ from collections.abc import Iterable
 from typing import Any, Protocol
 
 import msgspec
-from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle import steps
@@ -19,7 +18,7 @@ from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
-from dra_scheduling.cycle.steps import Cycle, wake_for_decisions
+from dra_scheduling.cycle.steps import Cycle
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.cycle.wiring import Wiring
 from dra_scheduling.fit.rule import Rule
@@ -29,8 +28,11 @@ from dra_scheduling.model.crds.holds import RESERVATION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, key_of
 
-# All that a call of `decide` can decide, in order. The call ends once a step has returned decisions.
+# All that a call of `decide` can decide, in order. Once a step has returned decisions, only the last three follow.
 STEPS = (
+    steps.review_replacements,  # which places of lost members of gangs stay held
+    steps.take_over_holds,  # once, by a new leader
+    steps.learn_mix,  # decides nothing: the pods that packing keeps devices usable for
     steps.evict_for_faults,  # pods on faulty devices; this ends no call
     steps.hold_for_replacements,  # places for the replacements of those that are members of gangs
     steps.admit_leaders,  # room for the pods that a leader will create
@@ -40,9 +42,13 @@ STEPS = (
     steps.evict_unready_gangs,  # bound, but never ready; these go out together with the stale ones
     steps.repair_gangs,  # a free spare, else victims, else a move, before new work takes that room
     steps.withdraw_duplicates,  # NodeClaims for pods that have an older one
+    steps.await_nodes,  # the nodes of gangs whose other nodes are still coming
     steps.provision,  # new nodes for the pods that no node takes; may go on in the next call
     steps.allocate,  # for each job a free place, else the promised one, else victims, which is timed as `preempt`
     steps.disrupt,  # nodes that are empty, underutilized, drifted or expired
+    steps.record_evictions,  # for the back-off
+    steps.hold_for_leaders,  # the places of stand-ins; after this step no stand-in is left in the decisions
+    steps.review_holds,  # those that the decisions have made needless
 )
 _WHILE_PLANNING = STEPS[STEPS.index(steps.provision) :]
 UNLIMITED = 10**15
@@ -122,14 +128,8 @@ class Scheduler:
         if loop.plan is None:
             if not self._is_leading:
                 return NO_DECISIONS
-            for part in self._hooks.beginning:
-                part.begin()
-        decisions = self._run(Cycle(now, steps, loop.most_pods))
-        for part in self._hooks.settling:
-            decisions = part.settled(decisions, now)
-        if loop.plan is None:
-            wake_for_decisions(loop, now)
-        return decisions
+            loop.begin_cycle()
+        return self._run(Cycle(now, steps, loop.most_pods))
 
     def pass_over(self, pods: Iterable[Pod]) -> None:
         """Take pending pods out of the queue until they change, except those of jobs with a reservation."""
@@ -172,12 +172,10 @@ class Scheduler:
         return self._loop.saved(is_leading=self._is_leading)
 
     def _run(self, cycle: Cycle) -> Decisions:
-        """Run the steps that have work, until one has decided something."""
+        """Run the steps that have work; after one has decided something, only those that add to it."""
         loop, is_over = self._loop, False
         for name, has_work, run, adds in STEPS if loop.plan is None else _WHILE_PLANNING:
-            if is_over and not adds:
-                break
-            if has_work(loop, cycle):
+            if (adds or not is_over) and has_work(loop, cycle):
                 with loop.timed_step(name):
                     run(loop, cycle)
                 if self._late and loop.plan is None:
@@ -185,8 +183,7 @@ class Scheduler:
                     for event, when in late:
                         self.observe(event, when)
                 is_over = loop.plan is not None or not cycle.decisions.is_empty
-        decisions = cycle.decisions
-        return replace(decisions, stale=decisions.stale + cycle.faulty) if cycle.faulty else decisions
+        return cycle.decisions
 
     def _advance(self, now: float) -> None:
         loop = self._loop

@@ -4,6 +4,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
@@ -30,13 +32,32 @@ class CycleStep(NamedTuple):
     when: Callable[[Wiring, Cycle], object]
     run: Callable[[Wiring, Cycle], None]
     adds: bool
-    """Whether it adds to the decisions of earlier steps. Otherwise these end the call before it."""
+    """Whether it adds to the decisions of earlier steps. Otherwise it is left out once there are any."""
 
 
 def _step(
     when: Callable[[Wiring, Cycle], object], *, adds: bool = False
 ) -> Callable[[Callable[[Wiring, Cycle], None]], CycleStep]:
     return lambda run: CycleStep(run.__name__, when, run, adds)
+
+
+@_step(lambda loop, _: loop.replacements.needs_review)
+def review_replacements(loop: Wiring, _: Cycle) -> None:
+    """Judge which of the places that lost members have left are held for their replacements."""
+    loop.replacements.begin()
+
+
+@_step(lambda loop, _: not loop.cluster.stored_holds.is_writing)
+def take_over_holds(loop: Wiring, _: Cycle) -> None:
+    """Go on with the holds of the last leader."""
+    loop.holds.begin()
+
+
+@_step(lambda loop, _: loop.mix is not None and loop.mix.is_outdated)
+def learn_mix(loop: Wiring, _: Cycle) -> None:
+    """Read which pods there are, for the score that keeps devices usable."""
+    if loop.mix is not None:
+        loop.mix.begin()
 
 
 @_step(lambda loop, cycle: loop.faults is not None and loop.faults.is_due(cycle.now))
@@ -104,21 +125,26 @@ def withdraw_duplicates(loop: Wiring, cycle: Cycle) -> None:
     cycle.decisions = Decisions(withdrawn=loop.provisioner.tracker.take_duplicates() if loop.provisioner else ())
 
 
+@_step(lambda loop, cycle: loop.provisioner and cycle.most_pods > 0)
+def await_nodes(loop: Wiring, cycle: Cycle) -> None:
+    """Hold the nodes of gangs that wait for more, and wake the pods that may be planned for again."""
+    _wake_preemptors(loop, cycle.now)
+    if loop.provisioner is not None:
+        loop.pods.queue.wake(loop.provisioner.backoff_ended(cycle.now), cycle.now)
+        loop.wake(loop.provisioner.hold_gang_nodes(cycle.now), cycle.now)
+
+
 def _is_plan_due(loop: Wiring, cycle: Cycle) -> bool:
-    provisioner, searches, now = loop.provisioner, loop.searches, cycle.now
-    if loop.plan is None and provisioner is not None and cycle.most_pods > 0:
-        _wake_preemptors(loop, now)
-        loop.pods.queue.wake(provisioner.backoff_ended(now), now)
-        loop.wake(provisioner.hold_gang_nodes(now), now)
-        if searches.has_plan or (not searches.is_running and provisioner.is_due(now)):
-            # A generator: none of it runs before the step.
-            loop.plan = loop.attempts.planned(provisioner, loop.vanished, now)
-    return loop.plan is not None
+    if loop.plan is not None or loop.provisioner is None or cycle.most_pods <= 0:
+        return loop.plan is not None
+    return loop.searches.has_plan or (not loop.searches.is_running and loop.provisioner.is_due(cycle.now))
 
 
 @_step(_is_plan_due)
 def provision(loop: Wiring, cycle: Cycle) -> None:
     """Work on the plan for new nodes until it is made, or the search steps are spent."""
+    if loop.plan is None and loop.provisioner is not None:
+        loop.plan = loop.attempts.planned(loop.provisioner, loop.vanished, cycle.now)
     cycle.most_pods = spent = 0
     while loop.plan is not None and spent < cycle.search_steps:
         try:
@@ -134,25 +160,38 @@ def allocate(loop: Wiring, cycle: Cycle) -> None:
     cycle.decisions = loop.attempts.allocate_ready(cycle.now, cycle.most_pods, cycle.search_steps)
 
 
-def _is_disruption_due(loop: Wiring, cycle: Cycle) -> bool:
-    if loop.disruptor is None:
-        return False
-    wake_for_decisions(loop, cycle.now)
-    return loop.disruptor.is_due(cycle.now)
-
-
-@_step(_is_disruption_due)
+@_step(lambda loop, cycle: loop.disruptor and loop.disruptor.is_due(cycle.now))
 def disrupt(loop: Wiring, cycle: Cycle) -> None:
     """Go on removing nodes. No new removal begins while pods wait for a decision."""
+    review_holds.run(loop, cycle)
     queue, is_planning = loop.pods.queue, loop.provisioner is not None and bool(loop.provisioner.depth)
     is_quiet = not (queue.depth.ready or queue.sets.is_dirty or is_planning or loop.searches.by_key)
     writes = loop.disruptor.steps(cycle.now, loop.vanished.awaited, is_quiet=is_quiet) if loop.disruptor else ()
     cycle.decisions = Decisions(disruption=writes)
 
 
-def wake_for_decisions(loop: Wiring, now: float) -> None:
-    """Wake the pods for which a decision about others has opened a group of nodes, or ended a hold."""
-    cluster = loop.cluster
+@_step(lambda loop, cycle: cycle.faulty or cycle.decisions.stale or loop.evictions.has_records(cycle.now), adds=True)
+def record_evictions(loop: Wiring, cycle: Cycle) -> None:
+    """Add the evictions for faults and the changed EvictionRecords, and end the holds of gangs that are evicted."""
+    decisions = replace(cycle.decisions, stale=cycle.decisions.stale + cycle.faulty)
+    cycle.decisions = loop.evictions.settled(loop.replacements.settled(decisions, cycle.now), cycle.now)
+
+
+@_step(lambda loop, cycle: loop.leaders.may_be_in(cycle.decisions), adds=True)
+def hold_for_leaders(loop: Wiring, cycle: Cycle) -> None:
+    """Hold the places that stand-ins were given, and take them out of the decisions."""
+    cycle.decisions = loop.leaders.settled(cycle.decisions, cycle.now)
+
+
+def _may_have_opened(loop: Wiring, _: Cycle) -> object:
+    holds = loop.cluster.holds
+    return loop.plan is None and (holds or holds.has_freed or loop.cluster.topology.openings != loop.openings)
+
+
+@_step(_may_have_opened, adds=True)
+def review_holds(loop: Wiring, cycle: Cycle) -> None:
+    """End the holds that the decisions make needless, and wake the pods for those and for opened groups of nodes."""
+    cluster, now = loop.cluster, cycle.now
     if cluster.holds:
         loop.holds.end_outdated(now)
         if loop.provisioner is not None and cluster.gang_nodes.holds:

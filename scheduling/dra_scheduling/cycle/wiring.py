@@ -131,6 +131,7 @@ class Wiring:
         cooldown = settings.cooldown_seconds
         unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None
         self.faults = FaultEvictions(cluster, eviction, self.evictions, known.faults) if eviction.fault_taints else None
+        self.mix = MixLearning(cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None
 
         self.hooks = LoopParts(
             # First, so that a pod is in the queue before another part wakes it.
@@ -151,13 +152,12 @@ class Wiring:
             self.preemption,
             self.evictions,
             self.disruptor,
-            # The last to change what a call returns: no stand-in may be left in it.
             self.leaders,
             self.reservations,
             # After all parts that end holds, so that it wakes the pods for all of them.
             self.holds,
             None if settings.patience_seconds is None else self.searches,
-            MixLearning(cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None,
+            self.mix,
         )
 
     def saved(self, *, is_leading: bool) -> SchedulerState:
@@ -180,6 +180,12 @@ class Wiring:
     def most_pods(self) -> int:
         """How many pods a call may decide. Decisions that cannot be written as fast as they are made only grow old."""
         return min(self._cycle_pods, 2 * self._cycle_pods - len(self.pods.in_flight))
+
+    def begin_cycle(self) -> None:
+        """Forget what holds only within one call of `decide`."""
+        self.preemption.begin()
+        if self.disruptor is not None:
+            self.disruptor.begin()
 
     def wake(self, change: ClusterEvent | None, now: float) -> None:
         """Let the pods that wait for such a change try again; earlier refusals hold no longer."""

@@ -37,14 +37,14 @@ def test_each_step_has_a_name_of_its_own():
     assert len({step.name for step in STEPS}) == len(STEPS)
 
 
-def test_a_call_that_places_one_pod_times_no_other_step():
+def test_a_call_that_places_one_pod_times_no_step_without_work():
     loop = BareLoop([node("n1")], WITH_NODES, 1.0, reporter=(reporter := Names()))
     loop.scheduler.decide(1.0)
     loop.put(cpu_pod("p"))
 
     names, decisions = timed_in_next_call(loop, reporter, 1.0)
 
-    assert (names, len(decisions.assignments)) == (["allocate"], 1)
+    assert (names, len(decisions.assignments)) == (["await_nodes", "allocate"], 1)
 
 
 def test_a_plan_is_timed_as_provision_and_ends_its_call():
@@ -53,7 +53,7 @@ def test_a_plan_is_timed_as_provision_and_ends_its_call():
 
     names, decisions = timed_in_next_call(loop, reporter, 3.0)
 
-    assert (names, len(decisions.node_claims)) == (["provision"], 1)
+    assert (names, len(decisions.node_claims)) == (["await_nodes", "provision"], 1)
 
 
 def test_a_search_for_victims_is_timed_within_allocate():

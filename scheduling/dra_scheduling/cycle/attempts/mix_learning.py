@@ -82,11 +82,17 @@ class MixLearning(LoopPart):
         elif wake & NEW_SUPPLY:
             self._arrivals += 1
 
+    @property
+    def is_outdated(self) -> bool:
+        """Whether enough has changed to learn again. Without pods, the last mix stays."""
+        count = len(self._pods)
+        return count > 0 and (self._arrivals >= self._state.interval or count >= 2 * self._state.pods)
+
     def begin(self) -> None:
-        """Learn if it is due. Without pods, the last mix stays."""
-        cluster, state, count = self._cluster, self._state, len(self._pods)
-        if not count or (self._arrivals < state.interval and count < 2 * state.pods):
+        """Learn if it is due."""
+        if not self.is_outdated:
             return
+        cluster, state, count = self._cluster, self._state, len(self._pods)
         mix, known = mix_of(cluster, self._pods.drawn())
         if known and not are_alike(mix, state.mix):
             cluster.waste.set_mix(mix)

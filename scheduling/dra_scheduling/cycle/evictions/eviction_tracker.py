@@ -123,6 +123,10 @@ class DecidedEvictions(LoopPart):
             found += (gang for key in sorted(self._deadlines) for gang in self._check(key, now))
         return tuple(found)
 
+    def has_records(self, now: float) -> bool:
+        """Whether `settled` has anything to do."""
+        return bool(self._changed or self._notices or (self._records and self._next_sweep <= now))
+
     def settled(self, decisions: Decisions, now: float) -> Decisions:
         """Return the decisions with the records that have changed in this call."""
         if self._records and self._next_sweep <= now:

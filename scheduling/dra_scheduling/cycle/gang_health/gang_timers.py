@@ -1,6 +1,7 @@
 """The timers that stale gangs and unready gangs share: a gang is checked when its time has come, not at each change."""
 
 import math
+from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
 
 from dra_scheduling.cycle.decisions import EvictionRequest
@@ -8,7 +9,7 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.jobs.job import JobKey
 
 
-class GangTimers(LoopPart):
+class GangTimers(LoopPart, ABC):
     """A part that has a time for each gang, at which `_check` may evict it. The loop keeps `now` current."""
 
     def __init__(self, due: Iterable[tuple[JobKey, float]]) -> None:
@@ -39,8 +40,9 @@ class GangTimers(LoopPart):
         self._next = min(self._due.values(), default=math.inf)
         return tuple(found)
 
+    @abstractmethod
     def _check(self, key: JobKey) -> Iterator[EvictionRequest]:
-        raise NotImplementedError
+        """Yield the gang's evictions, or set its next time with `_check_by`."""
 
     def _check_by(self, key: JobKey, when: float) -> None:
         self._due[key] = min(self._due.get(key, math.inf), when)

@@ -145,6 +145,11 @@ class HeldReplacements(LoopPart):
         self.wanting.discard(key)
         self._repairs.set_blocked(key, is_blocked=False)
 
+    @property
+    def needs_review(self) -> bool:
+        """Whether `begin` has anything to do."""
+        return self._is_taking_over or bool(self._changed)
+
     def begin(self) -> None:
         """End the holds that changed gangs do not need, and set the time of the others."""
         if self._is_taking_over:

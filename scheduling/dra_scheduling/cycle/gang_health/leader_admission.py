@@ -111,9 +111,13 @@ class Leaders(LoopPart):
                 self._reporter.failed(Phase.ALLOCATE, error, ())
             self._changed.discard(key)
 
+    def may_be_in(self, decisions: Decisions) -> bool:
+        """Whether the decisions could name a stand-in."""
+        return bool(self._stand_ins or decisions.withdrawn_promises)
+
     def settled(self, decisions: Decisions, now: float) -> Decisions:
         """Return the decisions about real pods. The places of stand-ins are held from now on."""
-        if not self._stand_ins and not decisions.withdrawn_promises:
+        if not self.may_be_in(decisions):
             return decisions
         self._hold([one for one in decisions.assignments if is_stand_in(one.pod)], now)
         for one in (member for group in decisions.promises for member in group.members if is_stand_in(member.pod)):
