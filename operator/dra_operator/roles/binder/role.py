@@ -190,13 +190,13 @@ class BinderRole:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        return (self._binding.run(), self._releases.work(self._release), *self._successes.jobs())
+        return (self._binding.run(), self._releases.work(self._release), self._successes.run())
 
     def leadership_changed(self) -> None:
         """Take up what is unfinished, or leave it."""
         if self._leadership.is_leading:
             self._binding.lead()
-            self._successes.lead()
+            self._successes.on_leadership(has_taken_over=True)
             for pod in filter(releases_of, self._view.pods()):
                 self._releases.add(pod.key)
         else:
@@ -206,7 +206,7 @@ class BinderRole:
         """End what is under way, or leave it to the next start."""
         end = monotonic() + seconds
         await self._binding.finish(seconds)
-        await self._successes.finish(end - monotonic())
+        await self._successes.drain(end - monotonic())
         self._open.forget_settled()
         self._leadership.may_hand_over = not self._open.unanswered
 

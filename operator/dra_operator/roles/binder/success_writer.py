@@ -5,17 +5,20 @@ same, so whoever finds the BindRequest unfinished after a crash has only this wr
 """
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
+from functools import partial
 from typing import NamedTuple
 
 from dra_binder.ports import BindRequests
+from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import MissingError
 from dra_operator.concurrency import Slots
 from dra_operator.host import monotonic
 from dra_operator.watch.desired_state import DesiredState
+from dra_operator.watch.writer import Writer
 from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 
@@ -38,7 +41,7 @@ class _Success(NamedTuple):
 
 
 @dataclass(eq=False)
-class SuccessWriter:
+class SuccessWriter(Writer):
     """The successes that are not written yet. `shown` reads the cache; `is_binding` while binds are under way."""
 
     requests: BindRequests
@@ -47,6 +50,8 @@ class SuccessWriter:
     _: KW_ONLY
     is_binding: Callable[[], bool]
     may_write: Callable[[], bool]
+
+    lead = OldAttribute("on_leadership", lambda call: partial(call, has_taken_over=True))
 
     def __post_init__(self) -> None:
         self._unwritten = DesiredState("binding", self._write, self.may_write, outlasts_term=True)
@@ -58,17 +63,19 @@ class SuccessWriter:
         self._busy_until = now + LULL_SECONDS
         self._unwritten.submit(request.key, _Success(request.metadata.uid, status, now + LONGEST_DELAY))
 
-    def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
-        """Return what is to run on the event loop."""
-        return (self._unwritten.run(WRITERS),)
+    async def run(self) -> None:
+        """Write until cancelled."""
+        await self._unwritten.run(WRITERS)
 
-    def lead(self) -> None:
+    def on_leadership(self, *, has_taken_over: bool) -> None:
         """Take up what an earlier term has left: its binds are not run again."""
-        self._unwritten.requeue()
+        if has_taken_over:
+            self._unwritten.requeue()
 
-    async def finish(self, seconds: float) -> None:
+    async def drain(self, seconds: float) -> bool:
         """Return when all is written, or after so many seconds; the next leader writes the rest."""
         await self._unwritten.drain(seconds)
+        return True
 
     async def _write(self, key: ObjectKey, success: _Success) -> None:
         while self.is_binding() and monotonic() < min(success.due, self._busy_until):  # noqa: ASYNC110  only in a burst

@@ -37,10 +37,11 @@ from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.roles.scheduler.writers.queues import QueueWriter
-from dra_operator.roles.scheduler.writers.writer import Reports, Writer
+from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
+from dra_operator.watch.writer import Writer
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, NodeClaimWrite, WriteResult

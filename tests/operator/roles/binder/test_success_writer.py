@@ -139,7 +139,7 @@ def test_a_success_waits_for_the_next_term_of_its_replica() -> None:
         await asyncio.sleep(2)
         assert not busy.written
         busy.is_leading = True
-        busy.writer.lead()
+        busy.writer.on_leadership(has_taken_over=True)
         await asyncio.sleep(2)
         assert busy.written == ["a"]
 

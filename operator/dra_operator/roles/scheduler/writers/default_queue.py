@@ -6,9 +6,9 @@ from dra_kube.api import Api
 from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api_resources import QUEUES
 from dra_operator.logs import log
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.settings import default_queue_of
 from dra_operator.watch.workqueue import WorkQueue
+from dra_operator.watch.writer import Writer
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.ids import ObjectKey
 

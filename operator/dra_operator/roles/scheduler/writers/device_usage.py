@@ -14,8 +14,8 @@ from dra_operator.logs import log
 from dra_operator.metrics import DEVICE_SECONDS
 from dra_operator.roles.scheduler.samplers.queues import SAMPLE_SECONDS
 from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.workqueue import WorkQueue
+from dra_operator.watch.writer import Writer
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.base import ObjectMeta

@@ -14,9 +14,9 @@ from dra_operator.api.object_requests import delete_if_there
 from dra_operator.api_resources import EVICTION_RECORDS
 from dra_operator.logs import log
 from dra_operator.metrics import EVICTION_BRAKES
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.desired_state import DesiredState
+from dra_operator.watch.writer import Writer
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.evictions.eviction_tracker import BRAKED
 from dra_scheduling.model.crds.eviction_records import EvictionRecord

@@ -18,11 +18,11 @@ from dra_operator.api.object_requests import as_seen, path_of
 from dra_operator.api_resources import CLAIM_TEMPLATES
 from dra_operator.host import monotonic
 from dra_operator.logs import log
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_operator.watch.workqueue import WorkQueue
+from dra_operator.watch.writer import Writer
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cluster.gpu_fractions import SharedGpus
 from dra_scheduling.model.claims import ResourceClaimTemplate

@@ -7,9 +7,9 @@ from msgspec.structs import replace
 from dra_kube.api import Api
 from dra_operator.api.object_requests import delete_if_there
 from dra_operator.api_resources import HOLD_SETS
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.desired_state import DesiredState
+from dra_operator.watch.writer import Writer
 from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node

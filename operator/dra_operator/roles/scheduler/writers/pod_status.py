@@ -22,8 +22,8 @@ from dra_operator.concurrency import wait_for_event
 from dra_operator.logs import log
 from dra_operator.metrics import PENDING
 from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.writer import Writer
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL

@@ -18,10 +18,10 @@ from dra_operator.concurrency import run_all
 from dra_operator.host import wall_time
 from dra_operator.rate_limiting import timestamp
 from dra_operator.roles.scheduler.writers.queues import WRITE_PAUSE
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.desired_state import DesiredState
 from dra_operator.watch.workqueue import WorkQueue
+from dra_operator.watch.writer import Writer
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import EvictionRequest, PodCondition, ReleaseRequest
 from dra_scheduling.cycle.status import group_status

@@ -12,9 +12,9 @@ from dra_operator.api.events import ReportEvent, normal, warning
 from dra_operator.api.object_requests import path_of
 from dra_operator.concurrency import run_all
 from dra_operator.roles.scheduler.samplers.queues import QueueSample
-from dra_operator.roles.scheduler.writers.writer import Writer
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
+from dra_operator.watch.writer import Writer
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueStatus, QueueUsage

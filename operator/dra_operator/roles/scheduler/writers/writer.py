@@ -1,36 +1,17 @@
-"""What the writers of the role have in common: their life cycle, a queue of writes, and how a write ended."""
+"""What the writers of the role have in common: a queue of writes, and how a write ended."""
 
 import asyncio
-from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable
 from typing import Generic, TypeVar
 
 import msgspec
 
-from dra_deprecated.old_members import OldAttribute
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_operator.concurrency import run_all
+from dra_operator.watch.writer import Writer
 from dra_scheduling.cycle.events import WriteResult
 
 T = TypeVar("T")
-
-
-class Writer(ABC):
-    """The protocol by which the role runs each of its writers. Each is given a `may_write` of the role's `Term`."""
-
-    jobs = OldAttribute("run", lambda run: lambda: [run()])
-    finish = OldAttribute("drain")
-
-    @abstractmethod
-    async def run(self) -> None:
-        """Write until cancelled."""
-
-    def on_leadership(self, *, has_taken_over: bool) -> None:  # noqa: B027  most writers keep nothing of a term
-        """Take note of a gain or loss of the lead, or with `has_taken_over` of the end of a takeover."""
-
-    async def drain(self, seconds: float) -> bool:  # noqa: ARG002  most writers leave the rest to the next leader
-        """Write what must not wait for the next leader; return whether the Lease may be handed over afterwards."""
-        return True
 
 
 class QueuedWriter(Writer):
