@@ -85,7 +85,7 @@ def play(story: Callable) -> None:
     async def whole() -> None:
         HOST.set(Clock())
         busy = Busy()
-        jobs = [asyncio.create_task(job) for job in busy.writer.jobs()]
+        jobs = [asyncio.create_task(busy.writer.run())]
         await story(busy)
         for job in jobs:
             job.cancel()
