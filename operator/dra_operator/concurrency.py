@@ -1,7 +1,7 @@
 """Tasks: running several as one, waiting for a condition, and a limit on those that run at once."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Coroutine, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from contextlib import asynccontextmanager, nullcontext, suppress
 
 LONG_PAUSE = 0.2
@@ -31,12 +31,14 @@ async def wait_until(is_done: Callable[[], bool], seconds: float, poll_seconds: 
         await asyncio.sleep(poll_seconds)
 
 
-async def wait_for_event(event: asyncio.Event, seconds: float | None) -> None:
-    """Return when the event is set, and after so many seconds at the latest."""
+async def wait_at_most(awaited: Awaitable[object], seconds: float | None) -> bool:
+    """Wait for something, and cancel it after so many seconds; return whether it has ended by itself."""
     with suppress(TimeoutError):
-        # Before Python 3.12, wait_for loses a cancellation that comes together with the event.
+        # Before Python 3.12, wait_for loses a cancellation that comes together with the result.
         async with asyncio.timeout(seconds):
-            await event.wait()
+            await awaited
+        return True
+    return False
 
 
 class Slot:

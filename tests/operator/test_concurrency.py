@@ -2,8 +2,8 @@ import asyncio
 
 import pytest
 
-from dra_operating.loop import running, settle
-from dra_operator.concurrency import Slots, run_all
+from dra_operating.loop import on_virtual_clock, running, settle
+from dra_operator.concurrency import Slots, run_all, wait_at_most
 
 
 async def test_a_task_that_is_cancelled_on_its_way_back_to_a_slot_frees_none() -> None:
@@ -61,3 +61,9 @@ async def test_jobs_that_are_cancelled_together_have_all_ended_when_their_runner
     await asyncio.gather(runner, return_exceptions=True)
 
     assert ended == ["quick", "slow"]
+
+
+@pytest.mark.parametrize(("seconds", "has_ended"), [(1, False), (3, True), (None, True)])
+@on_virtual_clock
+async def test_a_timed_wait_says_whether_the_end_came_in_time(*, seconds: float | None, has_ended: bool) -> None:
+    assert await wait_at_most(asyncio.sleep(2), seconds) is has_ended

@@ -10,7 +10,7 @@ from dra_kube.resources import Kind
 from dra_kube.retry import Backoff
 from dra_operator.api.events import Recorder
 from dra_operator.api.leader_election import Leadership
-from dra_operator.concurrency import wait_for_event
+from dra_operator.concurrency import wait_at_most
 from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.providers.instances import LaunchableTypes, provider_of_claim
@@ -142,7 +142,7 @@ class Launcher:
                 for claim in self._cache.of_kind(NodeClaim):
                     self._claim_changed(claim)
             pause = PROVIDER_PAUSES.pause(failures) if failures else self._provider.list_seconds
-            await wait_for_event(self._has_begun, pause)
+            await wait_at_most(self._has_begun.wait(), pause)
 
     async def _reconcile(self, name: str) -> None:
         # The first list spares a question about each machine.

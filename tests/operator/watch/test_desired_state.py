@@ -12,11 +12,16 @@ from dra_operator.watch.desired_state import DesiredState
 class Site:
     """Each write takes a second."""
 
-    def __init__(self, failures=0, **options):
+    def __init__(self, failures=0, *, tries_once=False, outlasts_term=False):
+        self.tries_once = tries_once
         self.begun, self.failures, self.is_leading = [], failures, True
-        self.state = DesiredState("test", self._write, lambda: self.is_leading, **options)
+        self.state = DesiredState(
+            "test", self._write, lambda: self.is_leading, keeps=lambda: outlasts_term and not self.is_leading
+        )
 
     async def _write(self, key, value):
+        if self.tries_once:
+            self.state.forget(key)
         self.begun.append((key, value))
         await asyncio.sleep(1)
         if self.failures:
@@ -101,3 +106,17 @@ async def test_a_drain_ends_with_the_last_write_with_its_time_or_without_the_lea
         await site.state.drain(10)
 
     assert clock() - began == pytest.approx(seconds, abs=0.1)
+
+
+@on_virtual_clock
+async def test_a_value_may_wait_until_the_earliest_time_given_and_a_forgotten_one_is_not_written():
+    site = Site()
+    async with running(site.state.run()):
+        for key, value, within in (("a", 1, 5), ("a", 2, 50), ("b", 3, 5)):
+            site.state.submit(key, value, within)
+        site.state.forget("b")
+        await asyncio.sleep(4)
+        assert site.begun == []
+        await asyncio.sleep(4)
+
+    assert site.begun == [("a", 2)]

@@ -54,7 +54,7 @@ class SuccessWriter(Writer):
     lead = OldAttribute("on_leadership", lambda call: partial(call, has_taken_over=True))
 
     def __post_init__(self) -> None:
-        self._unwritten = DesiredState("binding", self._write, self.may_write, outlasts_term=True)
+        self._unwritten = DesiredState("binding", self._write, self.may_write, keeps=lambda: not self.may_write())
         self._busy_until = 0.0
 
     def submit(self, request: BindRequest, status: BindRequestStatus) -> None:

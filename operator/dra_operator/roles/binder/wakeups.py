@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from collections.abc import Set as AbstractSet
 from contextlib import AbstractContextManager, contextmanager
 
-from dra_operator.concurrency import Slot, wait_for_event
+from dra_operator.concurrency import Slot, wait_at_most
 from dra_scheduling.model.ids import ObjectKey
 
 
@@ -31,7 +31,7 @@ class SlotChange:
         async with self._slot.released():
             self._waiting.add(task)
             try:
-                await wait_for_event(self._happened, seconds)
+                await wait_at_most(self._happened.wait(), seconds)
             finally:
                 self._waiting.discard(task)
 

@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 from dra_kube.api import JSON, Json
 from dra_kube.errors import ApiError, MissingError
-from dra_operator.concurrency import wait_for_event
+from dra_operator.concurrency import wait_at_most
 from dra_operator.logs import log
 from dra_operator.watch.cache import raw_key
 from dra_operator.watch.following import LISTED, METADATA, RECONNECT_SECONDS, follow_collection
@@ -62,7 +62,7 @@ class WorkloadWatch:
         while True:
             self._needed.clear()
             if not await self._follow_any_version():
-                await wait_for_event(self._needed, ABSENT_SECONDS)
+                await wait_at_most(self._needed.wait(), ABSENT_SECONDS)
             await asyncio.sleep(RECONNECT_SECONDS)
 
     async def _follow_any_version(self) -> bool:

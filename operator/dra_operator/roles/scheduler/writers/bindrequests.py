@@ -10,7 +10,7 @@ from dra_binder.claim_locks import ClaimLocks
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.concurrency import run_all
+from dra_operator.concurrency import run_all, wait_at_most
 from dra_operator.host import new_id
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
@@ -105,7 +105,7 @@ class BindRequestWriter(QueuedWriter):
 
     async def drain(self, seconds: float) -> bool:
         """Write for so many seconds more; return whether no BindRequest can arrive afterwards."""
-        if not await self._join(seconds):
+        if not await wait_at_most(self._waiting.join(), seconds):
             return False
         self.may_write = lambda: False
         return not self._unrevoked

@@ -10,7 +10,7 @@ from dra_binder.plan import Bound
 from dra_binder.ports import PodBindings
 from dra_binder.settings import limit_of
 from dra_operator.api.events import Recorder, bind_failed, scheduled
-from dra_operator.concurrency import Slot, Slots
+from dra_operator.concurrency import Slot, Slots, wait_at_most
 from dra_operator.logs import log
 from dra_operator.metrics import BIND_SECONDS, BINDS
 from dra_operator.roles.scheduler.writers.writer import QueuedWriter, Reports
@@ -62,7 +62,7 @@ class PlainPodBinder(QueuedWriter):
     async def drain(self, seconds: float) -> bool:
         """Begin no more binds; return whether those under way ended within so many seconds."""
         self._is_stopping = True
-        return await self._join(seconds)
+        return await wait_at_most(self._waiting.join(), seconds)
 
     async def _bind(self, assignment: Assignment, may_write: Callable[[], bool]) -> None:
         async with self._slots.taken() as slot:

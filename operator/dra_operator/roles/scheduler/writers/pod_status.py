@@ -18,7 +18,7 @@ from dra_kube.retry import Backoff
 from dra_operator.api.binder_ports import POD_SCHEDULED
 from dra_operator.api.events import Recorder, normal, warning
 from dra_operator.api.object_requests import path_of
-from dra_operator.concurrency import wait_for_event
+from dra_operator.concurrency import wait_at_most
 from dra_operator.logs import log
 from dra_operator.metrics import PENDING
 from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
@@ -174,7 +174,7 @@ class PodStatusWriter(Writer):
                 tenant, pause = self._next_tenant()
                 if tenant is not None and self._bucket.take():
                     return tenant
-            await wait_for_event(self._wake, pause)
+            await wait_at_most(self._wake.wait(), pause)
 
     def _next_tenant(self) -> tuple[_Tenant | None, float | None]:
         """Return the first tenant with a write that is due, else in how many seconds there is one."""

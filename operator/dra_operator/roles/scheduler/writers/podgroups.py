@@ -79,20 +79,20 @@ class GroupWriter(Writer):
         served: Iterable[Resource],
         may_write: Callable[[], bool],
     ) -> None:
-        self._api, self._cache, self._report_event, self._may_write = api, cache, report_event, may_write
+        self._api, self._cache, self._report_event = api, cache, report_event
         self._served = {one.kind: one for one in served}
         self._unread = UnreadGroups(api, may_write)
         self._reports: dict[JobKey, GroupReport] = {}
-        """Kept after the write, unlike a `DesiredState`: the next report is compared with the last."""
-        self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
+        """Kept after the write, because the next report is compared with the last."""
+        self._statuses = DesiredState("groups", self._write, may_write, keeps=lambda: True, wanted=self._reports)
         # Apart, so that no job waits for the status of the thousands of groups below a CompositePodGroup.
-        self._outdated_children: WorkQueue[JobKey] = WorkQueue("groups")
-        self._evictions = DesiredState("groups", self._evict, may_write, tries_once=True)
-        self._releases = DesiredState("groups", self._request_release, may_write, tries_once=True)
+        self._child_statuses = DesiredState("groups", self._write, may_write, keeps=lambda: True, wanted=self._reports)
+        self._evictions = DesiredState("groups", self._evict, may_write)
+        self._releases = DesiredState("groups", self._request_release, may_write)
 
     async def run(self) -> None:
         """Write until cancelled."""
-        statuses = (one.work(self._write) for one in (self._outdated, self._outdated_children) for _ in range(WRITERS))
+        statuses = (self._statuses.run(WRITERS), self._child_statuses.run(WRITERS))
         await run_all((self._unread.run(), *statuses, self._releases.run(), self._evictions.run(EVICTORS)))
 
     def submit(self, reports: Sequence[tuple[JobKey, GroupReport | None]]) -> None:
@@ -100,12 +100,12 @@ class GroupWriter(Writer):
         for key, report in reports:
             before = self._reports.pop(key, None)
             if report is None:
-                self._outdated.forget(key)
-                self._outdated_children.forget(key)
-            else:
+                self._statuses.forget(key)
+                self._child_statuses.forget(key)
+            elif report == before:
                 self._reports[key] = report
-                if report != before:
-                    self._queue_of(key).add_in(key, _patience(before, report))
+            else:
+                self._statuses_of(key).submit(key, report, _patience(before, report))
 
     def refused(self, conditions: Iterable[PodCondition]) -> None:
         """Take note of pods that wait, for the sake of groups that no watch shows."""
@@ -114,8 +114,8 @@ class GroupWriter(Writer):
 
     def on_leadership(self, *, has_taken_over: bool) -> None:
         """Write what the last leader has left unwritten, once this one has had time to decide."""
-        for key in self._reports if has_taken_over else ():
-            self._queue_of(key).add_in(key, PASSING_SECONDS)
+        for key, report in self._reports.items() if has_taken_over else ():
+            self._statuses_of(key).submit(key, report, PASSING_SECONDS)
 
     def evict(self, gangs: Iterable[EvictionRequest]) -> None:
         """Try once to evict each pod. The scheduler decides anew about those that stay."""
@@ -128,7 +128,8 @@ class GroupWriter(Writer):
         for one in requests:
             self._releases.submit(one.pod.key, one)
 
-    async def _request_release(self, _: ObjectKey, request: ReleaseRequest) -> None:
+    async def _request_release(self, key: ObjectKey, request: ReleaseRequest) -> None:
+        self._releases.forget(key)
         condition = {"type": RELEASE_REQUESTED, "status": "True", "message": releases_text(request.claims)}
         await patch_status(self._api, request.pod, {"conditions": [condition]})
 
@@ -138,14 +139,14 @@ class GroupWriter(Writer):
             return self._cache.get(CompositePodGroup, name)
         return self._cache.get(PodGroup, name) if key.kind == POD_GROUP else self._cache.get(KubernetesPodGroup, name)
 
-    def _queue_of(self, key: JobKey) -> WorkQueue[JobKey]:
+    def _statuses_of(self, key: JobKey) -> DesiredState[JobKey, GroupReport]:
         group = self._group(key)
         is_child = isinstance(group, KubernetesGroup) and group.spec.parent_composite_pod_group_name
-        return self._outdated_children if is_child else self._outdated
+        return self._child_statuses if is_child else self._statuses
 
-    async def _write(self, key: JobKey) -> None:
-        report, group, now = self._reports.get(key), self._group(key), time_of(wall_time())
-        if report is None or group is None or group.metadata.uid != report.uid or not self._may_write():
+    async def _write(self, key: JobKey, report: GroupReport) -> None:
+        group, now = self._group(key), time_of(wall_time())
+        if group is None or group.metadata.uid != report.uid:
             return
         resource = self._served[type(group)]
         path = resource.object_path(key_of(group), "status")
@@ -177,7 +178,8 @@ class GroupWriter(Writer):
             event = normal if one.reason in {SCHEDULED, "Nominated", RESERVED} else warning
             self._report_event(event(self._regarding(group), one.reason, one.message))
 
-    async def _evict(self, _: ObjectKey, victim: tuple[Pod, EvictionRequest]) -> None:
+    async def _evict(self, key: ObjectKey, victim: tuple[Pod, EvictionRequest]) -> None:
+        self._evictions.forget(key)
         pod, gang = victim
         try:
             await KubeEvictions(self._api).evict(pod)

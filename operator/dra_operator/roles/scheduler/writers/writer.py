@@ -34,15 +34,6 @@ class QueuedWriter(Writer):
         await write()
         self._waiting.task_done()
 
-    async def _join(self, seconds: float) -> bool:
-        """Return whether all writes have ended within so many seconds."""
-        try:
-            async with asyncio.timeout(seconds):
-                await self._waiting.join()
-        except TimeoutError:
-            return False
-        return True
-
 
 class Reports(msgspec.Struct, Generic[T], frozen=True, kw_only=True):
     """The callbacks for the end of a write: `ended` for the scheduling thread, `refused` for the pods' condition."""
