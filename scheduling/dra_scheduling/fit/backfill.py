@@ -40,19 +40,22 @@ def share_rank(table: ShareTable, queue: str, demand: Amounts) -> ShareRank:
     return ShareRank.ABOVE_SHARE if table.above_share(queue, demand, table.entitled(queue)) else ShareRank.WITHIN_SHARE
 
 
-def passes_reservation(
+def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find these facts their own way
     pod: Pod,
     job: Job,
     end: float,
     holder: Job | ReservationTerms,
     lent_until: float | None,
     is_ahead: Callable[[], bool],
+    *,
+    is_needed: bool = False,
 ) -> bool:
     """Whether a pod of the job, which would `end` then, may use the room that another job has reserved.
 
     `is_ahead` says whether the job's `ShareRank` is better than that of the `holder`. It is asked last.
+    `is_needed` says whether a running job needs the pod in order to end.
     """
-    if lent_until is not None and end <= lent_until:
+    if is_needed or (lent_until is not None and end <= lent_until):
         return True
     owner = pod.metadata.controller
     return (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod) or _outranks(job, holder, is_ahead)
@@ -118,11 +121,14 @@ class ReservedNodes:
             return []
         job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
         ends, is_ahead = end.time if end else inf, self._is_ahead
+        is_needed = self.sources.jobs.is_needed_by_running_job(pod)
         closed = {
             terms.number
             for key, terms in self.terms.items()
             if key != job.key
-            and not passes_reservation(pod, job, ends, terms, terms.lent_until, partial(is_ahead, job, pod, terms))
+            and not passes_reservation(
+                pod, job, ends, terms, terms.lent_until, partial(is_ahead, job, pod, terms), is_needed=is_needed
+            )
         }
         return sorted(closed)
 

@@ -9,7 +9,8 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.jobs.families.family import MemberPlace, Replacement
+from dra_scheduling.jobs.drivers import DriverIndex
+from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replacement
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, LONE_POD, Job, JobKey, LaterMembers
 from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
@@ -30,7 +31,7 @@ from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
-from dra_scheduling.jobs.owners.owner_kinds import is_vital
+from dra_scheduling.jobs.owners.owner_kinds import is_vital, lifetime_by_kind, owner_kind
 from dra_scheduling.jobs.pod_replacements import evictions_survived, replacement_of, seconds_until_replaced
 from dra_scheduling.jobs.priority_classes import with_priority
 from dra_scheduling.jobs.run_time_annotations import TimeTerms, deadline_terms, time_terms
@@ -65,6 +66,7 @@ class JobIndex:
         self.kept_queues = KeptQueues()
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self._siblings = Siblings()
+        self.drivers = DriverIndex(placements.pods)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self._has_queues = False
         self.groups: dict[JobKey, PodGroup | KubernetesGroup] = {}
@@ -222,6 +224,22 @@ class JobIndex:
         """Whether the pod's workload cannot lose it: a driver, a head or a launcher."""
         return is_vital(pod)
 
+    def lifetime(self, pod: Pod) -> Lifetime:
+        """Return whether the pod ends by itself. A gang of no known kind is taken for a job."""
+        member = self.membership(pod)
+        stages = self._lifecycles.described(member.job) if member else None
+        if stages is not None and stages.description.ends is not None:
+            return Lifetime.JOB if stages.description.ends else Lifetime.SERVICE
+        found = lifetime_by_kind(pod.metadata, self._owners.lineage(pod).top)
+        return found or (Lifetime.JOB if (job := self.group_of(pod)) and job.is_gang else Lifetime.UNKNOWN)
+
+    def is_needed_by_running_job(self, pod: Pod) -> bool:
+        """Whether a job that runs may be unable to end without the pod, as a driver is without its executors."""
+        if (driver := self.drivers.driver_of(pod)) is not None:
+            return self.lifetime(driver) is not Lifetime.SERVICE
+        top = self._owners.lineage(pod).top
+        return top is not None and owner_kind(top).serves_running_job
+
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""
         return self._lifecycles.later_members(job.key, self._placements.pods)
@@ -234,6 +252,10 @@ class JobIndex:
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over the pod's membership, before the placements see it; return what pods this could help."""
         self.kubernetes.set_pod(pod.key, pod.spec.scheduling_group.pod_group_name)
+        if executors := self.drivers.set_pod(pod.key, pod):
+            # From now on they pass reservations.
+            for watcher in self.watchers:
+                watcher([one for one in self._pods(executors) if not one.spec.node_name])
         before = self._placements.pods.get(pod.key)
         if before is not None and before.metadata.uid != pod.metadata.uid:
             self.kept_queues.forget(before)
@@ -259,6 +281,7 @@ class JobIndex:
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget the pod's membership."""
         self._owners.remove_pod(key)
+        self.drivers.set_pod(key, None)
         self._lone_jobs.pop(key.name, None)
         if self.kept_queues.remembered and (pod := self._placements.pods.get(key)) is not None:
             self.kept_queues.forget(pod)

@@ -8,9 +8,14 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.run_time_annotations import TimeTerms, time_terms
 from dra_scheduling.model.pods import Pod
+
+_DAY = 86_400.0
+ENDLESS_AFTER = {Lifetime.SERVICE: -math.inf, Lifetime.UNKNOWN: 3 * _DAY, Lifetime.JOB: 14 * _DAY}
+"""The age from which a pod without a known end is not expected to end: the longer one has run, the longer it will."""
 
 
 class ExpectedEnd(NamedTuple):
@@ -57,6 +62,11 @@ def end_of(jobs: JobIndex, pod: Pod, now: float) -> ExpectedEnd | None:
     if pod.metadata.is_deleting:
         return ExpectedEnd(seconds_of(pod.metadata.deletion_timestamp), is_limit=True)
     return run_time_of(jobs, pod).end(start_of(pod, now), now)
+
+
+def endless_from(jobs: JobIndex, pod: Pod, now: float) -> float:
+    """Return from when on a placed pod whose end is unknown is no longer expected to end, by its kind and its age."""
+    return start_of(pod, now) + ENDLESS_AFTER[jobs.lifetime(pod)]
 
 
 def last_end(jobs: JobIndex, pods: Iterable[Pod], now: float) -> ExpectedEnd | None:

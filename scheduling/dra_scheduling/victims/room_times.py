@@ -13,11 +13,9 @@ from typing import NamedTuple
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.gangs.node_counts import NodeCounts, pods_within
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.jobs.run_times import end_of, endless_from, run_time_of, start_of
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.bounds import DemandRooms
@@ -38,6 +36,8 @@ class PodEnd(NamedTuple):
     occupant: Occupant
     expected_until: float = inf
     """Until when the `time` holds if the pod does not change."""
+    stays: bool = False
+    """Whether it is not expected to leave at all."""
 
 
 class RoomSlot(NamedTuple):
@@ -171,8 +171,7 @@ class RoomTimes:
 
     def ends_on(self, node: str) -> list[PodEnd]:
         """Return the occupants of a node that will leave, the first one first."""
-        found = filter(None, map(self._end, self._occupants.on[node]))
-        return sorted(found, key=lambda one: (one.time, one.occupant.started, one.occupant.uid))
+        return _leaving(map(self._end, self._occupants.on[node]))
 
     def _first_slots(self, nodes: Iterable[str]) -> FreeRoom | None:
         count, own, slots = self._preemptor.count, self._own, self._slots
@@ -186,7 +185,8 @@ class RoomTimes:
         table, job = (self._kept_for_job, self._job) if node in self._special else (self._kept, None)
         if (kept := table.get(node)) and self._now <= kept.until and kept.job == job:
             return kept.slots
-        ends, free, count = self.ends_on(node), dict(counts.free), self._preemptor.count
+        every = list(map(self._end, self._occupants.on[node]))
+        ends, free, count = _leaving(every), dict(counts.free), self._preemptor.count
         slots = [RoomSlot(-inf, 0, ())] * min(pods_within(counts.need, free), count)
         for number, end in enumerate(ends, start=1):
             gain = end.occupant.gain
@@ -195,31 +195,45 @@ class RoomTimes:
             if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
                 awaited = tuple(ends[:number])
                 slots += [RoomSlot(end.time, _weight_of(awaited), awaited)] * more
-        table[node] = _KeptSlots(slots, min((one.expected_until for one in ends), default=inf), job)
+        table[node] = _KeptSlots(slots, min((one.expected_until for one in every), default=inf), job)
         return slots
 
-    def _end(self, one: Occupant) -> PodEnd | None:
-        """Return when an occupant leaves, None for never."""
+    def _end(self, one: Occupant) -> PodEnd:
+        """Return when an occupant leaves."""
         jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self._now
         if one.hold is not None:
             # The job's own places are lent to it for its attempt.
             return PodEnd(-inf if tuple(one.hold.beneficiary) == job.key else inf, one)
         if one.uid in self._staying or (job.is_gang and one.job.key == job.key and not pod.metadata.is_deleting):
-            return None
+            return PodEnd(inf, one, stays=True)
         # Until a pod has started, its end moves with the time.
         moves_at = inf if pod.status.start_time and one.started <= now else now
         end = end_of(jobs, pod, now)
         if end is not None and end.time > now + HORIZON_SECONDS:
-            return PodEnd(inf, one, min(end.time - HORIZON_SECONDS, moves_at))
+            return self._unknown_end(one, min(end.time - HORIZON_SECONDS, moves_at))
         if one.node in self._own and not pod.metadata.is_deleting:
             first = run_time_of(jobs, pod).end(start_of(pod, now))
             # If the job gave up its nodes for every wrong estimate, or lent them anew, it might never start.
             if first is not None and now <= (until := first.time + max(first.time - self._since, OVERDUE_SECONDS)):
                 return PodEnd(first.time, one, min(until, moves_at))
         if end is None:
-            return None if _is_agent(pod) or jobs.wanted_pods(pod) is not None else PodEnd(inf, one)
+            return self._unknown_end(one, inf)
         until = end.time if now <= end.time else end.time + OVERDUE_SECONDS
-        return PodEnd(end.time, one, min(until, moves_at)) if now <= until else PodEnd(inf, one, moves_at)
+        return PodEnd(end.time, one, min(until, moves_at)) if now <= until else self._unknown_end(one, moves_at)
+
+    def _unknown_end(self, one: Occupant, until: float) -> PodEnd:
+        """Return the end of a pod that has no time to go by `until` then. It is awaited only if it may end soon."""
+        meta, endless = one.pod.metadata, endless_from(self._cluster.jobs, one.pod, self._now)
+        if meta.is_deleting:
+            return PodEnd(inf, one, until)
+        if MIRROR in meta.annotations or self._now > endless:
+            return PodEnd(inf, one, until, stays=True)
+        return PodEnd(inf, one, min(until, endless))
+
+
+def _leaving(ends: Iterable[PodEnd]) -> list[PodEnd]:
+    found = (one for one in ends if not one.stays)
+    return sorted(found, key=lambda one: (one.time, one.occupant.started, one.occupant.uid))
 
 
 def _tried(trials: Trials, leaving: Sequence[PodEnd], nodes: Collection[str]) -> FreeRoom | None:
@@ -239,8 +253,3 @@ def _weight(room: FreeRoom) -> int:
 
 def _weight_of(awaited: Iterable[PodEnd]) -> int:
     return sum(1 + one.occupant.size for one in awaited if one.time == inf)
-
-
-def _is_agent(pod: Pod) -> bool:
-    owner = pod.metadata.controller
-    return (owner is not None and owner.kind == DAEMON_SET) or MIRROR in pod.metadata.annotations

@@ -11,6 +11,7 @@ from dra_cases.command import as_list, dra
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
+from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.model.pods import Pod
 from kube_cel.quantity import Quantity
 
@@ -35,6 +36,25 @@ def test_a_workload_gets_its_pods_in_its_queue(case: Json) -> None:
     assert [job.root.lacking({}) for job in jobs] == case.get("gangs", [])
     for pod in world.of(Pod):
         assert (jobs.job_of(pod).queue, pod.spec.node_selector) == ("q", case.get("selector", {}))
+
+
+TEMPLATE = {"template": {"spec": {"schedulerName": "dra-scheduler", "containers": [{"name": "main"}]}}}
+RAY = {"headGroupSpec": TEMPLATE, "workerGroupSpecs": [{"groupName": "gpu", "replicas": 1, **TEMPLATE}]}
+
+
+@pytest.mark.parametrize(
+    ("kind", "spec", "lifetime"),
+    [
+        ("RayService", {"rayClusterConfig": RAY}, Lifetime.SERVICE),
+        ("RayJob", {"rayClusterSpec": RAY}, Lifetime.JOB),
+        ("RayCluster", RAY, Lifetime.UNKNOWN),
+    ],
+)
+def test_the_owner_of_a_ray_cluster_says_whether_it_ends(kind: str, spec: Json, lifetime: Lifetime) -> None:
+    world = complete(loaded({"of": f"ray.io/v1 {kind}", "spec": spec}))
+
+    jobs = cluster_of_jobs(world).jobs
+    assert {jobs.lifetime(pod) for pod in world.of(Pod)} == {lifetime}
 
 
 SPARK = {

@@ -85,7 +85,9 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     if isinstance(found, Refusal) or any(check.domains for check in found.checks):
         meta, spec = pod.metadata, pod.spec
         across = meta.namespace, meta.labels, owner and owner.uid, spec.affinity, spec.topology_spread_constraints
-    return digest_of((cluster.pod_classes.lasting_key(pod, resolved), across, cluster.jobs.leaf_of(job, pod)))
+    # Such a pod passes reservations.
+    needed = (True,) if cluster.jobs.is_needed_by_running_job(pod) else ()
+    return digest_of((cluster.pod_classes.lasting_key(pod, resolved), across, cluster.jobs.leaf_of(job, pod), *needed))
 
 
 def kind_of(cluster: Cluster, pod: Pod) -> str:

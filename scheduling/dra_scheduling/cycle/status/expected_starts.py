@@ -218,13 +218,16 @@ class _Forecaster:
         """Return the reserved nodes that the attempt may not use now, by the rule Reservation for whole nodes."""
         end, job, pod = attempt.run_time.end(self._time), attempt.job, attempt.pods[0]
         closed: _Nodes = frozenset()
+        is_needed = bool(self._reserved) and self._cluster.jobs.is_needed_by_running_job(pod)
         for other, nodes, lent_until, _ in self._reserved.values():
             is_ahead = partial(self._is_ahead, attempt, other)
             passes = (
                 other is attempt
                 # It is taken to fit into what the reserving job leaves over.
                 or (other.has_devices and not attempt.has_devices)
-                or passes_reservation(pod, job, end.time if end else inf, other.job, lent_until, is_ahead)
+                or passes_reservation(
+                    pod, job, end.time if end else inf, other.job, lent_until, is_ahead, is_needed=is_needed
+                )
             )
             if not passes:
                 closed = closed | nodes if closed else nodes

@@ -35,6 +35,9 @@ class BuiltIn(family.WorkloadFamily):
         OwnerKind("apps", "DaemonSet", GroupedBy.POD, replacement=Replacement.AT_A_COST),
         OwnerKind("", "Node", GroupedBy.POD),
     )
+    lifetimes = family.services("apps", "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet") | family.services(
+        "", "ReplicationController", "Node"
+    )
 
 
 class JobProgress(NamedTuple):

@@ -43,6 +43,14 @@ class Replacement(IntEnum):
     FREE = 2
 
 
+class Lifetime(Enum):
+    """Whether the pods of a workload end by themselves."""
+
+    UNKNOWN = auto()
+    JOB = auto()
+    SERVICE = auto()
+
+
 class OwnerKind(msgspec.Struct, frozen=True):
     """One kind of owner. The role `podgroups` watches those with a `plural`, in the first version that is served."""
 
@@ -60,6 +68,8 @@ class OwnerKind(msgspec.Struct, frozen=True):
     """Whether it has pods outside its gang. They are in the queue of that gang."""
     ends_broken_gangs: bool = False
     """Whether its controller deals with a gang below its minimum, so that none is stale by default."""
+    serves_running_job: bool = False
+    """Whether it creates pods of its own only for a job that runs already, and that cannot end without them."""
 
 
 Kinds = tuple[OwnerKind, ...]
@@ -130,6 +140,12 @@ class WorkloadFamily:
     """Marks the pods of a family that their owners do not give away."""
     vital: ClassVar[Mapping[str, frozenset[str]]] = {}
     """By label, the values that mark a pod which its workload cannot lose."""
+    application_label: ClassVar[str] = ""
+    """Has one value on a vital pod and on the pods that it asks for once it runs."""
+    lifetimes: ClassVar[dict[tuple[str, str], Lifetime]] = {}
+    """By group and kind of owner. Those of its `kinds` that are left out are jobs."""
+    service_marks: ClassVar[dict[str, str]] = {}
+    """Labels of which each marks a service that has no owner."""
 
     def describe(self, given: ShapeInput) -> GangShape:
         """Return the gang of a workload. Raises `UngroupableError`."""
@@ -174,6 +190,11 @@ class WorkloadFamily:
     def later_pod(self, template: MemberTemplate, leader: Pod, leaf: str, description: Description) -> MemberTemplate:  # noqa: ARG002 - a default
         """Return the template of a later member with what the controller and its webhooks add."""
         return template
+
+
+def services(group: str, *kinds: str) -> dict[tuple[str, str], Lifetime]:
+    """Return the `lifetimes` of kinds whose pods run until they are deleted."""
+    return {(group, kind): Lifetime.SERVICE for kind in kinds}
 
 
 def annotated_shape(terms: OwnerTerms) -> GangShape:

@@ -23,6 +23,7 @@ class Grove(family.WorkloadFamily):
         GROVE_GANG,
     )
     label = POD_GANG
+    lifetimes = family.services("grove.io", "PodCliqueSet", "PodClique")
 
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return a subgroup for each PodClique, below those that share a constraint."""

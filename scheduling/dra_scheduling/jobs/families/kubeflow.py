@@ -39,6 +39,7 @@ class Kubeflow(family.WorkloadFamily):
         OwnerKind("kubeflow.org", "Notebook", priority_class=family.BUILD),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {JOB_ROLE: frozenset({MASTER, LAUNCHER})}
+    lifetimes = family.services("kubeflow.org", "Notebook")
 
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return one flat group, or a subgroup for each replica type where they must be told apart."""

@@ -38,6 +38,7 @@ class LeaderWorkerSets(family.WorkloadFamily):
             replacement=Replacement.FREE,
         ),
     )
+    lifetimes = family.services("leaderworkerset.x-k8s.io", "LeaderWorkerSet")
 
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return the gang of a replica that is created now."""

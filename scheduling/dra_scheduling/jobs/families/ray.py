@@ -14,6 +14,7 @@ from dra_scheduling.model.workload_specs import WorkloadPart
 RAY_GROUP, NODE_TYPE = "ray.io/group", "ray.io/node-type"
 REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker-group-replica-index"
 RAY_HEAD = "headgroup"
+_ENDS_BY_OWNER = {"RayJob": True, "RayService": False}
 
 
 class Ray(family.WorkloadFamily):
@@ -23,10 +24,12 @@ class Ray(family.WorkloadFamily):
         OwnerKind(
             "ray.io", "RayCluster", GroupedBy.SPEC, "rayclusters", replacement=Replacement.FREE, has_helper_pods=True
         ),
-        OwnerKind("ray.io", "RayJob", GroupedBy.POD, "rayjobs", is_relayed=True),
+        OwnerKind("ray.io", "RayJob", GroupedBy.POD, "rayjobs", is_relayed=True, serves_running_job=True),
         OwnerKind("ray.io", "RayService", GroupedBy.OWNER, "rayservices"),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
+    application_label = "ray.io/cluster"
+    lifetimes = family.services("ray.io", "RayService") | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
 
     def describe(self, given: family.ShapeInput) -> GangShape:
         """Return the head and a subgroup for each worker group."""
@@ -42,11 +45,13 @@ class Ray(family.WorkloadFamily):
             replicas = min(max(_replicas(one), one.min_replicas), family.MOST_SUBGROUPS) if hosts > 1 else 0
             running = 0 if is_fixed and minimum else None
             parts.append(DescribedPart(name, running_minimum=running, hosts=max(hosts, 1), replicas=replicas))
+        owner = given.workload.metadata.controller
         description = Description(
             parts=tuple(one for one in parts if one != DescribedPart(one.name)),
             is_stopped=spec.suspend,
             is_elastic=True,
             may_grow=family.may_have_grown(given.workload, is_elastic=True),
+            ends=_ENDS_BY_OWNER.get(owner.kind) if owner else None,
         )
         return GangShape(subgroups=tuple(groups), description=description)
 

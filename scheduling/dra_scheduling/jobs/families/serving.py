@@ -1,6 +1,8 @@
-"""Knative and KServe. Their pods belong to Deployments."""
+"""Knative and KServe, whose pods belong to Deployments, and the servers of JupyterHub, which have no owner."""
 
-from dra_scheduling.jobs.families.family import INFERENCE, GroupedBy, Kinds, OwnerKind, WorkloadFamily
+from typing import ClassVar
+
+from dra_scheduling.jobs.families.family import INFERENCE, GroupedBy, Kinds, Lifetime, OwnerKind, WorkloadFamily
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 
 KNATIVE_SERVICE_LABEL = "serving.knative.dev/service"
@@ -26,6 +28,8 @@ class Serving(WorkloadFamily):
             is_relayed=True,
         ),
     )
+    lifetimes: ClassVar[dict[tuple[str, str], Lifetime]] = {(one.group, one.kind): Lifetime.SERVICE for one in kinds}
+    service_marks = dict.fromkeys(("component", "app.kubernetes.io/component"), "singleuser-server")
 
     def parent(self, meta: ObjectMeta) -> OwnerReference | None:
         """Return the Service of a revision's Deployment. This saves the watches of Revisions and Configurations."""

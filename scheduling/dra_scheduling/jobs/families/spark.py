@@ -16,7 +16,7 @@ class Spark(WorkloadFamily):
     """Spark applications, each one job with a minimum of 1: its driver. The operator copies its labels to the pods."""
 
     kinds: Kinds = (OwnerKind("sparkoperator.k8s.io", "SparkApplication"),)
-    label = SPARK_APPLICATION
+    label = application_label = SPARK_APPLICATION
     vital: ClassVar[Mapping[str, frozenset[str]]] = {SPARK_ROLE: frozenset({DRIVER})}
 
     def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:

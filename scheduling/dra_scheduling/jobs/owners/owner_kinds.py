@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 
 from dra_scheduling.jobs.families.argo import Argo
 from dra_scheduling.jobs.families.built_in import BuiltIn
-from dra_scheduling.jobs.families.family import TRAIN, OwnerKind, WorkloadFamily
+from dra_scheduling.jobs.families.family import TRAIN, Lifetime, OwnerKind, WorkloadFamily
 from dra_scheduling.jobs.families.grove import Grove
 from dra_scheduling.jobs.families.jobset import JobSets
 from dra_scheduling.jobs.families.kubeflow import Kubeflow
@@ -29,6 +29,11 @@ _UNKNOWN_FAMILY = WorkloadFamily()
 _LABELLED = tuple((one.label, one) for one in FAMILIES if one.label)
 _VITAL = tuple(entry for one in FAMILIES for entry in one.vital.items())
 _VITAL_LABELS = frozenset(label for label, _ in _VITAL)
+_APPLICATION_LABELS = tuple(one.application_label for one in FAMILIES if one.application_label)
+_LIFETIMES = dict.fromkeys(_BY_NAME, Lifetime.JOB) | dict(entry for one in FAMILIES for entry in one.lifetimes.items())
+_SERVICE_MARKS = tuple(entry for one in FAMILIES for entry in one.service_marks.items())
+Application = tuple[str, str, str]
+"""A namespace, a family's `application_label`, and its value."""
 
 
 def group_and_kind(owner: OwnerReference) -> tuple[str, str]:
@@ -58,6 +63,24 @@ def is_vital(pod: Pod) -> bool:
     """Whether the pod's workload cannot lose it: a driver, a head or a launcher."""
     labels = pod.metadata.labels
     return not _VITAL_LABELS.isdisjoint(labels) and any(labels.get(label) in values for label, values in _VITAL)
+
+
+def application_of(meta: ObjectMeta) -> Application | None:
+    """Return what a driver or head has in common with the pods that it asks for; None for any other pod."""
+    for label in _APPLICATION_LABELS:
+        if label in meta.labels:
+            return meta.namespace, label, meta.labels[label]
+    return None
+
+
+def lifetime_by_kind(meta: ObjectMeta, top: OwnerReference | None) -> Lifetime | None:
+    """Return the lifetime of a pod by its topmost owner, else by its controller, else by its labels."""
+    for owner in filter(None, (top, meta.controller)):
+        if found := _LIFETIMES.get(group_and_kind(owner)):
+            return found
+    if any(meta.labels.get(label) == value for label, value in _SERVICE_MARKS):
+        return Lifetime.SERVICE
+    return Lifetime.JOB if application_of(meta) else None
 
 
 def parent_of(meta: ObjectMeta) -> OwnerReference | None:

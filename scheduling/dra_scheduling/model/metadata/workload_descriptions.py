@@ -75,6 +75,8 @@ class Description(Value, frozen=True):
     exclusive_level: str = ""
     """The whole group has a domain of this node label."""
     layout: LeaderLayout | None = None
+    ends: bool | None = None
+    """Whether it is a job or a service, where its kind can be either."""
 
 
 NO_DESCRIPTION = Description()

@@ -142,6 +142,87 @@ def test_a_reservation_is_read_back_with_the_floats_that_the_server_makes_of_lar
     assert read(json.decode(text)) == written
 
 
+DAY = 86_400
+NODE = {"a": {"gpus": 4, "cpu": 8}}
+BIG = {"gpus": 4, "cpu": 7}
+
+
+def owned(version, kind, name="o"):
+    owner = {"apiVersion": version, "kind": kind, "name": name, "uid": name, "controller": True}
+    return {"ownerReferences": [owner]}
+
+
+def spark(role, application="app"):
+    return {"labels": {"spark-app-selector": application, "spark-role": role}}
+
+
+def ray(node_type):
+    return {"labels": {"ray.io/cluster": "tune", "ray.io/node-type": node_type}}
+
+
+def aged(days, metadata, **more):
+    return {"gpus": 1, "runs": "a", "metadata": metadata, "started": days * DAY, **more}
+
+
+JOB = owned("batch/v1", "Job")
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize(
+    ("pod", "is_awaited"),
+    [
+        (aged(0, owned("grove.io/v1alpha1", "PodClique")), False),
+        (aged(0, owned("kubeflow.org/v1", "Notebook")), False),
+        (aged(0, {"labels": {"component": "singleuser-server"}}), False),
+        (aged(0, owned("grove.io/v1alpha1", "PodClique"), takes=60), True),
+        (aged(1, owned("grove.io/v1alpha1", "PodClique"), takes=60), False),
+        (aged(2, {}), True),
+        (aged(4, {}), False),
+        (aged(4, owned("example.com/v1", "Thing")), False),
+        (aged(30, {}, limit=525_600), False),
+        (aged(30, {}, limit=31 * 1_440), True),
+        (aged(13, JOB), True),
+        (aged(15, JOB), False),
+    ],
+)
+def test_a_pod_is_awaited_by_its_time_its_kind_and_its_age(pod, is_awaited, restart):
+    world = Waiting({"nodes": NODE, "pods": {"x": pod, "big": BIG}}, restart)
+    world.wait(900)
+    world.replace_scheduler()
+    world.take({"add": {"pods": {"small": {"gpus": 1}}}})
+    assert (world.reserved, world.started) == (({"a": "big"}, {}) if is_awaited else ({}, {"small": "a"}))
+
+
+def test_a_reservation_ends_when_its_pod_gets_too_old():
+    world = Waiting({"nodes": NODE, "pods": {"x": aged(2.9, {}), "big": BIG}})
+    world.wait(0.09 * DAY)
+    assert world.reserved
+    world.wait(0.03 * DAY)
+    assert not world.reserved
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize(
+    ("driver", "child", "passes"),
+    [
+        (spark("driver"), spark("executor"), True),
+        (ray("head"), ray("worker"), True),
+        (spark("driver"), spark("executor", "another"), False),
+        ({}, owned("v1", "Pod", "driver"), True),
+        ({}, owned("v1", "Pod", "gone"), False),
+        ({}, owned("ray.io/v1", "RayJob"), True),
+    ],
+)
+def test_what_a_running_job_needs_passes(driver, child, passes, restart):
+    world = Waiting(
+        {"nodes": NODE, "pods": {"driver": {"cpu": 2, "runs": "a", "metadata": driver}, "big": BIG}}, restart
+    )
+    world.wait(900)
+    world.replace_scheduler()
+    world.take({"add": {"pods": {"another": {"gpus": 1}, "child": {"gpus": 1, "metadata": child}}}})
+    assert (world.reserved, world.started) == ({"a": "big"}, {"child": "a"} if passes else {})
+
+
 def test_pods_with_any_run_time_share_two_classes():
     world = Waiting(LONE)
     world.wait(900)
