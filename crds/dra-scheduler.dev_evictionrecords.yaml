@@ -42,7 +42,7 @@ spec:
                     name: {type: string}
                     uid: {type: string}
                 evictions:
-                  description: When the job was evicted, within an hour of the last time.
+                  description: When the job was evicted in what may be a loop, within an hour of the last time.
                   type: array
                   items: {type: string, format: date-time}
                 pauses:
@@ -57,6 +57,40 @@ spec:
                   description: When the last pause ends.
                   type: string
                   format: date-time
+                isLimited:
+                  description: No eviction was in vain, so the pause keeps off no other job but those that are in turn.
+                  type: boolean
+                evictedFor:
+                  description: The last jobs that this one was evicted for.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      record:
+                        description: The namespace and name of that job's EvictionRecord.
+                        type: string
+                      time: {type: string, format: date-time}
+                      isInTurn:
+                        description: Whether that job had been evicted for this one before.
+                        type: boolean
+                awaitedStart:
+                  description: An eviction that is added to evictions unless the job that it is for starts.
+                  type: object
+                  properties:
+                    beneficiary:
+                      description: That job, as in evictedFor.
+                      type: object
+                      properties:
+                        record: {type: string}
+                        time: {type: string, format: date-time}
+                        isInTurn: {type: boolean}
+                    pods:
+                      description: The namespace and name of some of its pods.
+                      type: array
+                      items: {type: string}
+                    hasBegun:
+                      description: Whether a victim has gone.
+                      type: boolean
                 underWay:
                   description: An eviction that is decided and not complete.
                   type: object

@@ -131,7 +131,7 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
         bool, described("In a cluster with Queues, move preemptible pods to other nodes to make room for a job.")
     ] = True
     eviction_brake: Annotated[
-        bool, described("Spare a job that was evicted three times within an hour, for a time that grows.")
+        bool, described("Spare a job that is caught in a loop of evictions, for a time that grows.")
     ] = True
     fault_taints: Annotated[
         frozenset[Annotated[str, Meta(pattern=TAINT_KEY)]],

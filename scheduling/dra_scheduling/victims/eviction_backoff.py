@@ -1,8 +1,9 @@
-"""The eviction back-off: a job that keeps returning and being evicted is spared for a growing time.
+"""The eviction back-off: a job that is caught in a loop of evictions is spared for a growing time.
 
-The third eviction of a job within an hour starts a pause of five minutes. Each further one within an hour of a pause
-starts one of twice the length, up to an hour. This limits the harm of an eviction loop, whatever its cause. The counts
-are in the job's EvictionRecord, and so survive a restart. The setting `brake` turns it off.
+An eviction counts if it is for nobody, for a job that does not start, or for one that was evicted for this one. The
+third within an hour starts a pause of five minutes. Each further one within an hour of a pause starts one of twice the
+length, up to an hour. The counts are in the job's EvictionRecord, and survive a restart. The setting `brake` turns it
+off.
 """
 
 import re
@@ -16,7 +17,7 @@ from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.eviction_records import EvictionRecordSpec
+from dra_scheduling.model.crds.eviction_records import Beneficiary, EvictionRecordSpec
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
@@ -26,25 +27,33 @@ MOST_EVICTIONS = 3
 WINDOW_SECONDS = 3_600.0
 FIRST_PAUSE = 300.0
 LONGEST_PAUSE = 3_600.0
+KEPT_BENEFICIARIES = 16
 
 
 class EvictionBackoff:
-    """The eviction back-off at one moment: which pods are spared, and until when."""
+    """The eviction back-off at one moment: which pods are spared, and until when. They may be wanted `for_pod`."""
 
-    def __init__(self, cluster: Cluster, now: float) -> None:
-        self._cluster, self._now = cluster, now
+    def __init__(self, cluster: Cluster, now: float, for_pod: Pod | None = None) -> None:
+        self._cluster, self._now, self._for_pod = cluster, now, for_pod
 
     def spared_until(self, pods: Iterable[Pod]) -> float:
         """Return when the pause ends that holds for any of these running pods; 0 if there is none."""
         records = self._cluster.eviction_records
         for pod in pods if records else ():
             record = records.get(record_key(self._cluster, pod))
-            if record is None or not record.spec.pauses or not pod.spec.node_name:
+            if record is None or not record.spec.pauses or not pod.spec.node_name or self._passes(record.spec):
                 continue
             until = seconds_of(record.spec.spared_until)
             if self._now < until and _started(pod) >= seconds_of(record.spec.spared_since):
                 return until
         return 0.0
+
+    def _passes(self, spec: EvictionRecordSpec) -> bool:
+        """Whether the job that wants the room has no part in the loop."""
+        if self._for_pod is None or not spec.is_limited:
+            return False
+        own = str(record_key(self._cluster, self._for_pod))
+        return not any(one.is_in_turn and one.record == own for one in spec.evicted_for)
 
 
 def spared_message(until: float) -> str:
@@ -80,16 +89,54 @@ def job_reference(cluster: Cluster, pod: Pod) -> OwnerReference:
     return OwnerReference(kind.api_versions[0], kind.name, group.metadata.name, group.metadata.uid)
 
 
+def may_return(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod's job outlasts it. A later pod of the same name, without owner or group, is another job."""
+    return pod.metadata.controller is not None or cluster.jobs.membership(pod) is not None
+
+
+def was_evicted_for(cluster: Cluster, job: ObjectKey, other: ObjectKey, now: float) -> bool:
+    """Whether a job was evicted for the other within an hour, also by way of further jobs. Both are keys of records."""
+    seen, rest = {job}, [job]
+    while rest:
+        record = cluster.eviction_records.get(rest.pop())
+        for one in record.spec.evicted_for if record else ():
+            if now < seconds_of(one.time) + WINDOW_SECONDS:
+                if (key := key_in(one.record)) == other:
+                    return True
+                rest += {key} - seen
+                seen.add(key)
+    return False
+
+
+def key_in(text: str) -> ObjectKey:
+    """Return the key that a record has as `NAMESPACE/NAME`."""
+    namespace, _, name = text.rpartition("/")
+    return ObjectKey(namespace, name)
+
+
+def with_beneficiary(spec: EvictionRecordSpec, latest: Beneficiary) -> EvictionRecordSpec:
+    """Return the record after an eviction for that job."""
+    others = [one for one in spec.evicted_for if one.record != latest.record]
+    return replace(spec, evicted_for=(*others, latest)[-KEPT_BENEFICIARIES:])
+
+
+def has_started_since(time: str, pods: Iterable[Pod]) -> bool:
+    """Whether any of the pods has started at that time or later."""
+    return any(_started(pod) >= seconds_of(time) for pod in pods)
+
+
 def is_another_time(spec: EvictionRecordSpec, victims: Iterable[Pod]) -> bool:
     """Whether the job is evicted once more. A large one that loses one old pod after the other is not in a loop."""
-    return not spec.evictions or any(_started(pod) >= seconds_of(spec.evictions[-1]) for pod in victims)
+    return not spec.evictions or has_started_since(spec.evictions[-1], victims)
 
 
-def with_eviction(spec: EvictionRecordSpec, time: str) -> EvictionRecordSpec:
+def with_eviction(spec: EvictionRecordSpec, time: str, *, is_in_vain: bool = True) -> EvictionRecordSpec:
     """Return the record after one more eviction. Within an hour of a pause, that starts one of twice the length."""
     now = seconds_of(time)
     recent = (*(one for one in spec.evictions if now < seconds_of(one) + WINDOW_SECONDS), time)
-    if spec.pauses and now < seconds_of(spec.spared_until) + WINDOW_SECONDS:
+    goes_on = spec.pauses and now < seconds_of(spec.spared_until) + WINDOW_SECONDS
+    spec = replace(spec, is_limited=not is_in_vain and (spec.is_limited or not (goes_on or recent[1:])))
+    if goes_on:
         pauses, since = spec.pauses + 1, spec.spared_since
     elif len(recent) >= MOST_EVICTIONS:
         pauses, since = 1, recent[0]
@@ -101,8 +148,9 @@ def with_eviction(spec: EvictionRecordSpec, time: str) -> EvictionRecordSpec:
 
 def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
     """Whether the record has no effect any more."""
-    last = max(map(seconds_of, (spec.spared_until, *spec.evictions)))
-    return spec.under_way is None and spec.readiness is None and (not spec.evictions or last + WINDOW_SECONDS <= now)
+    times = (*spec.evictions, *(one.time for one in spec.evicted_for))
+    last = max(map(seconds_of, (spec.spared_until, *times)))
+    return spec.under_way is None and spec.readiness is None and (not times or last + WINDOW_SECONDS <= now)
 
 
 def _owner(pod: Pod) -> OwnerReference:

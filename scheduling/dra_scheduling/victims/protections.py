@@ -29,7 +29,8 @@ class Protections:
     def __init__(
         self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float, *, brake: bool = True
     ) -> None:
-        self._backoff = EvictionBackoff(occupants.cluster, now) if brake and not preemptor.is_system else None
+        is_braked = brake and not preemptor.is_system
+        self._backoff = EvictionBackoff(occupants.cluster, now, preemptor.pods[0]) if is_braked else None
         self._occupants, self._cluster = occupants, occupants.cluster
         self._preemptor, self._rights, self._now = preemptor, rights, now
         self._reasons: dict[Occupant, str] = {}

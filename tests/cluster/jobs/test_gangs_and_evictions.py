@@ -482,18 +482,25 @@ def test_a_gang_that_never_gets_ready_is_freed_and_backs_off_across_a_restart(
 def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World, scheduler: RunningOperator) -> None:
     def counted() -> int:
         records = world.api.items(RECORDS, namespace=world.namespace)
-        return sum(len(one["spec"].get("evictions", ())) for one in records)
+        return sum(len(one["spec"].get("evictions", ())) for one in records if "underWay" not in one["spec"])
+
+    template = {"metadata": {"labels": {"of": "x"}}, "spec": {"containers": [{"name": "main", "image": "none"}]}}
+    kind = {"apiVersion": "v1", "kind": "ReplicationController"}
+    made = world.create(kind | {"metadata": {"name": "x"}, "spec": {"template": template}})
 
     def preempt_x() -> None:
-        world.pod("x", limits={world.resource: 2}, terminationGracePeriodSeconds=0)
+        pod = manifests.pod("x", limits={world.resource: 2}, terminationGracePeriodSeconds=600)
+        pod["metadata"]["ownerReferences"] = [kind | {"name": "x", "uid": made["metadata"]["uid"], "controller": True}]
+        world.create(pod)
         world.bound("x")
         add_preemptor(world)
 
     for times in (1, 2, 3):
         preempt_x()
-        world.bound("a")
-        wait_until(lambda times=times: counted() == times, "the eviction to be counted")
+        wait_until(lambda: terminating(world) == ["x"], "the eviction")
         world.remove(PODS, "a")
+        wait_until(lambda times=times: counted() == times, "the eviction in vain to be counted")
+        world.remove(PODS, "x")
         if times == 2:
             scheduler.kill()
             scheduler.run()
@@ -503,6 +510,8 @@ def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World
     world.told("x", "EvictionBrake", "is spared until")
     assert scheduler.metric("dra_scheduler_eviction_brakes_total") == 1
     world.remove(RECORDS, world.api.items(RECORDS, namespace=world.namespace)[0]["metadata"]["name"])
+    wait_until(lambda: terminating(world) == ["x"], "the eviction")
+    world.remove(PODS, "x")
     world.bound("a")
 
 

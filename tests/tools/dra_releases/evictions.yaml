@@ -78,10 +78,14 @@
     template:
       metadata: {labels: {app: gang}}
       spec: *one-gpu
+- apiVersion: scheduling.run.ai/v2alpha2
+  kind: PodGroup
+  metadata: {name: victim}
+  spec: {minMember: 1, queue: default-queue}
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: victim}
+metadata: {name: victim, annotations: {pod-group-name: victim}}
 spec:
   schedulerName: dra-scheduler
   containers: [{name: main, image: busybox, resources: {limits: {example.com/gpu: 3}}}]

@@ -71,7 +71,8 @@ def evictions(release):
         return {hold["kind"] for one in api.items(f"{OWN}/holdsets") for hold in one["spec"]["holds"]}
 
     def counted():
-        return [len(one["spec"].get("evictions", ())) for one in api.items(f"{OWN}/evictionrecords")]
+        specs = (one["spec"] for one in api.items(f"{OWN}/evictionrecords"))
+        return [len(one.get("evictions", ())) for one in specs if "underWay" not in one]
 
     def is_being_replaced():
         written = {name for one in api.items(NODE_CLAIMS) for name in one["metadata"]["annotations"]}
@@ -85,16 +86,18 @@ def evictions(release):
         with release.operator("kwok"):
             release.create([*first, victim])
             until_running(api, "forced", "gang-0", "gang-1", "victim")
-            for count in (1, 2, 3):
-                release.create([urgent])
-                until_running(api, "urgent")
-                until(lambda count=count: counted() == [count], "the eviction to be counted")
-                api.delete(PODS, "urgent", namespace="default")
+        for count in (1, 2, 3):
+            # Without the provider the victim does not end, so the eviction is in vain.
+            release.create([urgent])
+            until(lambda: "deletionTimestamp" in api.get(PODS, "victim", namespace="default")["metadata"], "a victim")
+            api.delete(PODS, "urgent", namespace="default")
+            until(lambda count=count: counted() == [count], "the eviction to be counted")
+            with release.operator("kwok"):
                 until_gone(api, "urgent")
                 until_gone(api, "victim")
                 release.create([victim])
                 until_running(api, "victim")
-            until(lambda: all(one["status"]["phase"] == "Running" for one in api.items(PODS)), "all pods to run")
+                until(lambda: all(one["status"]["phase"] == "Running" for one in api.items(PODS)), "all pods to run")
         # Without the provider no pod ends and no node comes, so what begins now stays under way.
         api.delete(PODS, "forced", namespace="default", options={"gracePeriodSeconds": 0})
         api.delete(PODS, "gang-0", namespace="default")

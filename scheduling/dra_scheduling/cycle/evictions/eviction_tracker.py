@@ -11,6 +11,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
+from dra_scheduling.cycle.evictions.awaited_starts import AwaitedStarts
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
@@ -38,6 +39,7 @@ class DecidedState(Value, frozen=True):
     records: tuple[EvictionRecord, ...] = ()
     deadlines: tuple[tuple[ObjectKey, float], ...] = ()
     next_look: float = 0.0
+    verdicts: tuple[tuple[ObjectKey, bool], ...] = ()
 
 
 class DecidedEvictions(LoopPart):
@@ -51,6 +53,7 @@ class DecidedEvictions(LoopPart):
         self._deadlines = dict(state.deadlines)
         """For each eviction under way, when it is finished or given up unless a promise carries it on."""
         self._next_check, self._next_sweep = state.next_look, 0.0
+        self._starts = AwaitedStarts(cluster, state.verdicts)
         self._changed: dict[ObjectKey, EvictionRecord | None] = {}
         self._notices: list[EvictionNotice] = []
 
@@ -61,15 +64,19 @@ class DecidedEvictions(LoopPart):
 
     def saved(self) -> Mapping[str, object]:
         """Return the records and their deadlines."""
-        state = DecidedState(tuple(self._records.values()), tuple(self._deadlines.items()), self._next_check)
+        verdicts = tuple(sorted(self._starts.verdicts.items()))
+        state = DecidedState(tuple(self._records.values()), tuple(self._deadlines.items()), self._next_check, verdicts)
         return {"evictions": state}
 
     def next_time(self) -> float | None:
         """Return when the evictions under way are checked next."""
+        if self._starts.verdicts:
+            return 0.0
         return self._next_check if self._deadlines else None
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
-        """Follow an eviction that an earlier leader has decided."""
+        """Follow an eviction that an earlier leader has decided, and the pods that evictions were for."""
+        self._starts.observe(change)
         if isinstance(record := change.value, EvictionRecord) and record.spec.under_way is not None:
             self._deadlines.setdefault(record.key, change.now + SETTLE_SECONDS)
 
@@ -77,6 +84,7 @@ class DecidedEvictions(LoopPart):
         """Take over. The last leader may have written a promise, but not its record."""
         if not is_leading:
             return
+        self._starts.take_over()
         under_way = {key: one.spec.under_way for key, one in self._records.items() if one.spec.under_way}
         self._deadlines = dict.fromkeys(under_way, now + SETTLE_SECONDS)
         at, known = self._cluster.placements, {uid for one in under_way.values() for unit in one.units for uid in unit}
@@ -85,12 +93,21 @@ class DecidedEvictions(LoopPart):
         for pod in sorted(victims, key=lambda pod: pod.key):
             job = self._cluster.jobs.job_of(pod)
             units.setdefault(pod.key if job.is_evicted_singly else job.key, []).append(pod)
-        self.decided(units.values(), now)
+        promised = (one.assignment for one in at.promised())
+        nominees = {victim.uid: (one.pod,) for one in promised if one.promise for victim in one.promise.victims}
+        for unit in units.values():
+            self.decided((unit,), now, beneficiaries=nominees.get(unit[0].metadata.uid, ()))
 
     def decided(
-        self, units: Iterable[Sequence[Pod]], now: float, patience: float = SETTLE_SECONDS, *, is_awaited: bool = False
+        self,
+        units: Iterable[Sequence[Pod]],
+        now: float,
+        patience: float = SETTLE_SECONDS,
+        *,
+        is_awaited: bool = False,
+        beneficiaries: Sequence[Pod] = (),
     ) -> None:
-        """Take note that these running pods are to be evicted, those of a unit together.
+        """Take note that these running pods are to be evicted, those of a unit together, for the pods of one job.
 
         If the eviction `is_awaited` by holds, even a single pod is followed without the back-off.
         """
@@ -100,11 +117,16 @@ class DecidedEvictions(LoopPart):
                 by_job.setdefault(eviction_backoff.record_key(self._cluster, unit[0]), []).append(unit)
         for key, own in by_job.items():
             pods = [pod for unit in own for pod in unit]
+            if beneficiaries:
+                self._starts.conclude(key, pods, beneficiaries)
             spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(self._cluster, pods[0]))
             before = spec.under_way or DecidedEviction()
             earlier = (unit for unit in before.units if self._running(unit))
             added = (tuple(pod.metadata.uid for pod in unit) for unit in own)
-            is_new = self._settings.brake and eviction_backoff.is_another_time(spec, pods)
+            may_loop = self._settings.brake and eviction_backoff.may_return(self._cluster, pods[0])
+            is_new = may_loop and eviction_backoff.is_another_time(spec, pods)
+            if is_new and beneficiaries:
+                spec, is_new = self._starts.opened(key, spec, beneficiaries, now), False
             under_way = DecidedEviction(
                 time=before.time if before.counts or (before.time and not is_new) else time_of(now),
                 units=tuple(dict.fromkeys((*earlier, *added))),
@@ -115,8 +137,18 @@ class DecidedEvictions(LoopPart):
                 self._next_check = now + CHECK_SECONDS
             self._deadlines[key] = now + patience
 
+    def pass_on(self, displaced: Iterable[Pod], pods: Sequence[Pod], now: float) -> None:
+        """Await the start of these pods too, where they take the room that was made for the `displaced`."""
+        for key in sorted({key for pod in displaced for key in self._starts.awaiting(pod)}):
+            spec = self._records[key].spec
+            if (awaited := spec.awaited_start) and key != eviction_backoff.record_key(self._cluster, pods[0]):
+                names = tuple(dict.fromkeys((*awaited.pods, *self._starts.names_of(pods))))
+                self._set(key, replace(spec, awaited_start=replace(awaited, pods=names)), now)
+
     def permitted(self, stale: Iterable[EvictionRequest], now: float) -> tuple[EvictionRequest, ...]:
         """Return those of the stale gangs that pass the last check, and the rest of gangs that are half evicted."""
+        for key in sorted(self._starts.verdicts):
+            self._counted(key)
         found = [gang for gang in stale if self.passes(gang, now)]
         if self._deadlines and self._next_check <= now:
             self._next_check = now + CHECK_SECONDS
@@ -133,6 +165,7 @@ class DecidedEvictions(LoopPart):
             self._next_sweep = now + SWEEP_SECONDS
             for key in [key for key, one in self._records.items() if eviction_backoff.is_forgotten(one.spec, now)]:
                 self._set(key, self._records[key].spec, now)
+            self._starts.reindex()
         if not self._changed and not self._notices:
             return decisions
         changed, notices, self._changed, self._notices = self._changed, self._notices, {}, []
@@ -178,7 +211,8 @@ class DecidedEvictions(LoopPart):
         rest = {pod.key: pod for unit in spec.under_way.units for pod in self._left_over(unit)}
         if not rest or not self.is_on:
             del self._deadlines[key]
-            self._set(key, replace(spec, under_way=None), now)
+            awaited = spec.awaited_start if spec.awaited_start and spec.awaited_start.has_begun else None
+            self._set(key, replace(spec, under_way=None, awaited_start=awaited), now)
             return
         self._deadlines[key] = now + RETRY_SECONDS
         yield from self._finish(list(rest.values()), now)
@@ -194,19 +228,24 @@ class DecidedEvictions(LoopPart):
             yield EvictionRequest(job.key, pods, message, EvictionCause.STALE)
 
     def _counted(self, key: ObjectKey) -> EvictionRecordSpec | None:
-        """Return the record's spec, after counting an eviction that has begun."""
-        record = self._records.get(key)
-        if record is None or (eviction := record.spec.under_way) is None or not eviction.counts:
-            return None if record is None else record.spec
-        if not any(map(self._has_begun, eviction.units)):
-            return record.spec
-        spec = eviction_backoff.with_eviction(record.spec, eviction.time)
-        spec = replace(spec, under_way=replace(eviction, counts=False))
-        if spec.pauses and self._settings.brake:
+        """Return the record's spec, after counting an eviction that has begun and is known to be of no use."""
+        if (record := self._records.get(key)) is None:
+            self._starts.verdicts.pop(key, None)
+            return None
+        spec, eviction = record.spec, record.spec.under_way or DecidedEviction()
+        is_asked = eviction.counts or (spec.awaited_start is not None and not spec.awaited_start.has_begun)
+        has_begun = is_asked and any(map(self._has_begun, eviction.units))
+        spec = self._starts.judged(key, spec, has_begun=has_begun)
+        if has_begun and eviction.counts:
+            spec = eviction_backoff.with_eviction(spec, eviction.time, is_in_vain=False)
+            spec = replace(spec, under_way=replace(eviction, counts=False))
+        if spec == record.spec:
+            return spec
+        if spec.pauses and spec.evictions != record.spec.evictions and self._settings.brake:
             message = f"{spec.job.kind} {spec.job.name} keeps being evicted, and is spared until {spec.spared_until}"
             self._notices.append(EvictionNotice(key.namespace, spec.job, BRAKED, message))
         self._set(key, spec, 0.0)
-        return self._records[key].spec
+        return self._records[key].spec if key in self._records else None
 
     def _running(self, unit: Iterable[str]) -> list[Pod]:
         return [pod for pod in map(self._cluster.placements.pod_with, unit) if pod and not pod.metadata.is_deleting]
@@ -241,10 +280,11 @@ class DecidedEvictions(LoopPart):
         elif before is None or before.spec != spec:
             meta = ObjectMeta(name=key.name, namespace=key.namespace)
             self._records[key] = EvictionRecord(meta, replace(spec, revision=spec.revision + 1))
+            self._starts.index(key, spec)
             if _is_stored(spec):
                 self._changed[key] = self._records[key]
 
 
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
-    return bool(spec.evictions or spec.readiness) or any(unit[1:] for unit in units)
+    return bool(spec.evictions or spec.evicted_for or spec.readiness) or any(unit[1:] for unit in units)

@@ -159,7 +159,10 @@ class Preemption(LoopPart):
         """Have the evictions counted and finished, once the cluster knows the victims as such."""
         is_victim = self._cluster.placements.is_victim
         paid = (unit.occupants for unit in found.units if unit.tier != FREE)
-        self._evictions.decided(([one.pod for one in unit if is_victim(one.uid)] for unit in paid), now)
+        units = ([one.pod for one in unit if is_victim(one.uid)] for unit in paid)
+        pods = [one.pod for one in found.assignments]
+        self._evictions.pass_on((one.pod for one in found.pods if not one.pod.spec.node_name), pods, now)
+        self._evictions.decided(units, now, beneficiaries=pods)
 
     def delayed(self, refused: Sequence[Refused], end: float) -> Sequence[Outcome]:
         """Return the outcomes of a job that may not evict before `end` because of its failed binds."""

@@ -6,12 +6,31 @@ from dra_scheduling.model.base import NamespacedObject, OwnerReference, Value
 class DecidedEviction(Value, frozen=True, kw_only=True):
     """An eviction that is not complete. Each of `units` has the UIDs of pods that go together.
 
-    If it `counts`, the eviction back-off counts it once a pod has gone.
+    If it `counts`, it makes room for nobody, and the eviction back-off counts it once a pod has gone.
     """
 
     time: str = ""
     units: tuple[tuple[str, ...], ...] = ()
     counts: bool = False
+
+
+class Beneficiary(Value, frozen=True, kw_only=True):
+    """A job that this one was evicted for, by `NAMESPACE/NAME` of its `record`.
+
+    It `is_in_turn` if it had been evicted for this one before.
+    """
+
+    record: str = ""
+    time: str = ""
+    is_in_turn: bool = False
+
+
+class AwaitedStart(Value, frozen=True, kw_only=True):
+    """An eviction that counts once it `has_begun`, unless one of the `pods` (`NAMESPACE/NAME`) starts."""
+
+    beneficiary: Beneficiary = Beneficiary()
+    pods: tuple[str, ...] = ()
+    has_begun: bool = False
 
 
 class GangReadiness(Value, frozen=True, kw_only=True):
@@ -35,7 +54,8 @@ class GangReadiness(Value, frozen=True, kw_only=True):
 class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     """Times are RFC 3339. Pods that have started since `spared_since` are not evicted before `spared_until`.
 
-    `pauses` says how often that was so in a row. `revision` grows with each change.
+    `pauses` says how often that was so in a row. `revision` grows with each change. If none of the `evictions`
+    was in vain, the pause `is_limited`: other jobs may evict this one, unless they are in turn in `evicted_for`.
     """
 
     job: OwnerReference = OwnerReference()
@@ -46,9 +66,12 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     under_way: DecidedEviction | None = None
     revision: int = 0
     readiness: GangReadiness | None = None
+    evicted_for: tuple[Beneficiary, ...] = ()
+    awaited_start: AwaitedStart | None = None
+    is_limited: bool = False
 
 
 class EvictionRecord(NamespacedObject, frozen=True):
-    """The record of one group, one controller of lone pods, or one name of a pod without a controller."""
+    """The record of one group, one controller of lone pods, or one pod without a controller."""
 
     spec: EvictionRecordSpec = EvictionRecordSpec()

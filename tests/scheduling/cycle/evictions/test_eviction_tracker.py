@@ -249,7 +249,7 @@ def test_a_large_job_that_loses_one_old_pod_after_the_other_is_not_spared():
 
 
 def test_a_gang_that_keeps_going_stale_is_spared_too():
-    world = VictimWorld(objects_of({"nodes": {"a": {}}, "groups": {"g": {"min": 2}}}))
+    world = VictimWorld(objects_of({"nodes": {"a": {"cpu": 2}}, "groups": {"g": {"min": 2}}}))
     for number in range(4):
         member = {"runs": "a", "group": "g", "started": NOW - world.now}
         add(world, pods={f"lost{number}": member, f"left{number}": member})
@@ -261,3 +261,6 @@ def test_a_gang_that_keeps_going_stale_is_spared_too():
 
     assert world.stranded == ["left0", "left1", "left2"]
     assert "nobody is evicted: evicted too often" in world.notices[-1]
+
+    add(world, pods={"h": {"priority": 9, "cpu": 2}})
+    assert world.victims == ["left3"]
