@@ -4,14 +4,17 @@ Most pods are settled before any node is asked: their least charge is too much, 
 get a `Headroom`, which the rule QueueLimits holds against the devices that each host finds.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
+from itertools import chain
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.demand import ChargeRange, sum_of
@@ -20,6 +23,7 @@ from dra_scheduling.charges.entries import PodEntry, labelled_queue
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Payer, QueueSums, Stage
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.holds import Hold, ReservedCeiling
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -39,6 +43,12 @@ class Ceiling(NamedTuple):
     resource: str
     bound: int
     used: int
+    reserved: Hold | None = None
+    """With this reservation, `used` is what will be used once its job has started."""
+
+    def is_same_as(self, kept: ReservedCeiling) -> bool:
+        """Whether a reservation means this ceiling."""
+        return (kept.queue, kept.resource, kept.is_limit) == (self.queue, self.resource, self.reason == OVER_LIMIT)
 
     def is_exceeded_by(self, amounts: Amounts) -> bool:
         """Whether these amounts are too much. Nothing is never too much, even in a queue that is over its limit."""
@@ -51,7 +61,12 @@ class Ceiling(NamedTuple):
         noun = "limit" if self.reason == OVER_LIMIT else "quota for non-preemptible pods"
         figures = f"{total} > {bound}" if total != bound else f"{figure(name, self.used)} of {bound} in use"
         message = f"queue {self.queue} would exceed its {name} {noun}: {figures}{remark}"
-        return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA, queue=self.queue)
+        if self.reserved is None or self.reserved.quota is None:
+            return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA, queue=self.queue)
+        until = self.reserved.quota.terms.lent_until
+        lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
+        message = f"room in the {name} {noun} of queue {self.queue} is reserved {self.reserved.reason}{lent}"
+        return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA | ClusterEvent.SHARES, queue=self.queue)
 
 
 class Headroom(NamedTuple):
@@ -72,8 +87,12 @@ class Headroom(NamedTuple):
 class QueueLimits:
     """The limits in a cluster. While a plan is being made, the pods on its hosts count as if they were placed."""
 
-    def __init__(self, charges: ClusterCharges, journal: Journal) -> None:
+    def __init__(
+        self, charges: ClusterCharges, journal: Journal, reserved: Callable[[Pod], Sequence[Hold]] = lambda _: ()
+    ) -> None:
+        """`reserved` returns the holds of room in queues that a pod may not use."""
         self._charges, self._sources, self._journal = charges, charges.sources, journal
+        self._reserved, self._is_waived = reserved, False
         self._planned_sums = QueueSums()
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
         self._limited: dict[str, bool] = {}
@@ -93,7 +112,7 @@ class QueueLimits:
         if (self._planned and (Pod, pod.key) in self._planned) or is_system_pod(pod):
             return None
         refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
-        return refusal or self._against_ceilings(book, entry)
+        return refusal or (None if self._is_waived else self._against_ceilings(book, entry, pod))
 
     def headroom(self, pod: Pod) -> Headroom | None:
         """Return the `verdict` if it depends on the pod's devices. This is asked for every class of pods."""
@@ -114,6 +133,32 @@ class QueueLimits:
             if one._replace(used=one.used + more.get(one.resource, 0)).is_exceeded_by(amounts):
                 return False
         return True
+
+    def ceilings(self, pod: Pod, amounts: Amounts) -> list[Ceiling]:
+        """Return the ceilings that apply to these amounts of the pod's job."""
+        book = self._charges.book() if self.has_ceiling(pod) else None
+        entry = None if book is None else book.pods.get(pod.key)
+        names = sorted(name for name, amount in amounts.items() if amount > 0)
+        return list(self._ceilings(book, entry.own.payer, names)) if book and entry else []
+
+    def without(self, ceiling: Ceiling, pods: Iterable[Pod]) -> Ceiling:
+        """Return the ceiling as it will be once these pods, and those that are leaving anyway, have ended."""
+        charges, queue, name, used = self._charges, ceiling.queue, ceiling.resource, ceiling.used
+        if ceiling.reason == OVER_LIMIT:
+            used -= charges.charged(queue).get(name, 0) - charges.staying(queue).get(name, 0)
+        else:
+            pods = [one for one in pods if not self._sources.jobs.job_of(one).is_preemptible]
+        freed = (some for leaf, some in charges.freed_by(pods).items() if queue in self._sources.tree.path(leaf))
+        return ceiling._replace(used=used - sum(some.get(name, 0) for some in freed))
+
+    @contextmanager
+    def waived(self) -> Iterator[None]:
+        """Let no ceiling refuse a pod within the block."""
+        before, self._is_waived = self._is_waived, True
+        try:
+            yield
+        finally:
+            self._is_waived = before
 
     def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts]) -> None:
         """Count a pending pod until the open statement ends. Claims that are not in `found` count as expected."""
@@ -164,14 +209,15 @@ class QueueLimits:
                 return Refusal(reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=wake)
         return None
 
-    def _against_ceilings(self, book: ChargeBook, pod: PodEntry) -> Refusal | Headroom | None:
+    def _against_ceilings(self, book: ChargeBook, pod: PodEntry, asking: Pod) -> Refusal | Headroom | None:
         payer = pod.own.payer
         if payer.is_preemptible and not self._has_limit(payer.queue):
             return None
         claims = dict(self._claims_of(book, pod))
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = []
-        for ceiling in self._ceilings(book, payer, names):
+        ceilings = list(self._ceilings(book, payer, names))
+        for ceiling in chain(ceilings, self._as_reserved(ceilings, asking) if payer.stage is Stage.PENDING else ()):
             if payer.stage is not Stage.PENDING:
                 if ceiling.used > ceiling.bound:
                     return ceiling.refusal({})
@@ -185,6 +231,14 @@ class QueueLimits:
                 undecided.append(ceiling._replace(used=ceiling.used + given.get(ceiling.resource, 0)))
         paid = tuple(key for key in claims if (ResourceClaim, key) in self._planned)
         return Headroom(tuple(undecided), book.reader.measure, paid) if undecided else None
+
+    def _as_reserved(self, ceilings: Sequence[Ceiling], pod: Pod) -> Iterator[Ceiling]:
+        """Yield the ceilings as they will be when the jobs start whose reservations keep the pod out."""
+        for hold in self._reserved(pod) if ceilings else ():
+            uids, kept = (hold.quota.awaited, hold.quota.ceilings) if hold.quota else ((), ())
+            for ceiling, amount in ((one, each.amount) for one in ceilings for each in kept if one.is_same_as(each)):
+                then = self.without(ceiling, filter(None, map(self._sources.placements.pod_with, uids)))
+                yield then._replace(used=then.used + int(amount), reserved=hold)
 
     def _refusal(self, book: ChargeBook, pod: PodEntry, ceiling: Ceiling, least: Amounts) -> Refusal:
         refusal = ceiling.refusal(least, "".join(self._alternatives(book, pod, ceiling.resource)))

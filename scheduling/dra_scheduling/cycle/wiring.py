@@ -100,7 +100,13 @@ class Wiring:
         )
         reserve_after = settings.reservation_seconds
         self.reservations = Reservations(
-            cluster, pods.queue, lambda: preemption.occupants, reserve_after, known.reserve, reporter=reporter
+            cluster,
+            pods.queue,
+            lambda: preemption.occupants,
+            reserve_after,
+            known.reserve,
+            reporter=reporter,
+            outdate_plans=None if self.provisioner is None else self.provisioner.outdate,
         )
         self.attempts = JobAttempts(
             cluster,

@@ -86,6 +86,8 @@ class ReservedNodes:
         self.now = inf
         self.terms: dict[tuple[str, str, str], ReservationTerms] = {}
         """By the key of each job that has a reservation."""
+        self.quotas: dict[tuple[str, str, str], Hold] = {}
+        """By the key of each job that keeps room in the limits of its queues."""
         self._is_waived = False
         self._ranks: dict[Hashable, ShareRank] = {}
         self._revisions: object = None
@@ -132,6 +134,11 @@ class ReservedNodes:
         }
         return sorted(closed)
 
+    def quotas_closed_to(self, pod: Pod) -> list[Hold]:
+        """Return the holds of room in queues that the pod may not use."""
+        closed = self.closed_to(pod) if self.quotas else ()
+        return [one for key, one in sorted(self.quotas.items()) if self.terms[key].number in closed]
+
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
         return _outranks(job, terms, partial(self._is_ahead, job, pod, terms))
@@ -171,7 +178,13 @@ class ReservedNodes:
         return self._charges.demand([one for one in alive if not placements.is_committed(one.key)][:missing])
 
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
-        if before and before.reservation and not self._book.has_kind_for(before.beneficiary, RESERVATION):
-            self.terms.pop(before.beneficiary, None)
-        if now and now.reservation:
-            self.terms[now.beneficiary] = now.reservation.terms
+        if before and (before.reservation or before.quota):
+            job = before.beneficiary
+            if before.quota:
+                self.quotas.pop(job, None)
+            if job not in self.quotas and not self._book.has_kind_for(job, RESERVATION):
+                self.terms.pop(job, None)
+        if now and (kept := now.reservation or now.quota):
+            self.terms[now.beneficiary] = kept.terms
+            if now.quota:
+                self.quotas[now.beneficiary] = now

@@ -177,6 +177,8 @@ def _in_order(holds: dict[ObjectKey, Hold] | None) -> list[Hold]:
 
 
 def _freed_by(hold: Hold) -> ClusterEvent:
+    if hold.quota:
+        return ClusterEvent.CHARGES
     if hold.is_whole_node or hold.reservation:
         return ClusterEvent.NODE
     if hold.pod is not None:

@@ -171,7 +171,11 @@ class RoomTimes:
 
     def ends_on(self, node: str) -> list[PodEnd]:
         """Return the occupants of a node that will leave, the first one first."""
-        return _leaving(map(self._end, self._occupants.on[node]))
+        return self.ends_of(self._occupants.on[node])
+
+    def ends_of(self, occupants: Iterable[Occupant]) -> list[PodEnd]:
+        """Return those of these occupants that will leave, the first one first."""
+        return _leaving(map(self._end, occupants))
 
     def _first_slots(self, nodes: Iterable[str]) -> FreeRoom | None:
         count, own, slots = self._preemptor.count, self._own, self._slots

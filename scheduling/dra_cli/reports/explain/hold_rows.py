@@ -91,6 +91,8 @@ def what_is_held(hold: Hold) -> str:
     """Return what a hold keeps from other pods, empty if nothing."""
     if hold.is_whole_node:
         return "the whole node"
+    if hold.quota:
+        return f"room in queue {hold.quota.terms.queue}"
     if hold.reservation:
         until = hold.reservation.terms.lent_until
         return "a reservation" + ("" if until is None else f", lent until {time_of(until)}")

@@ -49,7 +49,8 @@ def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     job = cluster.jobs.job_of(outcome.pod)
     if own := reserved.of(job.key):
         when = "at an unknown time" if own.free_at is None else f"by {time_of(own.free_at)}"
-        return f"room on {in_short(own.nodes, SHOWN_NODES)} is reserved for it, and is expected to be free {when}"
+        where = f"on {in_short(own.nodes, SHOWN_NODES)}" if own.nodes else "in its queue"
+        return f"room {where} is reserved for it, and is expected to be free {when}"
     # The gang's own reason comes before those of the nodes.
     if not job.is_gang or any(one.reason == NODE_RESERVED for one in outcome.reasons[: 1 + SHOWN_REASONS]):
         return ""

@@ -49,9 +49,7 @@ class OverduePods:
         known = self.pods.get(uid := pod.metadata.uid)
         if known is None:
             # An earlier scheduler has refused it, and the time that it has waited is not to be lost.
-            conditions = pod.status.conditions
-            was_refused = is_due or any(one.type == "PodScheduled" and one.status == "False" for one in conditions)
-            since = min(seconds_of(pod.metadata.creation_timestamp) or now, now) if was_refused else now
+            since = min(seconds_of(pod.metadata.creation_timestamp) or now, now) if is_due or was_refused(pod) else now
             self._set(RefusedPod(pod=pod.key, uid=uid, since=since, due=now if is_due else since + self._seconds))
             return False
         if known.turn is None:
@@ -129,6 +127,11 @@ class OverduePods:
         heapq.heappush(heap, (one.turn, one.uid))
         if len(heap) > most:
             heap[:] = sorted({each for each in heap if each[1] in self.pods})
+
+
+def was_refused(pod: Pod) -> bool:
+    """Whether the pod's status says that it has found no node."""
+    return any(one.type == "PodScheduled" and one.status == "False" for one in pod.status.conditions)
 
 
 def reservation_class(cluster: Cluster, pod: Pod) -> str:

@@ -2,40 +2,56 @@
 
 Overdue jobs are classed by queue and kind of hardware. After each change that matters, the job of each class that is
 first in queue order is reviewed: it gets a hold on each node of the room that will be free soonest. Jobs that end
-earlier may still use that room (`fit/backfill.py`). A reservation that no review renews ends, so none can leak.
+earlier may still use that room (`fit/backfill.py`). Another hold keeps room in the limits of its queues, and is the
+only one while these are short for longer than the nodes. A reservation that no review renews ends, so none can leak.
 """
 
 import heapq
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import nullcontext
 from enum import Enum, auto
 from itertools import count
 from math import inf
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
-from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
+from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, was_refused
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, Beneficiary, Hold, ReservationTerms, ReservedRoom
+from dra_scheduling.model.crds.holds import (
+    COOLDOWN,
+    QUOTA,
+    RESERVATION,
+    Beneficiary,
+    Hold,
+    ReservationTerms,
+    ReservedCeiling,
+    ReservedQuota,
+    ReservedRoom,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
+from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
 from dra_scheduling.state.node_state import charge_of
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
-from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTimes
+from dra_scheduling.victims.quota_times import QuotaTimes
+from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, PodEnd, RoomTimes
+from dra_scheduling.victims.search.room_with_new_nodes import room_with_new_nodes
 
 MOST_RESERVATIONS = 8
 STALL_SECONDS = 12 * 3_600.0
@@ -59,6 +75,7 @@ class ReservingJob(Value, frozen=True, kw_only=True):
     releasing: tuple[ObjectKey, ...] = ()
     """The claims of the pods that have left its nodes since the last review."""
     released: float = 0.0
+    needs_new_nodes: bool = False
 
 
 class ReserveState(Value, frozen=True, kw_only=True):
@@ -70,6 +87,7 @@ class ReserveState(Value, frozen=True, kw_only=True):
     called: dict[str, bool] = msgspec.field(default_factory=dict)
     due: float | None = None
     busy_until: float = 0.0
+    is_starting: bool = False
 
 
 class _Review(Enum):
@@ -86,6 +104,17 @@ class _Round(msgspec.Struct):
     steps: int = 0
     taken: dict[str, str] = {}
     kept: set[JobKey] = set()
+    ceilings: list[ReservedCeiling] = []
+
+
+class _Kept(NamedTuple):
+    """What a job reserves: `room` on nodes, and room below `ceilings` once the `awaited` pods have ended."""
+
+    room: FreeRoom
+    ceilings: tuple[ReservedCeiling, ...]
+    awaited: Sequence[PodEnd]
+    has_nodes: bool = True
+    """Otherwise the `room` only shows that the job can fit."""
 
 
 class Reservations(LoopPart):
@@ -93,7 +122,7 @@ class Reservations(LoopPart):
 
     before_turn = OldAttribute("before_attempt")
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - the parts of the loop
         self,
         cluster: Cluster,
         queue: SchedulingQueue,
@@ -102,7 +131,10 @@ class Reservations(LoopPart):
         state: ReserveState,
         *,
         reporter: CycleReporter,
+        outdate_plans: Callable[[ClusterEvent], None] | None = None,
     ) -> None:
+        """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
+        self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
         self._overdue = OverduePods(cluster, seconds, state.refused)
@@ -128,6 +160,7 @@ class Reservations(LoopPart):
             called=dict(self._called),
             due=None if self._due == inf else self._due,
             busy_until=self._busy_until,
+            is_starting=self._is_starting,
         )
         return {"reserve": state}
 
@@ -137,14 +170,19 @@ class Reservations(LoopPart):
 
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Take the reservations from the book again after another replica may have changed them."""
+        self._is_starting = is_leading and self._is_on
         if not is_leading:
             self._jobs.clear()
 
     def before_change(self, change: ObservedChange) -> None:
-        """Follow the pods on reserved nodes."""
+        """Follow the pods on reserved nodes, and those that a queue's room awaits."""
         pod = change.before
         if not self._jobs or not isinstance(pod, Pod) or not isinstance(change.value, Pod):
             return
+        if (change.is_removed or change.value.is_finished) and not pod.is_finished:
+            for key, one in self._reserved.quotas.items():
+                if one.quota and pod.metadata.uid in one.quota.awaited and (known := self._jobs.get(JobKey(*key))):
+                    self._jobs[known.job] = replace(known, progress=change.now)
         hold = self._reserved.on(pod.spec.node_name or change.value.spec.node_name)
         if hold is None or hold.reservation is None or (job := self._jobs.get(JobKey(*hold.beneficiary))) is None:
             return
@@ -168,6 +206,8 @@ class Reservations(LoopPart):
     def note(self, outcome: Outcome | Nominated, now: float) -> None:
         """Follow a pod's outcome. Only a pod that gets neither a place, nor victims, nor a new node may reserve."""
         uid = outcome.pod.metadata.uid
+        if isinstance(outcome, Nominated) and self._keeps_nodes(outcome.pod):
+            return
         if isinstance(outcome, Unschedulable) and self._is_on:
             if self._overdue.refused(outcome.pod, now) or self._called.get(uid) is False:
                 self._due = 0.0
@@ -175,6 +215,11 @@ class Reservations(LoopPart):
                 self._called[uid] = True
         elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
+
+    def _keeps_nodes(self, pod: Pod) -> bool:
+        """Whether the pod's gang has reserved nodes that it needs besides new ones, for as long as these take."""
+        known = self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
+        return known is not None and known.needs_new_nodes and self._cluster.is_pending(pod)
 
     def before_attempt(self, pod: Pod, now: float) -> None:
         """Let the next job reserve as soon as one has started, before later jobs take the room that is free."""
@@ -198,12 +243,14 @@ class Reservations(LoopPart):
     @property
     def has_work(self) -> bool:
         """Whether a job has a reservation or may get one."""
-        return bool(self._overdue.pods or self._reserved.terms) or self._due != inf
+        return bool(self._overdue.pods or self._reserved.terms) or self._due != inf or self._is_starting
 
     def update(self, now: float) -> None:
         """Review the first job of each class, if anything has changed and reviews have not taken too much time."""
         if not self.has_work:
             return
+        if self._is_starting:
+            self._find_refused(now)
         self._adopt(now)
         if self._overdue.advance(now):
             self._due = 0.0
@@ -211,7 +258,7 @@ class Reservations(LoopPart):
             return
         self._due, current = inf, _Round(now)
         self._staying = frozenset(filter(self._cluster.placements.takes_room, self._staying))
-        self._called = {uid: was_refused for uid, was_refused in self._called.items() if uid in self._overdue.pods}
+        self._called = {uid: is_refused for uid, is_refused in self._called.items() if uid in self._overdue.pods}
         with self._reserved.waived():
             is_complete = self._review_firsts(current)
         if not is_complete or self._jobs.keys() - current.kept:
@@ -219,6 +266,13 @@ class Reservations(LoopPart):
         if is_complete:
             self._end(self._jobs.keys() - current.kept)
         self._busy_until = next_review(self._busy_until, now, current.steps)
+
+    def _find_refused(self, now: float) -> None:
+        """Take over the pods that an earlier leader has refused, so that they reserve before any pod is placed."""
+        cluster, self._is_starting = self._cluster, False
+        for pod in filter(was_refused, cluster.pending()):
+            if cluster.placements.promise_of(pod.metadata.uid) is None and not nominated_nodeclaim(cluster, pod):
+                self._overdue.refused(pod, now)
 
     def _adopt(self, now: float) -> None:
         """Take over the reservations of an earlier leader, whose jobs have waited long enough already."""
@@ -242,7 +296,7 @@ class Reservations(LoopPart):
             self._invalidate()
 
     def _retimed(self, pods: Iterable[Pod]) -> None:
-        if self._jobs and any(self._reserved.on(pod.spec.node_name) for pod in pods):
+        if self._jobs and (self._reserved.quotas or any(self._reserved.on(pod.spec.node_name) for pod in pods)):
             self._due = 0.0
 
     def _invalidate(self) -> None:
@@ -302,16 +356,14 @@ class Reservations(LoopPart):
         job, pod = preemptor.job, preemptor.pods[0]
         if any(queue == job.queue and node in times.nodes for node, queue in current.taken.items()):
             return _Review.WAITS
-        closed = self._closed(first, preemptor, current)
-        counted = times.counted(closed)
-        if not counted:
-            return _Review.WAITS if closed and times.counted() else _Review.CANNOT
-        known, (best, _) = self._jobs.get(job.key), counted[0]
-        is_free = best.time == -inf
-        limits = self._cluster.limits
-        has_quota = not limits.has_ceiling(pod) or limits.has_room(pod, self._reserved.demand_of(job, pod), QueueSums())
-        if is_free and not has_quota:
+        closed, known = self._closed(first, preemptor, current), self._jobs.get(job.key)
+        counted, quota = times.counted(closed), QuotaTimes(self._occupants(), preemptor, times)
+        needed = () if quota.is_free else quota.soonest()
+        if needed is None:
             return _Review.CANNOT
+        if (not counted and closed and times.counted()) or quota.is_behind(current.ceilings):
+            return _Review.WAITS
+        is_free = bool(counted) and counted[0][0].time == -inf and quota.is_free
         if not is_free:
             self._called.pop(first.uid, None)
         elif not self._called.get(first.uid):
@@ -319,12 +371,33 @@ class Reservations(LoopPart):
             self._called[first.uid] = False
             self._queue.retry((pod,), current.now)
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
-        if known and known.counted == best.pods and has_quota and not is_free:
-            found: FreeRoom | None = best
-        else:
-            # A job that its queue's limit keeps waiting is not worth a search.
-            found = times.soonest(counted, may_search=has_quota)
-        return _Review.CANNOT if found is None else self._reserve(first, preemptor, found, current)
+        with nullcontext() if quota.is_free else self._cluster.limits.waived():
+            found = self._room(preemptor, times, counted, quota, is_free=is_free)
+            if found is None and job.is_gang and self._outdate_plans and self._cluster.inventory.pools:
+                found = room_with_new_nodes(self._cluster, preemptor, times, closed, current.now)
+        if found is None:
+            is_coming = known and known.needs_new_nodes and awaits_nodes(self._cluster, job)
+            return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if is_coming else _Review.CANNOT
+        along = quota.along_with(found)
+        kept = _Kept(found, quota.reserved(current.ceilings), needed if along is None else along, along is not None)
+        return self._reserve(first, preemptor, kept, current)
+
+    def _room(
+        self,
+        preemptor: Preemptor,
+        times: RoomTimes,
+        counted: Sequence[tuple[FreeRoom, Collection[str]]],
+        quota: QuotaTimes,
+        *,
+        is_free: bool,
+    ) -> FreeRoom | None:
+        """Return the room on present nodes that is free first. The rules are not asked again about the same room."""
+        known = self._jobs.get(preemptor.job.key)
+        best = counted[0][0] if counted and not is_free else None
+        is_same = known is not None and best is not None and known.counted == best.pods
+        if best and is_same and (self._reserved.holds_of(preemptor.job.key) or quota.along_with(best) is None):
+            return best
+        return times.soonest(counted, may_search=True)
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
         """Return the nodes of the reservations that the job does not displace."""
@@ -354,8 +427,8 @@ class Reservations(LoopPart):
         """Count the awaited pods as staying once they have stalled for too long."""
         if now < self._lapses_at(job, first):
             return None
-        rooms = filter(None, (one.reservation for one in self._reserved.holds_of(job.job)))
-        awaited = {uid for room in rooms for uid in room.awaited if self._cluster.placements.takes_room(uid)}
+        rooms = (one.reservation or one.quota for one in self._book.held_for(job.job))
+        awaited = {uid for room in rooms if room for uid in room.awaited if self._cluster.placements.takes_room(uid)}
         self._staying |= awaited
         self._jobs[job.job] = replace(job, progress=now)
         return None if awaited else _Review.CANNOT
@@ -364,50 +437,82 @@ class Reservations(LoopPart):
         current.kept.add(key)
         holds = self._reserved.holds_of(key)
         current.taken |= {one.node: one.reservation.terms.queue for one in holds if one.reservation}
+        if (hold := self._reserved.quotas.get(key)) and hold.quota:
+            current.ceilings += hold.quota.ceilings
         self._due = min(self._due, until)
         return _Review.RESERVED
 
-    def _reserve(self, first: RefusedPod, preemptor: Preemptor, room: FreeRoom, current: _Round) -> _Review:
+    def _reserve(self, first: RefusedPod, preemptor: Preemptor, kept: _Kept, current: _Round) -> _Review:
         key, now = preemptor.job.key, current.now
+        room = kept.room if kept.has_nodes else FreeRoom({}, {})
         before = {one.node: one for one in self._reserved.holds_of(key)}
         displaced = {one.beneficiary for one in filter(None, map(self._reserved.on, room.pods))} - {key}
         self._end(JobKey(*one) for one in displaced)
-        former, terms = self._reserved.terms.get(key), self._terms(preemptor, room)
+        former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
         holds = holds_for(key, room, terms, before)
         self._book.put(*(one for one in holds if one != before.get(one.node)))
+        self._keep_quota(key, kept, terms)
         if former is not None and is_more_open(terms, former):
             self._book.wake(ClusterEvent.NODE)
         known, is_moved = self._jobs.get(key), before.keys() != room.pods.keys()
         progress = now if known is None or is_moved else known.progress
-        counted = dict(room.pods) if room.is_counted else {}
-        job = self._jobs[key] = ReservingJob(job=key, pod=first.uid, progress=progress, counted=counted)
-        if is_moved:
+        counted = dict(kept.room.pods) if kept.room.is_counted else {}
+        is_short = 0 < sum(room.pods.values()) < preemptor.count
+        job = self._jobs[key] = ReservingJob(
+            job=key, pod=first.uid, progress=progress, counted=counted, needs_new_nodes=is_short
+        )
+        # A plan's refusal is kept however much room comes free.
+        if (is_due := is_short and room.time == -inf and former != terms) and self._outdate_plans:
+            self._outdate_plans(ClusterEvent.SUPPLY)
+        if is_moved or is_due or known is None:
             self._queue.retry(preemptor.pods[:1], now)
         is_ahead = terms.lent_until is not None and now < terms.lent_until
         again = (terms.lent_until if is_ahead and terms.lent_until else now) + OVERDUE_SECONDS + 1
         return self._keep(key, current, min(again, self._lapses_at(job, first)))
 
-    def _terms(self, preemptor: Preemptor, room: FreeRoom) -> ReservationTerms:
-        job = preemptor.job
+    def _keep_quota(self, key: JobKey, kept: _Kept, terms: ReservationTerms) -> None:
+        before = self._reserved.quotas.get(key)
+        if not kept.ceilings:
+            self._book.end(*filter(None, (before,)))
+            return
+        awaited = tuple(sorted(one.occupant.uid for one in kept.awaited))
+        old = before.quota.awaited if before and before.quota else ()
+        # The end of a pod is not worth a write.
+        awaited = old if tuple(filter(self._cluster.placements.takes_room, old)) == awaited else awaited
+        hold = Hold(
+            kind=QUOTA,
+            id=f"{key.kind} {key.name}",
+            node=before.node if before and before.node in self._cluster.nodes else min(kept.room.pods),
+            reason=f"for {key}",
+            beneficiary=Beneficiary(*key),
+            quota=ReservedQuota(terms=terms, awaited=awaited, ceilings=kept.ceilings),
+        )
+        if hold != before:
+            self._book.put(hold)
+        if before is not None and hold != before:
+            self._book.wake(ClusterEvent.CHARGES)
+
+    def _terms(self, preemptor: Preemptor, kept: _Kept) -> ReservationTerms:
+        job, room = preemptor.job, kept.room
         used = {terms.number for key, terms in self._reserved.terms.items() if key != job.key}
         own = self._reserved.terms.get(job.key)
         # Without a trial, the job is as it was.
         demand = own.demand if own and not room.assignments else self._reserved.demand_of(job, preemptor.pods[0])
-        ends = [one.time for some in room.awaited.values() for one in some if abs(one.time) < inf]
+        ends = [one.time for some in (room.awaited.values() if kept.has_nodes else (kept.awaited,)) for one in some]
         return ReservationTerms(
             number=own.number if own and own.number not in used else next(n for n in count() if n not in used),
             queue=job.queue,
             priority=job.priority,
             demand=dict(demand),
-            lent_until=max(ends, default=None),
-            is_end_known=room.time < inf,
+            lent_until=max((time for time in ends if abs(time) < inf), default=None),
+            is_end_known=inf not in ends,
         )
 
     def _end(self, keys: Iterable[JobKey]) -> None:
         for key in sorted(keys):
             self._jobs.pop(key, None)
-            self._book.end(*self._reserved.holds_of(key))
+            self._book.end(*(one for one in self._book.held_for(key) if one.reservation or one.quota))
 
 
 def holds_for(key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold]) -> Iterator[Hold]:

@@ -92,7 +92,8 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
         if not isinstance(found, Headroom):
             return None
         # As text, since amounts in billionths may have more than 64 bits.
-        return repr((found.ceilings, found.paid, found.measure.resources))
+        ceilings = [(*one[:-1], one.reserved and one.refusal({}).message) for one in found.ceilings]
+        return repr((ceilings, found.paid, found.measure.resources))
 
     def prepare(self, wanted: Wanted, view: RuleView) -> LimitedClaims | None:
         """Return the claims with their headroom, None if the queue's answer does not depend on the host."""

@@ -12,7 +12,7 @@ from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.model.volume_sources import Volume
 
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
-RESERVATION = "reservation"
+RESERVATION, QUOTA = "reservation", "quota"
 """The kinds of holds. Each has one part of the loop that makes them."""
 _BIND, _GANG_MOVE = "bind ", "for the move of "
 CONTROLLER = "controller"
@@ -73,6 +73,24 @@ class ReservedRoom(Value, frozen=True, kw_only=True):
     has_ports: bool = False
 
 
+class ReservedCeiling(Value, frozen=True, kw_only=True):
+    """What a reserving job will add to one limit of a queue, or to its quota for non-preemptible pods."""
+
+    queue: str
+    resource: str
+    is_limit: bool = True
+    amount: int | float = 0
+    """As in `StoredAmounts`."""
+
+
+class ReservedQuota(Value, frozen=True, kw_only=True):
+    """What a reserving job will take of its queues, once the pods with the UIDs in `awaited` have ended."""
+
+    terms: ReservationTerms = ReservationTerms()
+    awaited: tuple[str, ...] = ()
+    ceilings: tuple[ReservedCeiling, ...] = ()
+
+
 class Hold(Value, frozen=True, kw_only=True):
     """One entry of the book of holds; `kind` and `id` identify it. Times are seconds since 1970.
 
@@ -110,6 +128,8 @@ class Hold(Value, frozen=True, kw_only=True):
     """The PodGroup of Kubernetes that this pod named."""
     reservation: ReservedRoom | None = None
     """It takes no room. A rule keeps other pods from what the job will need."""
+    quota: ReservedQuota | None = None
+    """It is charged to no queue and keeps nothing of its `node`, which only says where it is stored."""
     is_gang_move: bool = False
     """Whether it is a new place of a gang that could not be repaired where it ran. No promise stands behind it."""
 

@@ -72,3 +72,15 @@ def test_a_reservation_is_not_blamed_for_a_pod_that_completes_a_running_gang(gro
     explanation = explain_with_supply(cluster, cluster.pod(ObjectKey("default", "next")), time_of(NOW))
 
     assert any(one.fits for one in explanation.nodes) is not is_kept_out
+
+
+def test_an_explanation_names_the_job_that_has_reserved_the_queues_limit():
+    quota = {"terms": {"queue": "q"}, "ceilings": [{"queue": "q", "resource": "gpu", "amount": 2 * 10**9}]}
+    hold = {"kind": "quota", "id": "big", "node": "n", "reason": "for Pod default/big", "quota": quota}
+    pods = {"big": {"gpus": 2, "queue": "q"}, "next": {"gpus": 1, "queue": "q"}}
+    cluster = cluster_of({"nodes": {"n": {"gpus": 4}}, "quotas": {"q": {"quota": 2, "limit": 2}}, "pods": pods})
+    cluster.holds.put(read_as(Hold, {**hold, "beneficiary": ["default", "big", "Pod"]}))
+
+    found = explain_with_supply(cluster, cluster.pod(ObjectKey("default", "next")), time_of(NOW))
+
+    assert "room in the gpu limit of queue q is reserved for Pod default/big" in repr(found.reasons)

@@ -193,6 +193,16 @@ def test_a_job_that_never_reaches_a_checkpoint_is_given_up(replay):
     assert (job["end"], job["evictions"]) == (None, 100)
 
 
+@pytest.mark.parametrize("small_gpus", [1, 8])
+def test_a_gang_that_needs_busy_nodes_and_a_new_one_does_not_starve(replay, small_gpus):
+    cluster = [*nodes(2), machine("large", 8, 36), node_pool(limits={"nodes": "1"})]
+    stream = (f"s{number},{1800 * number},3600,{small_gpus},1h" for number in range(12))
+
+    run = replay(table(*stream, "gang,60,600,24,1h", more="time_limit"), cluster, "--launch-time", "5m")
+
+    assert times(run)["gang"][0] < 2 * HOUR
+
+
 def test_a_pool_at_its_limit_launches_no_more(replay):
     cluster = [gpu_class(), machine("large", 8, 36), node_pool(limits={"cpu": "16"})]
 

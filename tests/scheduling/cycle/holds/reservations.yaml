@@ -279,3 +279,83 @@ a limit of a year keeps room idle no longer than no limit does:
     - {wait: 15, reserved: {a: big}, says: {big: "at an unknown time"}}
     - {add: {pods: {small: {gpus: 1}}}}
     - {wait: 721, reserved: {}, started: {small: a}}
+
+room in a queue's limit is reserved and lent, and the free nodes stay open:
+  nodes: &wide {a: {gpus: 8}}
+  quotas: &limited {q: {quota: 4, limit: 4}, other: 4}
+  pods: &at-limit
+    x: {gpus: 1, runs: a, started: 0, limit: 60, queue: q}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 15, reserved: {}, says: {big: "room in its queue is reserved for it, and is expected to be free by"}}
+    - add: {pods: {long: {gpus: 1, limit: 50, queue: q}}}
+      says: {long: "limit of queue q is reserved for Pod default/big, except for jobs that end by"}
+    - {add: {pods: {short: {gpus: 1, limit: 30, queue: q}}}, started: {short: a}}
+    - {add: {pods: {guest: {gpus: 4, queue: other}}}, started: {guest: a}}
+    - {end: [x]}
+    - {end: [short], started: {big: a}}
+    - {end: [big], started: {long: a}}
+
+room in a queue is free again when its job is deleted:
+  nodes: *wide
+  quotas: *limited
+  pods: *at-limit
+  steps:
+    - {wait: 15}
+    - {add: {pods: {long: {gpus: 1, queue: q}}}}
+    - {delete: [big], started: {long: a}}
+
+what the job leaves of a limit stays open:
+  nodes: *wide
+  quotas: *limited
+  pods:
+    x: {gpus: 2, runs: a, started: 0, limit: 60, queue: q}
+    big: {gpus: 3, queue: q}
+  steps:
+    - {wait: 15}
+    - {add: {pods: {first: {gpus: 1, queue: q}}}, started: {first: a}}
+    - {add: {pods: {second: {gpus: 1, queue: q}}}, says: {second: "reserved for Pod default/big"}}
+    - {end: [x], started: {big: a}}
+
+room in the quota is reserved for a non-preemptible job:
+  nodes: *wide
+  quotas: {q: 4}
+  pods:
+    x: {gpus: 1, runs: a, queue: q, is: non-preemptible}
+    big: {gpus: 4, queue: q, is: non-preemptible}
+  steps:
+    - {wait: 15, says: {big: "at an unknown time"}}
+    - {add: {pods: {small: {gpus: 1, queue: q, is: non-preemptible}}}, says: {small: "pods of queue q is reserved"}}
+    - {add: {pods: {borrower: {gpus: 1, queue: q}}}, started: {borrower: a}}
+    - {end: [x], started: {big: a}}
+
+two jobs below one limit do not keep each other out:
+  nodes: *wide
+  quotas: {top: {quota: 8, limit: 4}, q: {quota: 4, parent: top}, r: {quota: 4, parent: top}}
+  pods:
+    x: {gpus: 1, runs: a, queue: q}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 15}
+    - {add: {pods: {next: {gpus: 4, queue: r}}}, wait: 16}
+    - {end: [x], started: {next: a}}
+    - {end: [next], started: {big: a}}
+
+a job that waits for nodes keeps its room in the limit:
+  nodes: {a: {gpus: 4}, b: {gpus: 1}}
+  quotas: *limited
+  pods:
+    x: {gpus: 1, runs: a, queue: other}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {small: {gpus: 1, queue: q}}}, says: {small: "limit of queue q is reserved"}}
+    - {end: [x], started: {big: a}, reserved: {}}
+
+a job beyond its queue's limit reserves nothing:
+  nodes: *wide
+  quotas: *limited
+  pods: {big: {gpus: 5, queue: q}}
+  steps:
+    - {wait: 15}
+    - {add: {pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}

@@ -15,6 +15,7 @@ from dra_cases.sampling import sample_size
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.pod_prechecks import present_class
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.holds import RESERVATION
@@ -44,7 +45,7 @@ class Waiting(VictimWorld):
     def __init__(self, world, restart="never"):
         start = with_times({"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, **world}, NOW)
         settings = SchedulerSettings(staleness_seconds=-1, reservation_seconds=world.get("seconds", 900))
-        super().__init__(objects_of(start), settings)
+        super().__init__(objects_of(start), replace(settings, plan=PlanSettings() if "pools" in world else None))
         self._restart, self.started = restart, {}
         self.wait(0)
 
@@ -55,7 +56,8 @@ class Waiting(VictimWorld):
     def wait(self, seconds):
         end = self.now + seconds
         while True:
-            self.run()
+            for order in (order for decisions in self.run() for order in decisions.node_claims):
+                self.write_node_claim(order.claim)
             for name, node in self.placed.items():
                 self.started[name] = node
                 self.carry_out(self.requests[name])
@@ -67,7 +69,7 @@ class Waiting(VictimWorld):
     def replace_scheduler(self):
         if self._restart == "replayed":
             self.resume()
-        elif self._restart == "stored" and self.reserved:
+        elif self._restart == "stored" and self.scheduler.backlog.reserving_jobs:
             self.start_anew(self.settings)
             self.wait(0)
 
@@ -130,6 +132,16 @@ def test_the_time_that_a_pod_has_waited_outlasts_a_restart():
     world.wait(1)
     assert world.reserved == {"b": "big"}
     assert (world.scheduler.backlog.reserving_jobs, world.scheduler.backlog.reserved_nodes) == (1, 1)
+
+
+def test_an_overdue_job_reserves_before_a_new_leader_places_later_pods():
+    pods = {"x": {"gpus": 2, "runs": "a", "started": 0, "limit": 120}, "m": {"gpus": 2, "group": "g", "count": 2}}
+    world = Waiting({"pods": pods, "groups": {"g": {"min": 2}}, "seconds": -1})
+    world.wait(3_600)
+    world.put(*objects(with_times({"pods": {"later": {"gpus": 1, "limit": 480}}}, world.now)))
+    world.start_anew(replace(world.settings, reservation_seconds=900))
+    world.wait(0)
+    assert (world.reserved, world.started) == ({"a": "g", "b": "g"}, {})
 
 
 def test_a_reservation_is_read_back_with_the_floats_that_the_server_makes_of_large_amounts():
@@ -259,3 +271,18 @@ def test_no_large_job_starves_and_no_reservation_leaks(seed):
     assert len(waits) == 2
     assert max(waits) <= 6
     assert (world.reserved, world.scheduler.cluster.pending()) == ({}, ())
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_a_gang_keeps_the_nodes_that_it_needs_until_its_new_one_is_there(restart):
+    pods = {"x": {"cpu": 1, "runs": "a", "started": 0, "limit": 60}, "m": {"cpu": 6, "group": "g", "count": 2}}
+    supply = {"pools": {"default": {"limits": {"nodes": 1}}}, "types": {"t": {}}}
+    world = Waiting({"nodes": {"a": {"cpu": 6}}, "pods": pods, "groups": {"g": {"min": 2}}, **supply}, restart)
+    world.wait(960)
+    assert world.reserved == {"a": "g"}
+    world.replace_scheduler()
+    world.take({"end": ["x"], "wait": 1})
+    assert len(world.scheduler.cluster.inventory.claims) == 1
+    world.replace_scheduler()
+    world.take({"add": {"pods": {"late": {"cpu": 3}}}, "wait": 1})
+    assert (world.reserved, world.started) == ({"a": "g"}, {})

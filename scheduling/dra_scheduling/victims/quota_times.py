@@ -1,0 +1,95 @@
+"""When the limits and quotas of its queues will have room for a job, if their pods end as expected."""
+
+from bisect import bisect_left
+from collections.abc import Iterable, Sequence
+from functools import cached_property
+from math import inf
+
+from dra_scheduling.basics.mappings import plus
+from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
+from dra_scheduling.model.crds.holds import ReservedCeiling, whole_amounts
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.room_times import FreeRoom, PodEnd, RoomTimes
+
+MOST_COUNTED = 200
+"""Of the pods that end in time anyway, so many are counted on. Their UIDs are stored, and read for each refusal."""
+
+
+class QuotaTimes:
+    """The answers for one job at one time. The work counts among the steps of `times`."""
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor, times: RoomTimes) -> None:
+        cluster, job, pod = occupants.cluster, preemptor.job, preemptor.pods[0]
+        self._cluster, self._occupants, self._times = cluster, occupants, times
+        self._demand = cluster.reservations.demand_of(job, pod) if cluster.limits.has_ceiling(pod) else {}
+        for charge in filter(None, (one.charge for one in cluster.holds.held_for(job.key))):
+            # Its held places are charged already.
+            self._demand = plus(self._demand, whole_amounts(charge.amounts), -1)
+        self._ceilings = cluster.limits.ceilings(pod, self._demand)
+        self.is_free = not any(one.is_exceeded_by(self._demand) for one in self._ceilings)
+        """Whether there is room now."""
+
+    def is_behind(self, earlier: Sequence[ReservedCeiling]) -> bool:
+        """Whether the job would need room that earlier jobs have reserved."""
+        return any(
+            one._replace(used=one.used + int(kept.amount)).is_exceeded_by(self._demand)
+            for one in self._ceilings
+            for kept in filter(one.is_same_as, earlier)
+        )
+
+    def reserved(self, earlier: Sequence[ReservedCeiling]) -> tuple[ReservedCeiling, ...]:
+        """Return what the job keeps. A ceiling has one reservation, so that no two jobs keep each other out."""
+        return tuple(
+            ReservedCeiling(queue=queue, resource=name, is_limit=reason == OVER_LIMIT, amount=self._demand[name])
+            for reason, queue, name, *_ in (one for one in self._ceilings if not any(map(one.is_same_as, earlier)))
+        )
+
+    def along_with(self, room: FreeRoom) -> list[PodEnd] | None:
+        """Return the pods of the queues that end before this room is free, None if the job has to wait for more."""
+        if not self._ceilings:
+            return []
+        awaited = {one.occupant: one.time for some in room.awaited.values() for one in some}
+        found = [one for one in self._ends if one.occupant in awaited]
+        found += self._by(max((time for time in awaited.values() if time < inf), default=-inf), found)
+        has_room = self.is_free or (room.time > -inf and all(self._fits(one, found) for one in self._ceilings))
+        return found if has_room else None
+
+    def soonest(self) -> list[PodEnd] | None:
+        """Return the pods after whose end there is room first, None if there never is."""
+        found: dict[PodEnd, None] = {}
+        for ceiling in (one for one in self._ceilings if not self._fits(one, ())):
+            if (needed := self._needed_for(ceiling)) is None:
+                return None
+            found |= dict.fromkeys(needed)
+        return [*found, *self._by(max((one.time for one in found if one.time < inf), default=-inf), found)]
+
+    def _needed_for(self, ceiling: Ceiling) -> list[PodEnd] | None:
+        cluster, is_limit = self._cluster, ceiling.reason == OVER_LIMIT
+        ends = [
+            one
+            for one in self._ends
+            if (is_limit or not one.occupant.job.is_preemptible)
+            and ceiling.queue in cluster.queues.path(one.occupant.job.queue)
+            and cluster.charges.held_by((one.occupant.pod,)).get(ceiling.resource)
+        ]
+        count = bisect_left(range(len(ends) + 1), 1, key=lambda count: self._fits(ceiling, ends[:count]))
+        return ends[:count] if count <= len(ends) else None
+
+    def _by(self, time: float, besides: Iterable[PodEnd]) -> list[PodEnd]:
+        known = set(besides)
+        return [one for one in self._ends if one.time <= time and one not in known][:MOST_COUNTED]
+
+    def _fits(self, ceiling: Ceiling, ends: Sequence[PodEnd]) -> bool:
+        self._times.steps += len(ends)
+        then = self._cluster.limits.without(ceiling, [one.occupant.pod for one in ends])
+        return not then.is_exceeded_by(self._demand)
+
+    @cached_property
+    def _ends(self) -> list[PodEnd]:
+        """The pods below the ceilings that will leave, the first one first."""
+        limited, path = {one.queue for one in self._ceilings}, self._cluster.queues.path
+        queues = {one.queue for one in self._occupants.attribute_counts if not limited.isdisjoint(path(one.queue))}
+        pods = [one for one in self._occupants.by_uid.values() if one.job.queue in queues and one.hold is None]
+        self._times.steps += len(pods)
+        return self._times.ends_of(pods)
