@@ -19,7 +19,7 @@ from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.queues.device_hours import Account
 
-_STAYING, _USING = (Stage.PLACED, Stage.PROMISED), (Stage.PLACED, Stage.LEAVING)
+_STAYING, _USING = (Stage.PLACED, Stage.PROMISED), (Stage.PLACED, Stage.LEAVING, Stage.STUCK)
 
 
 class ChargeBook:

@@ -12,7 +12,7 @@ from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
-from dra_scheduling.charges.restricted_nodes import barrier_of
+from dra_scheduling.charges.restricted_nodes import barrier_of, is_down
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
@@ -160,7 +160,7 @@ class ClusterCharges:
         if self._book is not None:
             self.touch_nodes(Reach(frozenset((name,))))
             state = self.sources.nodes.get(name)
-            if (state and barrier_of(state.node)) != (now and barrier_of(now)):
+            if (state and (barrier_of(state.node), is_down(state.node))) != (now and (barrier_of(now), is_down(now))):
                 self._touch_pods(self.sources.placements.pods_on(name))
 
     def observed(self, kind: type, value: object = None) -> ClusterEvent:

@@ -11,7 +11,7 @@ from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.demand import ChargeRange, Estimator
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
-from dra_scheduling.charges.restricted_nodes import ANYWHERE, OPEN, barrier_of, has_capacity
+from dra_scheduling.charges.restricted_nodes import ANYWHERE, OPEN, barrier_of, has_capacity, is_down
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -166,7 +166,10 @@ class EntryReader(OldTuple, frozen=True, gc=True):
     def _stage(self, pod: Pod, commitment: Commitment | None) -> Stage:
         if commitment is None:
             return Stage.PENDING
-        if pod.metadata.is_deleting or self.sources.placements.is_victim(pod.metadata.uid):
+        if pod.metadata.is_deleting:
+            state = self.sources.nodes.get(commitment.node)
+            return Stage.STUCK if state is not None and is_down(state.node) else Stage.LEAVING
+        if self.sources.placements.is_victim(pod.metadata.uid):
             return Stage.LEAVING
         return Stage.PROMISED if commitment.is_nominated else Stage.PLACED
 
@@ -219,10 +222,10 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             return unused if queue else None
         if not payers[1:]:
             only = payers[0]
-            is_preemptible = only.is_preemptible or only.stage is Stage.LEAVING
+            is_preemptible = only.is_preemptible or only.stage > Stage.PROMISED
             return Payer(labelled_queue(claim) or only.queue, only.stage, is_preemptible, only.barrier)
         queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in payers})
-        staying = [one for one in payers if one.stage is not Stage.LEAVING]
+        staying = [one for one in payers if one.stage <= Stage.PROMISED]
         stage, barrier = min(one.stage for one in payers), min(one.barrier for one in payers)
         return Payer(queue, stage, all(one.is_preemptible for one in staying), barrier)
 

@@ -288,5 +288,5 @@ class QueueLimits:
 
 def _is_added(claim: Payer, ceiling: Ceiling) -> bool:
     """Whether a new user of the claim adds it to what the ceiling counts."""
-    is_new = claim.stage is Stage.PENDING or claim.queue == OTHER_SCHEDULERS
+    is_new = claim.stage in {Stage.PENDING, Stage.STUCK} or claim.queue == OTHER_SCHEDULERS
     return is_new or (ceiling.reason == OVER_QUOTA and claim.is_preemptible)

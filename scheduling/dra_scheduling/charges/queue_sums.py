@@ -22,6 +22,8 @@ class Stage(IntEnum):
     PROMISED = auto()
     LEAVING = auto()
     PENDING = auto()
+    STUCK = auto()
+    """Terminating on a node that is down. It may never go, so it is in no figure of its queue."""
 
 
 class Payer(OldTuple, frozen=True):
@@ -57,6 +59,7 @@ FIGURES: dict[Stage, tuple[Figure, ...]] = {
     Stage.PROMISED: (Figure.CHARGED, Figure.STAYING, Figure.REQUESTED, Figure.PROMISED),
     Stage.LEAVING: (Figure.CHARGED, Figure.LEAVING),
     Stage.PENDING: (Figure.REQUESTED,),
+    Stage.STUCK: (),
 }
 _REQUESTING = tuple(stage for stage, figures in FIGURES.items() if Figure.REQUESTED in figures)
 _BESIDES_REQUESTED = {stage: tuple(one for one in FIGURES[stage] if one is not Figure.REQUESTED) for stage in FIGURES}

@@ -28,9 +28,14 @@ class NodeBarrier(NamedTuple):
 OPEN, DOWN = NodeBarrier(), NodeBarrier(is_down=True)
 
 
+def is_down(node: Node) -> bool:
+    """Whether the node is reported as anything but Ready."""
+    return (ready := node.ready) is not None and ready.status != "True"
+
+
 def has_capacity(node: Node) -> bool:
-    """Whether the node counts: it is initialized, and not reported as anything but Ready."""
-    return not node.is_being_set_up and ((ready := node.ready) is None or ready.status == "True")
+    """Whether the node counts: it is initialized, and not down."""
+    return not node.is_being_set_up and not is_down(node)
 
 
 def barrier_of(node: Node) -> NodeBarrier:

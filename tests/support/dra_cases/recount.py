@@ -108,13 +108,20 @@ class _Recount:
         for holder in (*map(str, claim_keys(pod).values()), *([special] if mappings else [])):
             self._users[holder].append(pod)
         queue = self._cluster.jobs.job_of(pod).queue
-        for name, amount in commitment.charge.amounts.items():
+        for name, amount in () if self._is_stuck(pod) else commitment.charge.amounts.items():
             if name in {"cpu", "memory"}:
                 yield queue, name, Fraction(amount, 1000 if name == "cpu" else 1)
             elif name not in self._names[special].values():
                 yield from ((queue, one.name, Fraction(amount)) for one in self._resources if _lists(one, name))
 
+    def _is_stuck(self, pod: Pod) -> bool:
+        state = self._cluster.nodes.get(pod.spec.node_name)
+        conditions = state.node.status.conditions if state and pod.metadata.deletion_timestamp else ()
+        return any(one.type == "Ready" and one.status != "True" for one in conditions)
+
     def _of_holder(self, holder: str) -> Iterator[Item]:
+        if self._users[holder] and all(map(self._is_stuck, self._users[holder])):
+            return
         allocation, queue = self._allocations.get(holder), self._queue(holder)
         for result in allocation.devices.results if allocation else ():
             names = (IMPLICIT + _class(self._requests.get(holder, ()), result), self._names[holder].get(result.request))
