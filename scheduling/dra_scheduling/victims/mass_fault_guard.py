@@ -1,12 +1,14 @@
 """The guard against many faults at once, which more often mean a broken check or a wrong rule than broken devices.
 
 Taints of one driver within ten minutes of each other are a wave. Nobody is evicted for a wave above the limit, unless
-it is one machine's. Only `timeAdded` is read, so the guard holds as long as the taints stay, also after a restart.
+it is one machine's. A card counts once, however many partitions of it are published.
+
+Only `timeAdded` is read, so the guard holds as long as the taints stay, also after a restart.
 """
 
 from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from functools import cached_property
 from typing import NamedTuple
 
@@ -15,19 +17,22 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.taints import BLOCKING_EFFECTS
 from dra_scheduling.model.device_faults import DeviceFault, GuardState
-from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.slices import Device
 from dra_scheduling.victims.settings import EvictionSettings
 
 WINDOW_SECONDS = 600.0
 """Taints that were added at most so long before or after one count as added together with it."""
 FEW_DEVICES = 2
 """So many are never too many, however small the cluster is."""
+PARENT = "parentUUID"
+"""The attribute by which NVIDIA's driver names the card of a fixed partition, which draws on no counters."""
 MANY_FAULTS = "too many devices turned faulty at once"
 CALMING = "many devices were faulty less than a minute ago"
 
 
 class MassFault(NamedTuple):
-    """So many of a driver's devices turned faulty together, which is above the limit in `percent`."""
+    """So many of a driver's cards turned faulty together, which is above the limit in `percent`."""
 
     driver: str
     faulty: int
@@ -58,12 +63,19 @@ def added_at(fault: DeviceFault) -> float:
     return 0.0 if fault.taint is None else seconds_of(fault.taint.time_added)
 
 
+def _card_of(device: Device) -> Hashable:
+    """Return what the partitions of one card in a pool have in common: their counter sets, else their parent."""
+    if device.consumes_counters:
+        return frozenset(one.counter_set for one in device.consumes_counters)
+    return device.attributes.get(PARENT) or device.name
+
+
 class _DriverFaults(NamedTuple):
-    """The number of a driver's devices, and its listed taints in the order in which they were added."""
+    """The number of a driver's cards, and its listed taints in the order in which they were added."""
 
     total: int
     times: list[float]
-    devices: list[DeviceID]
+    cards: list[tuple[PoolKey, Hashable]]
 
 
 class FaultWaves:
@@ -100,13 +112,13 @@ class FaultWaves:
     def _judged(self, driver: str, time: float) -> MassFault | None:
         if driver not in self._drivers:
             self._drivers[driver] = self._counted(driver)
-        total, times, devices = self._drivers[driver]
-        wave = set(devices[bisect_left(times, time - WINDOW_SECONDS) : bisect_right(times, time + WINDOW_SECONDS)])
+        total, times, cards = self._drivers[driver]
+        wave = set(cards[bisect_left(times, time - WINDOW_SECONDS) : bisect_right(times, time + WINDOW_SECONDS)])
         percent = self._settings.fault_limit_percent
         if len(wave) <= max(FEW_DEVICES, total * percent / 100):
             return None
         # The devices of one machine often fail together.
-        pools = {one.pool_key for one in wave}
+        pools = {pool for pool, _ in wave}
         if len(pools) == 1 and 2 * len(wave) < total and not self._cluster.pools.is_shared(min(pools)):
             return None
         return MassFault(driver, len(wave), total, percent)
@@ -123,5 +135,8 @@ class FaultWaves:
             for fault in listed_faults(faults.taints(device), self._settings)
             if is_blocking(fault)
         )
-        total = len(vanished) + sum(len(pool.current.homes) for pool in published)
-        return _DriverFaults(total, [time for time, _ in found], [device for _, device in found])
+        cards = [(one.pool_key, _card_of(device) if (device := pools.device(one)) else one) for _, one in found]
+        # So few are within any limit, and counting all cards takes long.
+        slices = (pool.current.slices.values() for pool in published) if len(set(cards)) > FEW_DEVICES else ()
+        total = len(vanished) + sum(len({_card_of(one) for part in some for one in part.devices}) for some in slices)
+        return _DriverFaults(total, [time for time, _ in found], cards)

@@ -169,6 +169,29 @@ def test_many_faults_stop_evictions_for_as_long_as_they_last(restart):
     assert world.step(5) == ["p7"]
 
 
+def partitioned(world, node, by):
+    """Publish the node's two cards as g0 and g1, with three more partitions each."""
+    told = {"counters": lambda card: {"draws": {card: {"m": 1}}}, "parent": lambda card: {"is": {"parentUUID": card}}}
+    devices = [{"name": card + part, **told[by](card)} for card in ("g0", "g1") for part in ("", "-1", "-2", "-3")]
+    pool = {"pool": node, "node": node, "count": 2}
+    counters = [[card, {"m": 4}] for card in ("g0", "g1")]
+    parts = [pool | {"name": node, "devices": devices}, pool | {"name": f"{node}-counters", "counters": counters}]
+    world.put(*objects({"slices": parts}))
+
+
+@restarts
+@pytest.mark.parametrize("by", ["counters", "parent"])
+@pytest.mark.parametrize(("cards", "evicted"), [(2, ["p0", "p1"]), (3, [])])
+def test_a_card_counts_once_however_many_partitions_it_has(restart, by, cards, evicted):
+    world = world_of(restart, nodes=4, gpus=2)
+    for node in range(4):
+        partitioned(world, f"n{node}", by)
+    taint(world, *range(cards), devices="g0 g0-1 g0-2 g0-3")
+
+    assert world.step(5) == evicted
+    assert all("3 of 8 of a" in why for why in spared(world).values())
+
+
 @pytest.mark.parametrize("restart", ["never", "replayed"])
 def test_false_taints_that_go_one_by_one_evict_nobody_but_a_true_one_does(restart):
     world = world_of(restart)
