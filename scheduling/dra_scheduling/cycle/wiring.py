@@ -16,6 +16,7 @@ from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
+from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.gang_health.leader_admission import Leaders
 from dra_scheduling.cycle.gang_health.repair import GangRepair
@@ -121,7 +122,8 @@ class Wiring:
         )
 
         awaits_node = None if self.provisioner is None else self.provisioner.awaits_node
-        self.stale = StaleGangs(cluster, grace, known.stale, awaits_node)
+        delayed = DelayedRepairs(cluster, pods, preemption, deadlines, reporter)
+        self.stale = StaleGangs(cluster, grace, known.stale, awaits_node, delayed)
         self.unready = UnreadyGangs(cluster, settings.ready_seconds, self.evictions, known.unready)
         self.openings = cluster.topology.openings
         """How many topology domains had opened when pods were last woken for that."""

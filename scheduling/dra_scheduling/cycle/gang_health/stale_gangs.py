@@ -1,7 +1,7 @@
 """Evicts a gang that has fallen below its minimum, once its grace period is over: its other members do no work.
 
 Each subgroup has its own period. It does not run while the owner is replacing the lost member, and a gang is spared
-beyond it if members that are being bound, or that wait for victims or a new node, will complete it.
+beyond it if members that are being bound, or that wait for victims, a new node or a delay, will complete it.
 """
 
 import math
@@ -15,6 +15,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.holds.held_moves import is_moving
 from dra_scheduling.cycle.part import ObservedChange
@@ -33,6 +34,8 @@ RETRY_SECONDS = 10.0
 """Pods that are still there, for example because of a PodDisruptionBudget, are evicted again after this time."""
 LAUNCH_SECONDS = 1200.0
 """So long a gang waits for new nodes, or for its owner to release a replacement. A Job backs off for 600 s at most."""
+DELAY_SECONDS = 3600.0
+"""So long a gang waits for a delay of this scheduler. That covers the longest eviction back-off."""
 AwaitsNode = Callable[[Pod, float], bool]
 
 
@@ -53,10 +56,11 @@ class StaleGangs(GangTimers):
     """The grace periods of gangs. `grace` is for those that have none of their own; with None nothing is evicted."""
 
     def __init__(
-        self, cluster: Cluster, grace: float | None, state: StaleState, awaits_node: AwaitsNode | None
+        self, cluster: Cluster, grace: float | None, state: StaleState, awaits_node: AwaitsNode | None, delayed: DelayedRepairs | None = None
     ) -> None:
         super().__init__(state.due)
         self._cluster, self._grace, self._awaits_node = cluster, grace, awaits_node
+        self._delayed = delayed
         self._changed = dict(state.changed)
         self._since = dict(state.since)
         """By gang and part, since when its grace period runs."""
@@ -182,7 +186,8 @@ class StaleGangs(GangTimers):
         coming += (pod for pod in cluster.jobs.members(job) if cluster.placements.promise_of(pod.metadata.uid))
         coming += self._planned(job, {part for part, end in ends.items() if self.now < end + LAUNCH_SECONDS})
         for part in () if is_moving(cluster, key) else sorted(ends.keys() - losses.completed_by(coming)):
-            if ends[part] <= self.now:
+            delayed = self._after_delays(job, part, ends[part] + DELAY_SECONDS)
+            if ends[part] <= self.now and part not in losses.completed_by((*coming, *delayed)):
                 pods = losses.parts[part]
                 message = f"{stale_message(cluster.jobs, job, part, pods)}, and its grace period of {grace:g}s is over"
                 yield EvictionRequest(key, tuple(pods), message, EvictionCause.STALE)
@@ -201,10 +206,20 @@ class StaleGangs(GangTimers):
         """Yield the pending members of parts with a node on its way. A plan has places for a whole minimum or none."""
         if self._awaits_node is None:
             return
+        for pods in self._pending(job, parts):
+            if any(self._awaits_node(pod, self.now) for pod in pods):
+                yield from pods
+
+    def _after_delays(self, job: Job, part: str, until: float) -> Iterator[Pod]:
+        """Yield the pending members of a part that wait only for delays which end by then."""
+        if self._delayed is not None and self.now < until:
+            for pods in self._pending(job, {part}):
+                yield from self._delayed.placed_by(job, pods, self.now, until)
+
+    def _pending(self, job: Job, parts: set[str]) -> Iterator[list[Pod]]:
+        """Yield the members without a place, for each of the parts."""
         cluster = self._cluster
         pending = [pod for pod in pending_members(cluster, job) if not cluster.placements.takes_room(pod.metadata.uid)]
         for group in (one for one in job.root.walk() if one.name in parts):
             leaves = {leaf.name for leaf in group.leaves()}
-            pods = [pod for pod in pending if cluster.jobs.leaf_of(job, pod) in leaves]
-            if any(self._awaits_node(pod, self.now) for pod in pods):
-                yield from pods
+            yield [pod for pod in pending if cluster.jobs.leaf_of(job, pod) in leaves]

@@ -48,6 +48,7 @@ def in_slice(values, effect):
 
 
 YOUNG = {"quota": 2, "spec": {"preemptMinRuntime": "1h"}}
+VERY_YOUNG = {"quota": 2, "spec": {"preemptMinRuntime": "2h"}}
 # The evictions with their seconds after the fault, and where and when the replacement is bound.
 THE_THIRD_GPU = {
     "lower job": (world({"x": ON_SPARE}), {"x": ("Preempt", 0)}, ("n2", 30)),
@@ -55,7 +56,10 @@ THE_THIRD_GPU = {
     "above its quota": (world({"x": OF_OTHERS}, other=0), {"x": ("Reclaim", 0)}, ("n2", 30)),
     "can move": (world({"x": OF_OTHERS | {"moves": True}}, "1:a 1:a 1:a 1:b"), {"x": ("Consolidate", 0)}, ("n2", 30)),
     "cannot move": (world({"x": OF_OTHERS}), {"m0": ("Stale", 90)}, None),
-    "within its min-runtime": (world({"x": ON_SPARE}, own=YOUNG), {"m0": ("Stale", 90)}, None),
+    "within its min-runtime": (world({"x": ON_SPARE}, own=YOUNG), {}, None),
+    "within a min-runtime that is too long to await": (
+        world({"x": ON_SPARE}, own=VERY_YOUNG), {"m0": ("Stale", 90)}, None
+    ),
     "protected by a budget": (
         world({"x": ON_SPARE | {"budget": "b"}}) | {"budgets": {"b": 0}},
         {"m0": ("Stale", 90)},
