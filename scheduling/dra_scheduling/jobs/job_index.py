@@ -204,6 +204,10 @@ class JobIndex:
         """Whether the pod is known to be replaced, at no cost to its workload, if it is evicted."""
         return self._replacement(pod) is Replacement.FREE and not is_vital(pod)
 
+    def keeps_a_retry(self, pod: Pod) -> bool:
+        """Whether a pod that `comes_back` does so without the last retry of its Job."""
+        return self._replacement(pod, spare=1) is Replacement.FREE
+
     def is_replaced(self, pod: Pod) -> bool:
         """Whether a controller creates another pod if this one is evicted, at a cost or not. It may be gone already."""
         return self._replacement(pod) is not Replacement.NONE
@@ -424,7 +428,7 @@ class JobIndex:
     def _former_membership(self, pod: Pod) -> Membership | None:
         return membership_of(pod, self._owners.former_lineage(pod), Grouping.SNAPSHOT)
 
-    def _replacement(self, pod: Pod) -> Replacement:
+    def _replacement(self, pod: Pod, spare: int = 0) -> Replacement:
         known = self._placements.pods.get(pod.key)
         is_gone = known is None or known.metadata.uid != pod.metadata.uid
         member = None if is_gone else self._memberships.get(pod.key)
@@ -432,7 +436,7 @@ class JobIndex:
             member = self._former_membership(pod)
         stages, place = (self._lifecycles.described(member.job), member.place) if member else (None, MemberPlace())
         is_lost = is_gone or pod.metadata.is_deleting or pod.is_finished
-        return replacement_of(pod, self._lifecycles.batch_jobs, stages, place, is_lost=is_lost)
+        return replacement_of(pod, self._lifecycles.batch_jobs, stages, place, is_lost=is_lost, spare=spare)
 
     def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:
         self._exchange_group(key, group)

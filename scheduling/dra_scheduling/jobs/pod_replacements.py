@@ -15,10 +15,10 @@ BatchJobs = Mapping[ObjectKey, BatchJob]
 
 
 def replacement_of(
-    pod: Pod, jobs: BatchJobs, stages: Stages | None, place: MemberPlace, *, is_lost: bool
+    pod: Pod, jobs: BatchJobs, stages: Stages | None, place: MemberPlace, *, is_lost: bool, spare: int = 0
 ) -> Replacement:
     """Return what follows the loss of a pod, which with `is_lost` has begun already."""
-    found = _by_controller(pod, jobs, is_lost=is_lost)
+    found = _by_controller(pod, jobs, is_lost=is_lost, spare=spare)
     if stages is None or pod.metadata.controller is None:
         return found
     description, part = stages.description, stages.parts.get(place.part)
@@ -44,12 +44,12 @@ def evictions_survived(pod: Pod, jobs: BatchJobs) -> float:
     return math.inf if job is None else retries_left(job)
 
 
-def _by_controller(pod: Pod, jobs: BatchJobs, *, is_lost: bool) -> Replacement:
+def _by_controller(pod: Pod, jobs: BatchJobs, *, is_lost: bool, spare: int) -> Replacement:
     family, owner = labelled_family(pod.metadata), pod.metadata.controller
     if family is not None and (said := family.replacement(pod)) is not None:
         return said
     if (job := _job_of(pod, jobs)) is not None:
-        return replacement_by(job, pod, is_lost=is_lost)
+        return replacement_by(job, pod, is_lost=is_lost, spare=spare)
     return Replacement.NONE if owner is None else owner_kind(owner).replacement
 
 

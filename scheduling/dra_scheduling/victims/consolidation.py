@@ -92,8 +92,9 @@ class Consolidate(Rights):
         pods = [one.pod for one in unit.occupants]
         if any(pod.metadata.controller is None for pod in pods):
             return "without a controller"
-        if not all(map(self._cluster.jobs.comes_back, pods)):
-            return "not known to come back"
+        if not all(map(self._cluster.jobs.keeps_a_retry, pods)) or any(map(self._cluster.jobs.is_vital, pods)):
+            is_back = all(map(self._cluster.jobs.comes_back, pods))
+            return "could use up the last retry of its Job" if is_back else "not known to come back"
         if any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims):
             return "tied to a named ResourceClaim"
         if not all(self._spare.may_take(one, self._least) for one in unit.occupants):

@@ -3,12 +3,13 @@
 Its running members are evicted like those of a stale gang, and their new places are held for their replacements.
 Lost members whose replacements do not exist yet take part as stand-ins. `repair` decides when this runs.
 
-The innermost subgroups with a loss are tried first, then ever larger parts, so that as few pods move as possible. Only
-free room counts, and only pods move that their controller replaces at no cost.
+The innermost subgroups with a loss are tried first, then ever larger parts, so that as few pods move as possible. One
+that can be repaired where it runs stays. Only free room counts, and pods move only if their workload survives that.
 """
 
+import math
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -22,7 +23,7 @@ from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.holds.held_moves import is_moving
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import former_of, has_grown, is_alive, member_name, standing_in
-from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS
+from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS, is_uncounted_loss
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
@@ -125,40 +126,83 @@ def find_relocation(cluster: Cluster, job: Job, pending: Sequence[Pod], budget: 
     leaving = [pod for pod in jobs.members(job) if pod.metadata.is_deleting and pod.spec.node_name]
     leaves = {leaf.name for one in broken for leaf in one.leaves()}
     pending = [pod for pod in pending if jobs.leaf_of(job, pod) in leaves]
+    if not (choices := _choices(cluster, job, broken, parts)):
+        return None
     with cluster.reservations.waived(), cluster.statement() as trial:
-        cluster.holds.lift([one for one in cluster.holds.held_for(job.key) if one.kind == REPLACEMENT])
+        _lift_holds(cluster, job, pending)
         for pod in leaving:
             trial.evict(pod, EvictedAs.GONE)
         start = trial.checkpoint()
         cluster.holds.lift(cluster.holds.of_kind(COOLDOWN))
         if not pending or not isinstance(place_job(cluster, trial, pending, budget).refusal, Unschedulable):
             return None
-        for pods in _choices(cluster, job, broken, parts):
+
+        def moving(some: Iterable[Sequence[Pod]]) -> Relocation | None:
             trial.rollback(start)
+            if not (pods := [pod for part in some for pod in part]):
+                return None
             places = _places(cluster, trial, job, (pods, pending), broken, budget)
-            if all(one.is_satisfied(jobs.tally(job).counts) for one in broken):
-                return Relocation(pods, places)
-    return None
+            is_whole = all(one.is_satisfied(jobs.tally(job).counts) for one in broken)
+            return Relocation(pods, places) if is_whole else None
+
+        found = next(filter(None, (_smallest_move(choice, moving) for choice in choices)), None)
+    return found if found is not None and _has_retries(cluster, job, found.pods) else None
+
+
+def _smallest_move(
+    choice: Sequence[Sequence[Pod]], moving: Callable[[Sequence[Sequence[Pod]]], Relocation | None]
+) -> Relocation | None:
+    """Return the move of these parts, without those that can be repaired where they run. Large ones stay first."""
+    found = moving(choice)
+    for part in sorted(choice, key=len, reverse=True) if found else ():
+        others = [one for one in choice if one is not part]
+        if smaller := moving(others):
+            found, choice = smaller, others
+    return found
+
+
+def _lift_holds(cluster: Cluster, job: Job, pods: Iterable[Pod]) -> None:
+    """Free the places that are held for the subgroups of these pods. The spares of other subgroups stay theirs."""
+    others = {leaf.name for leaf in job.root.leaves()} - {cluster.jobs.leaf_of(job, pod) for pod in pods}
+    held = cluster.holds.held_for(job.key)
+    cluster.holds.lift([one for one in held if one.kind == REPLACEMENT and one.subgroup not in others])
 
 
 def _choices(
     cluster: Cluster, job: Job, broken: Sequence[MemberGroup], parts: Mapping[str, Sequence[Pod]]
-) -> list[list[Pod]]:
-    """Return the sets of pods that could move: those of the innermost subgroups with a loss first."""
-    jobs, counts = cluster.jobs, cluster.jobs.counts(job)
-    running = [pod for pods in parts.values() for pod in pods]
-    found: list[list[Pod]] = []
-    for leaves in _leaves_by_depth(broken, counts):
-        pods = [pod for pod in running if jobs.leaf_of(job, pod) in leaves]
-        if pods and pods not in found and all(map(jobs.comes_back, pods)):
-            found.append(pods)
+) -> list[list[list[Pod]]]:
+    """Return the choices of parts that could move, each part as its pods: the innermost subgroups with a loss first."""
+    jobs, by_leaf = cluster.jobs, dict[str, list[Pod]]()
+    for pod in (pod for pods in parts.values() for pod in pods):
+        by_leaf.setdefault(jobs.leaf_of(job, pod), []).append(pod)
+    found: list[list[list[Pod]]] = []
+    for groups in _by_depth(broken, jobs.counts(job)):
+        members = ([pod for leaf in one.leaves() for pod in by_leaf.get(leaf.name, ())] for one in groups)
+        choice = [pods for pods in members if pods and all(_may_come_back(cluster, pod) for pod in pods)]
+        if choice and choice not in found:
+            found.append(choice)
     return found[::-1]
 
 
-def _leaves_by_depth(groups: Sequence[MemberGroup], counts: Counter[str]) -> Iterator[set[str]]:
-    """Yield the leaves of the groups, then those of their children that lack members, and so on."""
+def _may_come_back(cluster: Cluster, pod: Pod) -> bool:
+    """Whether the pod is replaced at no cost, or for one of the retries of its Job."""
+    jobs = cluster.jobs
+    return jobs.comes_back(pod) or (
+        0 < jobs.retries_left(pod) < math.inf and jobs.is_replaced(pod) and not jobs.is_vital(pod)
+    )
+
+
+def _has_retries(cluster: Cluster, job: Job, moving: Sequence[Pod]) -> bool:
+    """Whether each Job survives the loss of these pods, if only with its last retry: a stale gang loses no fewer."""
+    jobs = cluster.jobs
+    lost = Counter(pod.metadata.controller for pod in (*moving, *filter(is_uncounted_loss, jobs.members(job))))
+    return all(jobs.comes_back(pod) or lost[pod.metadata.controller] <= jobs.retries_left(pod) for pod in moving)
+
+
+def _by_depth(groups: Sequence[MemberGroup], counts: Counter[str]) -> Iterator[Sequence[MemberGroup]]:
+    """Yield the groups, then their children that lack members, and so on."""
     while True:
-        yield {leaf.name for one in groups for leaf in one.leaves()}
+        yield groups
         if not any(one.children for one in groups):
             return
         groups = [child for one in groups for child in one.children or (one,) if not child.is_satisfied(counts)]
@@ -175,6 +219,7 @@ def _places(
     """Place successors of the running pods and the pending ones until the parts are whole, or nothing more fits."""
     running, pending = pods
     members = {pod.key: pod for pod in (*pending, *running)}
+    _lift_holds(cluster, job, running)
     for pod in running:
         trial.evict(pod, EvictedAs.GONE)
     left = [*pending, *map(trial.recreate, running)]

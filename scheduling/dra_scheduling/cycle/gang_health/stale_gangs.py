@@ -56,7 +56,12 @@ class StaleGangs(GangTimers):
     """The grace periods of gangs. `grace` is for those that have none of their own; with None nothing is evicted."""
 
     def __init__(
-        self, cluster: Cluster, grace: float | None, state: StaleState, awaits_node: AwaitsNode | None, delayed: DelayedRepairs | None = None
+        self,
+        cluster: Cluster,
+        grace: float | None,
+        state: StaleState,
+        awaits_node: AwaitsNode | None,
+        delayed: DelayedRepairs | None = None,
     ) -> None:
         super().__init__(state.due)
         self._cluster, self._grace, self._awaits_node = cluster, grace, awaits_node

@@ -15,6 +15,7 @@ JOB = OwnerKind("batch", "Job", replacement=Replacement.AT_A_COST)
 COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
 INDEX_FAILURES = "batch.kubernetes.io/job-index-failure-count"
 INDEX_IGNORED_FAILURES = "batch.kubernetes.io/job-index-ignored-failure-count"
+JOB_TRACKING = "batch.kubernetes.io/job-tracking"
 DEFAULT_BACKOFF_LIMIT = 6
 FIRST_BACKOFF_SECONDS, LONGEST_BACKOFF_SECONDS = 10.0, 600.0
 _MOST_DOUBLINGS = 6
@@ -56,21 +57,35 @@ def progress_of(job: BatchJob) -> JobProgress:
     return JobProgress(job.status.succeeded, _creates_pods(job))
 
 
-def replacement_by(job: BatchJob, pod: Pod, *, is_lost: bool) -> Replacement:
-    """Return what follows the eviction of a Job's pod. It is free if the Job survives the loss of all its pods."""
+def replacement_by(job: BatchJob, pod: Pod, *, is_lost: bool, spare: int = 0) -> Replacement:
+    """Return what follows the eviction of a Job's pod.
+
+    It is free if the Job survives the loss of all its pods, and has `spare` retries left then.
+    """
     spec, action = job.spec, _action_on_eviction(job.spec.pod_failure_policy)
     if not _creates_pods(job) or action not in {_IGNORE, _COUNT}:
         return Replacement.NONE
     if action == _IGNORE:
         return Replacement.FREE
     failed, limit, per_index = _failures(job), _backoff_limit(spec), spec.backoff_limit_per_index
-    if per_index is not None and whole_number(pod.metadata.annotations.get(INDEX_FAILURES, "")) >= per_index:
+    of_index = (
+        math.inf if per_index is None else per_index - whole_number(pod.metadata.annotations.get(INDEX_FAILURES, ""))
+    )
+    if of_index <= 0:
         return Replacement.NONE
     # The status may have counted a lost pod already.
     if (max(failed, 1) if is_lost else failed + 1) > limit:
         return Replacement.NONE
     remaining = math.inf if spec.completions is None else spec.completions - job.status.succeeded
-    return Replacement.FREE if failed + min(spec.parallelism, remaining) <= limit else Replacement.AT_A_COST
+    left = min(limit - failed - min(spec.parallelism, remaining), of_index - 1)
+    return Replacement.FREE if left >= spare else Replacement.AT_A_COST
+
+
+def is_uncounted_loss(pod: Pod) -> bool:
+    """Whether the pod is lost, and the status of its Job may not show that yet. The Job's finalizer goes after that."""
+    if pod.is_finished:
+        return pod.status.phase == "Failed" and JOB_TRACKING in pod.metadata.finalizers
+    return pod.metadata.is_deleting
 
 
 def retries_left(job: BatchJob) -> float:

@@ -67,7 +67,8 @@ def test_the_gang_awaits_the_eviction_back_off_of_its_victim(restart):
 
 @pytest.mark.parametrize("restart", RESTARTS)
 def test_the_gang_awaits_a_cool_down(restart):
-    world = broken(restart, cooldown=200, pods={"x": {"priority": 90}})
+    status = {"containerStatuses": [{"name": "main", "state": {"running": {}}}]}
+    world = broken(restart, cooldown=200, pods={"x": {"priority": 90, "status": status}})
     world.drop(Pod, "x")
     claim = next(one for one in world.objects if one.metadata.name == "x-gpu")
     world.put(replace(claim, status=type(claim.status)()))

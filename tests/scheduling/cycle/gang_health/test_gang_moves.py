@@ -181,3 +181,51 @@ def test_a_defect_in_the_search_for_a_move_does_not_delay_the_search_for_victims
     assert gang.step() == []
     assert len(defects) == 1
     assert gang.scheduler.state.spares.due == due != ()
+
+
+def two_parts(restart="never", fleet="1:a 1:a 1:b 1:b 1:b 1:c 1:c", member=None, **more):
+    """Return a gang whose subgroup left is m0 and m1, and whose subgroup right runs on n2 and n3."""
+    parts = [{"name": name, "minMember": 2, **RACK} for name in ("left", "right")]
+    spec = {"minMember": None, "topologyConstraint": {"requiredTopologyLevel": ""}, "subGroups": parts}
+    right = {**MEMBER, "by": "template", "group": "g/right", **(member or {})}
+    pods = {"r0": right | {"runs": "n2"}, "r1": right | {"runs": "n3"}}
+    left = {"group": "g/left", **(member or {})}
+    return Broken(restart, fleet, member=left, groups={"g": {"spec": spec}}, pods=pods, **more), right
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize("exist", [True, False], ids=["replaced", "still terminating"])
+def test_a_subgroup_with_a_spare_stays_when_another_has_to_move(restart, exist):
+    gang, right = two_parts(restart)
+    gang.cordon("n2")
+
+    def are_replaced():
+        gang.loses_member()
+        gang.ends("r0")
+        gang.adds("new-r0", **right)
+
+    are_replaced() if exist else gang.terminates("m1", "r0")
+    assert (set(gang.step(2)), gang.held) == ({"m0"}, ["n4", "n5", "n6"])
+    gang.terminates("m0")
+    assert gang.step(25) == []
+    if not exist:
+        are_replaced()
+    gang.ends("m0")
+    gang.adds("new0", **gang.member)
+    assert gang.step(2) == []
+    assert (gang.placed["new-r0"], {gang.placed["new0"], gang.placed["new1"]}, gang.held) == ("n4", {"n5", "n6"}, [])
+    gang.assert_consistent()
+
+
+@pytest.mark.parametrize(
+    ("limit", "failed", "is_gone", "evicted"),
+    [(2, 1, True, ["m0"]), (1, 1, True, []), (2, 0, False, ["m0"]), (1, 0, False, [])],
+)
+def test_a_subgroup_moves_if_its_job_survives_that_though_not_the_loss_of_all_pods(limit, failed, is_gone, evicted):
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "j"}
+    job = {**owner, "metadata": {"name": "j", "namespace": "default", "uid": "j"}}
+    job |= {"spec": {"parallelism": 4, "backoffLimit": limit}, "status": {"failed": failed}}
+    member = {"metadata": {"ownerReferences": [owner | {"controller": True}]}}
+    gang, _ = two_parts(member=member, objects={"job": job})
+    gang.loses_member() if is_gone else gang.terminates("m1")
+    assert gang.step(2) == evicted

@@ -58,7 +58,9 @@ THE_THIRD_GPU = {
     "cannot move": (world({"x": OF_OTHERS}), {"m0": ("Stale", 90)}, None),
     "within its min-runtime": (world({"x": ON_SPARE}, own=YOUNG), {}, None),
     "within a min-runtime that is too long to await": (
-        world({"x": ON_SPARE}, own=VERY_YOUNG), {"m0": ("Stale", 90)}, None
+        world({"x": ON_SPARE}, own=VERY_YOUNG),
+        {"m0": ("Stale", 90)},
+        None,
     ),
     "protected by a budget": (
         world({"x": ON_SPARE | {"budget": "b"}}) | {"budgets": {"b": 0}},
@@ -459,3 +461,21 @@ def test_a_member_without_devices_is_not_replaced_first_by_one_with_devices():
     rack.arrives("rival", RIVAL)
     rack.step()
     assert rack.placed == {"rival": "n2"}
+
+
+@pytest.mark.parametrize(
+    ("spec", "evicted"),
+    [
+        ({"backoffLimit": 1}, []),
+        ({"backoffLimit": 2}, ["x"]),
+        ({"backoffLimitPerIndex": 1}, []),
+        ({"backoffLimitPerIndex": 2}, ["x"]),
+    ],
+)
+def test_a_job_is_not_moved_for_a_spare_if_that_takes_its_last_retry(spec, evicted):
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "j"}
+    job = {**owner, "metadata": {"name": "j", "namespace": "default", "uid": "j"}, "spec": spec}
+    pod = OF_OTHERS | {"metadata": {"ownerReferences": [owner | {"controller": True}]}}
+    rack = Rack(world({"x": pod}, "1:a 1:a 1:a 1:b") | {"objects": {"job": job}})
+    fails(rack)
+    assert rack.step(2) == evicted
