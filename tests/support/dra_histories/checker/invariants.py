@@ -7,7 +7,7 @@ from itertools import groupby
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang
 from dra_histories.checker.places import Places
-from dra_histories.checker.rights import Evictions
+from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
 
 INVARIANTS = {
@@ -69,7 +69,11 @@ class _Reader:
         elif kind is ev.Stopped:
             yield from idle_faults(books, events[0].reserved) if events[0].is_at_rest else [UNREST]
         gangs = dict.fromkeys(one.gang for one in books.pods.values() if one.node)
-        self._in_part = {gang: self._in_part.get(gang, time) for gang in gangs if gang.is_in_part}
+        self._in_part = {
+            gang: max(self._in_part.get(gang, time), awaits_victims_until(books, gang))
+            for gang in gangs
+            if gang.is_in_part
+        }
 
     def _overdue(self) -> Iterator[tuple[str, str]]:
         books = self._books

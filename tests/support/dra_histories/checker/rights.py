@@ -83,7 +83,7 @@ class Evictions:
     def _reclaimed(self, pod: Member, preemptor: Member) -> Iterator[tuple[str, str]]:
         books = self._books
         path = books.path(pod.gang.workload.queue)
-        side = self._side(pod.gang.workload, preemptor.gang.workload)
+        side = _side(books, pod.gang.workload, preemptor.gang.workload)
         # A gang that is not whole is also charged for the places that it holds, which no event shows.
         for queue in dict.fromkeys([side[0], path[0]]) if pod.gang.is_whole else ():
             # Only the last victim may take its queue below the quota.
@@ -103,15 +103,31 @@ class Evictions:
             return False
         return not self._books.outranks(self._books.known[eviction.preemptor].gang.workload, pod.gang.workload)
 
-    def _side(self, victim: ev.Submitted, job: ev.Submitted) -> list[ev.QueueSet]:
-        """Return the victim's path in the tree, from where it parts from the job's upwards."""
-        path, other = self._books.path(victim.queue), self._books.path(job.queue)
-        return path[max(sum(one not in other for one in path) - 1, 0) :]
-
     def _is_too_young(self, gang: Gang, job: ev.Submitted) -> bool:
-        is_own = job.queue == gang.workload.queue
-        terms = (one.preempt_after if is_own else one.reclaim_after for one in self._side(gang.workload, job))
-        seconds = next((one for one in terms if one is not None), 0)
         if not gang.is_whole or ((left := self._left(gang)) and has(left, gang.floor)):
             return False
-        return self._books.now + ROUNDING < min(one.bound_at for one in gang.running) + seconds
+        return self._books.now + ROUNDING < _old_enough_at(self._books, gang, job)
+
+
+def awaits_victims_until(books: Books, gang: Gang) -> float:
+    """Return when the last min-runtime ends that keeps a victim from the replacements of a gang, if they all exist."""
+    job, pending = gang.workload, [one for one in gang.members if not one.node and not one.is_leaving]
+    if not pending or not has([*gang.running, *pending], gang.floor):
+        return -inf
+    others = (one for one in books.gangs.values() if one is not gang and one.running)
+    victims = (one for one in others if books.is_preemptible(one.workload))
+    allowed = (one for one in victims if one.workload.queue != job.queue or one.workload.priority <= job.priority)
+    ends = (_old_enough_at(books, one, job) for one in allowed)
+    return max((end for end in ends if end > books.now), default=-inf)
+
+
+def _side(books: Books, victim: ev.Submitted, job: ev.Submitted) -> list[ev.QueueSet]:
+    """Return the victim's path in the tree, from where it parts from the job's upwards."""
+    path, other = books.path(victim.queue), books.path(job.queue)
+    return path[max(sum(one not in other for one in path) - 1, 0) :]
+
+
+def _old_enough_at(books: Books, gang: Gang, job: ev.Submitted) -> float:
+    is_own = job.queue == gang.workload.queue
+    terms = (one.preempt_after if is_own else one.reclaim_after for one in _side(books, gang.workload, job))
+    return min(one.bound_at for one in gang.running) + next((one for one in terms if one is not None), 0)

@@ -5,6 +5,7 @@ from datetime import datetime
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
+from dra_histories.checker.rights import awaits_victims_until
 from dra_histories.checker.room import idle_faults
 from dra_soak.checker.eviction_rights import has_ended
 from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE_GPUS, MACHINE_RACK
@@ -23,7 +24,12 @@ def loose_ends(stored: Stored, books: Books) -> Faults:
     for gang in books.gangs.values():
         # A budget or the brake may forbid to evict the rest.
         is_spared = gang.workload.budget or gang.lost_room or books.now < gang.waits_until
-        if gang.is_in_part and not is_spared and not _is_braking(stored):
+        if (
+            gang.is_in_part
+            and not is_spared
+            and not _is_braking(stored)
+            and awaits_victims_until(books, gang) < books.now
+        ):
             yield "part", f"{gang.name} runs in part: {', '.join(one.made.pod for one in gang.running)}"
 
 
