@@ -18,6 +18,7 @@ from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominees_of, with_nominees
+from dra_scheduling.inventory.replacements import is_replacement
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -83,6 +84,8 @@ class Inventory:
         self.claims: dict[str, NodeClaim] = {}
         """All NodeClaims by name, those included that were only decided."""
         self._nominated: dict[str, dict[str, None]] = {}
+        self.replacements: dict[str, NodeClaim] = {}
+        """The NodeClaims that were made to replace others."""
         self._by_node: dict[str, dict[str, None]] = {}
         self._by_machine: dict[str, dict[str, None]] = {}
         # NodeClaims as the API has them, and what was decided about some that the API does not show yet.
@@ -298,6 +301,8 @@ class Inventory:
             self.claims.pop(name, None)
             return ClusterEvent.SUPPLY
         self.claims[name] = now
+        if is_replacement(now):
+            self.replacements[name] = now
         for nominee in nominees_of(now):
             self._nominated.setdefault(nominee.uid, {})[name] = None
         if now.status.node_name:
@@ -307,6 +312,7 @@ class Inventory:
         return ClusterEvent.NOTHING
 
     def _unlist(self, claim: NodeClaim) -> None:
+        self.replacements.pop(claim.name, None)
         for nominee in nominees_of(claim):
             _take_out(self._nominated, nominee.uid, claim.name)
         _take_out(self._by_node, claim.status.node_name, claim.name)

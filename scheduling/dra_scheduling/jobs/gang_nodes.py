@@ -12,6 +12,9 @@ from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
 
+REPLACED = "NodeClaim"
+"""The kind of a beneficiary that is no gang, but the pods of the NodeClaim that the node replaces."""
+
 
 class NodeHold(NamedTuple):
     """The gang that a node is held for, and the UIDs of all pods that were planned onto the node."""
@@ -59,11 +62,14 @@ class GangNodes:
 
 
 def _hold_of(node: str, hold: NodeHold) -> Hold:
+    reason = f"for {hold.gang} until its other nodes are ready"
+    if hold.gang.kind == REPLACED:
+        reason = f"until NodeClaim {hold.gang.name} is deleted, because its NodePool is over its limits"
     return Hold(
         kind=GANG_NODE,
         id=node,
         node=node,
-        reason=f"for {hold.gang} until its other nodes are ready",
+        reason=reason,
         beneficiary=Beneficiary(*hold.gang),
         is_whole_node=True,
         passing_priority=hold.priority + 1,

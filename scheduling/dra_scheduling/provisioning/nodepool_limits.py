@@ -156,3 +156,10 @@ class Limits:
         except CompileError:
             return 0
         return sum(pool.verdict(wanted).matching.bit_count() for pool in pools)
+
+
+def is_in_exceeded_pool(cluster: Cluster, claim: NodeClaim) -> bool:
+    """Whether the NodeClaim's pool is over its limits, without those that are being deleted."""
+    template = cluster.inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+    lasting = (one for one in cluster.inventory.claims.values() if not one.metadata.is_deleting)
+    return template is not None and bool(template.limits and Limits(cluster).exceeded_by(template, lasting))

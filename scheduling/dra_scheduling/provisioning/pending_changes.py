@@ -18,6 +18,7 @@ from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight
+from dra_scheduling.provisioning.nodepool_limits import is_in_exceeded_pool
 from dra_scheduling.template_devices import Replanning
 
 
@@ -81,12 +82,17 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     candidates: tuple[Node, ...] = ()
 
     @classmethod
-    def of(cls, cluster: Cluster, overdue: str = "", recovering: frozenset[str] = frozenset()) -> "PendingChanges":
+    def of(
+        cls, cluster: Cluster, overdue: str = "", recovering: frozenset[str] = frozenset(), *, may_exceed: bool = True
+    ) -> "PendingChanges":
         """Return how things stand. Pods that should have been gone before `overdue` (RFC 3339) stay.
 
         `recovering` nodes are about to get devices back, and are asked like those that pods leave.
+        Unless pools `may_exceed` their limits, the replacements by which they do are left out.
         """
         flying = tuple(one for one in in_flight(cluster) if not cluster.inventory.is_karpenters(one))
+        if not may_exceed:
+            flying = tuple(one for one in flying if not (is_replacement(one) and is_in_exceeded_pool(cluster, one)))
         leaving = [pod for pod in cluster.placements.pods.values() if _is_going(pod, overdue)]
         claims = cluster.inventory.claims.values()
         closed = frozenset(one.status.node_name for one in claims if one.status.node_name and is_to_go(one))

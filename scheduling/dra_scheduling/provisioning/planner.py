@@ -160,7 +160,9 @@ class Planner:
         """Whether the limit of a NodePool has kept one of the `parts` from a node of its own."""
         self._cluster = cluster
         self._options = options
-        self._situation = situation or PendingChanges.of(cluster, options.overdue, options.expected.nodes)
+        self._situation = situation or PendingChanges.of(
+            cluster, options.overdue, options.expected.nodes, may_exceed=False
+        )
         self.hosts = Hosts(cluster, options.budget, options.now, self._situation)
         """The hosts of the plan, with the pods planned for them so far."""
         self._limits = limits if limits is not None else Limits(cluster)

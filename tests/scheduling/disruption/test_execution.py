@@ -7,6 +7,8 @@ from msgspec.structs import replace
 
 from dra_cases import fleet as fleets
 from dra_cases.fleet import DRIVER, NOW, Fleet
+from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.nodes.gang_batches import node_holds
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.disruption import (
     AbandonDecision,
@@ -32,6 +34,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
 from dra_scheduling.provisioning import plan
+from dra_scheduling.state.assignments import Assignment
 
 LATER = "2026-01-02T00:02:00Z"
 
@@ -223,6 +226,41 @@ def test_an_unused_replacement_over_the_limit_goes_when_its_node_stays() -> None
     api.settle()
 
     assert api.taken[3:] == ["give up pool/a", f"close {new}", f"remove pool/{new}", "reopen a"]
+
+
+def attempt(api: Api, name: str):
+    """Return the outcome of a pending pod, with the nodes held as the loop holds them."""
+    cluster = api.fleet.cluster
+    cluster.gang_nodes.update(node_holds(cluster, (), {}, 0.0))
+    return schedule(cluster, [cluster.pod(ObjectKey("default", name))]).outcomes[0]
+
+
+def test_no_pod_is_placed_on_a_replacement_over_the_limit_so_that_it_can_go() -> None:
+    api, new = replaced_at_the_limit()
+    api.fleet.pod("next", "")
+
+    assert "its NodePool is over its limits" in attempt(api, "next").message
+    api.settle()
+
+    assert api.taken[3:] == ["give up pool/a", f"close {new}", f"remove pool/{new}", "reopen a"]
+
+
+@pytest.mark.parametrize("limit", [1, 2])
+def test_a_replacement_takes_other_pods_once_its_pool_is_within_the_limit(limit: int) -> None:
+    api = oversized()
+    api.fleet.pool("pool", spec={"limits": {"nodes": str(limit)}})
+    api.take(api.begin())
+    api.settle()
+    api.fleet.pod("next", "")
+    cluster = api.fleet.cluster
+    assert bool(plan(cluster, cluster.pending()).extended) is (limit == 2)
+    bring_up(api)
+
+    if limit == 1:
+        assert not isinstance(attempt(api, "next"), Assignment)
+        api.settle()
+        assert api.taken[3:] == ["remove pool/a"]
+    assert isinstance(attempt(api, "next"), Assignment)
 
 
 def test_a_replacement_over_the_limit_that_gets_a_pod_stays_and_the_old_node_takes_no_more() -> None:

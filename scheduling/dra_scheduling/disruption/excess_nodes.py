@@ -1,0 +1,34 @@
+"""Keeps new pods off a replacement that takes its NodePool over its limits, until the old nodes are being deleted.
+
+If the disruption is given up, the replacement is thus unused, and can go without an eviction.
+"""
+
+from collections.abc import Iterator
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.disruption.candidates import still_replaced
+from dra_scheduling.disruption.do_not_disrupt import is_protected
+from dra_scheduling.disruption.view import is_moved
+from dra_scheduling.inventory import nominees_of
+from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.jobs.gang_nodes import REPLACED, NodeHold
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.provisioning.nodepool_limits import is_in_exceeded_pool
+
+ABOVE_ALL_PRIORITIES = 2**31
+
+
+def excess_nodes(cluster: Cluster) -> Iterator[tuple[str, NodeHold]]:
+    """Yield these replacements' nodes with their holds. The pods that are to move pass, in simulations."""
+    claims, pods_on = cluster.inventory.claims, cluster.placements.pods_on
+    for claim in cluster.inventory.replacements.values():
+        if (state := cluster.node_of(claim)) is None or is_to_go(claim):
+            continue
+        old = sorted(name for name in still_replaced(cluster, claim) if not claims[name].metadata.is_deleting)
+        if not old or is_protected(claim.metadata) or is_protected(state.node.metadata):
+            continue
+        if not any(map(is_moved, pods_on(state.node.name))) and is_in_exceeded_pool(cluster, claim):
+            leaving = {one.status.node_name for one in claims.values() if is_to_go(one)} & cluster.nodes.keys()
+            moving = (pod.metadata.uid for node in leaving for pod in pods_on(node))
+            passing = frozenset((*moving, *(one.uid for one in nominees_of(claim))))
+            yield state.node.name, NodeHold(JobKey("", old[0], REPLACED), ABOVE_ALL_PRIORITIES, passing)
