@@ -138,6 +138,7 @@ class Cluster:
         self.topology = ClusterTopology(self.journal, topology_args)
         self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
         self.holds = HoldBook(self.journal)
+        self.placements.is_in_cooldown = self.holds.has_cooldown
         self._held_room = HeldRoom(self.holds, self.nodes, self.claims, self.topology, self.changes, self.placements)
         self.stored_holds = StoredHolds(self.holds)
         self.jobs = JobIndex(self.placements, grouping)

@@ -71,6 +71,8 @@ class Commitments:
         """No pod has a lower priority than this."""
         self.node_watchers: list[Callable[[str], object]] = []
         """Each is called with a node on which a pod has changed in any way, except by trial."""
+        self.is_in_cooldown: Callable[[str], object] = lambda _: False
+        """Whether the pod of a UID was deleted by force, and still has its devices."""
         self._commitments: dict[ObjectKey, Commitment] = {}
         self._key_of: dict[str, ObjectKey] = {}
         self._by_node: dict[str, dict[str, PodCharge]] = {}
@@ -224,7 +226,7 @@ class Commitments:
             status.allocation is not None
             and all(user.is_group or user.uid in promise.victims for user in status.reserved_for)
             for status in claims
-        ) or any(uid in self._key_of for uid in reversed(promise.victims))
+        ) or any(uid in self._key_of or self.is_in_cooldown(uid) for uid in reversed(promise.victims))
 
     def plan_of(self, pod_uid: str) -> PlannedPlacement | None:
         """Return the decision about the pod that the API does not show yet."""

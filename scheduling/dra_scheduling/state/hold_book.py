@@ -10,7 +10,7 @@ from typing import TypeVar
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.model.crds.holds import COOLDOWN, Hold
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold, hold_key
 from dra_scheduling.model.ids import ObjectKey
 
 PLACE_FREED = (
@@ -67,6 +67,10 @@ class HoldBook:
     def of_binds(self) -> list[Hold]:
         """Return the cool-downs for abandoned binds."""
         return [one for one in self.of_kind(COOLDOWN) if one.abandoned_bind]
+
+    def has_cooldown(self, pod_uid: str) -> bool:
+        """Whether the devices of this pod are in the cool-down of a forced deletion."""
+        return COOLDOWN in self._by_kind and hold_key(COOLDOWN, pod_uid) in self._holds
 
     def on(self, node: str) -> list[Hold]:
         """Return the holds on a node, by key."""

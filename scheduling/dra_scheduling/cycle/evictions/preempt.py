@@ -171,8 +171,8 @@ class Preemption(LoopPart):
         return _as_delayed((replace(one, message=f"{one.message}; {delay}") for one in refused), delay)
 
     def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
-        """Return the outcomes of a job that only waits for the devices of abandoned binds."""
-        why = "preemption: not needed, it fits once the devices of an abandoned bind are free"
+        """Return the outcomes of a job that only waits for devices in cool-down."""
+        why = "preemption: not needed, it fits once the devices in cool-down are free"
         return _as_delayed(_explained(refused, why))
 
     def _has_cause(self, job: Job) -> bool:

@@ -1,0 +1,57 @@
+"""Devices in the cool-down of a forced deletion are waited for, and cost no running pod."""
+
+import pytest
+
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Pod
+
+RUNS = {"containerStatuses": [{"state": {"running": {"startedAt": "2026-01-01T00:00:00Z"}}}]}
+HIGH = {"pods": {"h": {"gpus": 1, "priority": 9}}}
+restarts = pytest.mark.parametrize("restarts", [False, True])
+
+
+def full_node():
+    pods = {name: {"gpus": 1, "runs": "a", "status": RUNS} for name in "kl"}
+    return VictimWorld(objects_of({"nodes": {"a": {"gpus": 2}}, "pods": pods}), SchedulerSettings(cooldown_seconds=30))
+
+
+def delete_by_force(world, name, restarts):
+    world.drop(Pod, name)
+    for claim in world.objects:
+        if isinstance(claim, ResourceClaim) and any(one.name == name for one in claim.status.reserved_for):
+            world.remove(claim)
+    world.run(1)
+    if restarts:
+        world.restart([*world.objects, *world.hold_sets()])
+
+
+@restarts
+def test_nobody_is_evicted_for_a_job_that_fits_after_a_cool_down(restarts):
+    world = full_node()
+    world.run()
+    delete_by_force(world, "k", restarts)
+    world.put(*objects(HIGH))
+    world.run(1)
+    assert "not needed" in world.says["h"]
+
+    world.run(30)
+
+    assert (world.placed, world.victims) == ({"h": "a"}, [])
+
+
+@restarts
+def test_a_job_whose_victim_is_deleted_by_force_keeps_its_promise(restarts):
+    world = full_node()
+    world.put(*objects(HIGH))
+    world.run()
+    (victim,) = world.victims
+    delete_by_force(world, victim, restarts)
+    world.run(10)
+    assert (list(world.requests), world.placed) == (["h"], {})
+
+    world.run(20)
+
+    assert (world.placed, world.victims, world.in_vain) == ({"h": "a"}, [victim], 0)
