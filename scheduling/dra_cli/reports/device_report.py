@@ -95,7 +95,9 @@ def is_reserved_by(hold: Hold, entry: DeviceEntry) -> bool:
     room = hold.reservation
     if room is None:
         return hold.is_whole_node
-    return entry.driver in room.amounts or f"{entry.driver}/{entry.pool}" in room.pools
+    pool = f"{entry.driver}/{entry.pool}"
+    is_named = f"{pool}/{entry.device}" in room.devices if room.devices else pool in room.pools
+    return entry.driver in room.amounts or is_named
 
 
 class DeviceTracker:

@@ -166,7 +166,7 @@ class Cluster:
         self.shares = FairShares(self.queues, self.charges, self.charges.usable, self.charges.smallest_parts)
         self.gpu_sharing = GpuSharing(self.pools, self.classes, self.inventory.instance_types, gpu)
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
-        self.reservations = ReservedNodes(self.holds, self.charges, self.shares)
+        self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger)
         self.limits = QueueLimits(self.charges, self.journal, self.reservations.quotas_closed_to)
         self.waste = DeviceWaste(self.pools, self.ledger)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)

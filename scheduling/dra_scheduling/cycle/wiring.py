@@ -108,6 +108,7 @@ class Wiring:
             known.reserve,
             reporter=reporter,
             outdate_plans=None if self.provisioner is None else self.provisioner.outdate,
+            may_evict=eviction.mode is EvictionMode.ON,
         )
         self.attempts = JobAttempts(
             cluster,

@@ -5,7 +5,8 @@ again when the last source lets go of it. What a taken device draws from shared 
 because its slice may change while somebody still has it (kubernetes issue 140802).
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections import ChainMap
+from collections.abc import Callable, Iterable, Mapping, MutableMapping
 from types import MappingProxyType
 from typing import NamedTuple, Protocol
 
@@ -136,7 +137,7 @@ class Ledger(OldLedger):
         self.taken_count = 0
         self.cooldown: Cooldown = NoCooldown() if cooldown is None else cooldown
         self._held: dict[Source, Held] = {}
-        self._pools: dict[tuple[str, str], TakenDevices] = {}
+        self._pools: MutableMapping[tuple[str, str], TakenDevices] = {}
         """By pool. A slice of a device's id equals its `pool_key`, and is made much faster."""
         self._journal = Journal() if journal is None else journal
 
@@ -213,6 +214,19 @@ class Ledger(OldLedger):
     def taken(self, pool: PoolKey) -> TakenDevices | None:
         """Return the record of a pool, or None where nothing is taken. Masks kept by its stamp stay true."""
         return self._pools.get(pool)
+
+    def with_taken(self, source: Source, more: Held) -> "Ledger":
+        """Return a ledger for one search, in which these devices and shares are taken too. This one stays as it is."""
+        copies = {device[:2]: TakenDevices() for device in more.everything}
+        for key, copy in copies.items():
+            if (taken := self._pools.get(key)) is not None:
+                copy.dedicated = {name: dict(one) for name, one in taken.dedicated.items()}
+                copy.shared = {name: dict(one) for name, one in taken.shared.items()}
+                copy.charges, copy.uncharged = dict(taken.charges), set(taken.uncharged)
+        found = Ledger(self.cooldown)
+        found.taken_count, found._pools = self.taken_count, ChainMap(copies, self._pools)
+        found._take(source, more)
+        return found
 
     def _replace(self, source: Source, said: Held | None) -> None:
         if self._journal.is_undoing:

@@ -12,15 +12,19 @@ from math import inf
 from typing import NamedTuple
 
 from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.run_times import end_of
+from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
+
+BRIEF_SECONDS = 600.0
+"""While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 
 
 class ShareRank(IntEnum):
@@ -49,20 +53,23 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
     is_ahead: Callable[[], bool],
     *,
     is_needed: bool = False,
+    is_borrower: Callable[[], bool] = bool,
 ) -> bool:
     """Whether a pod of the job, which would `end` then, may use the room that another job has reserved.
 
-    `is_ahead` says whether the job's `ShareRank` is better than that of the `holder`. It is asked last.
+    `is_ahead` is asked for a job of another queue: whether its `ShareRank` is better than that of the `holder`, or
+    without Queues its priority. `is_borrower` is the answer of `ReservedNodes.is_borrower`.
     `is_needed` says whether a running job needs the pod in order to end.
     """
     if is_needed or (lent_until is not None and end <= lent_until):
         return True
     owner = pod.metadata.controller
-    return (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod) or _outranks(job, holder, is_ahead)
+    is_agent = (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod)
+    return is_agent or _outranks(job, holder, is_ahead) or is_borrower()
 
 
 def _outranks(job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool]) -> bool:
-    return job.priority > holder.priority or (job.queue != holder.queue and is_ahead())
+    return job.priority > holder.priority if job.queue == holder.queue else is_ahead()
 
 
 class JobReservation(NamedTuple):
@@ -80,15 +87,20 @@ class JobReservation(NamedTuple):
 class ReservedNodes:
     """An index of the reservations in the book of holds. Until `now` is set, no pod counts as ending in time."""
 
-    def __init__(self, book: HoldBook, charges: ClusterCharges, shares: FairShares) -> None:
+    def __init__(
+        self, book: HoldBook, charges: ClusterCharges, shares: FairShares, ledger: Ledger | None = None
+    ) -> None:
         self._book, self._charges, self._shares = book, charges, shares
-        self.sources = charges.sources
+        self.sources, self.ledger = charges.sources, ledger or Ledger()
         self.now = inf
         self.terms: dict[tuple[str, str, str], ReservationTerms] = {}
         """By the key of each job that has a reservation."""
         self.quotas: dict[tuple[str, str, str], Hold] = {}
         """By the key of each job that keeps room in the limits of its queues."""
+        self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
+        """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
         self._is_waived = False
+        self._owed: dict[Hashable, frozenset[str]] = {}
         self._ranks: dict[Hashable, ShareRank] = {}
         self._revisions: object = None
         book.watchers.append(self._changed)
@@ -129,7 +141,14 @@ class ReservedNodes:
             for key, terms in self.terms.items()
             if key != job.key
             and not passes_reservation(
-                pod, job, ends, terms, terms.lent_until, partial(is_ahead, job, pod, terms), is_needed=is_needed
+                pod,
+                job,
+                ends,
+                terms,
+                terms.lent_until,
+                partial(is_ahead, job, pod, terms),
+                is_needed=is_needed,
+                is_borrower=partial(self.is_borrower, pod, terms),
             )
         }
         return sorted(closed)
@@ -139,13 +158,50 @@ class ReservedNodes:
         closed = self.closed_to(pod) if self.quotas else ()
         return [one for key, one in sorted(self.quotas.items()) if self.terms[key].number in closed]
 
+    def is_borrower(self, pod: Pod, terms: ReservationTerms) -> bool:
+        """Whether the pod can delay the reserving job by minutes at most, although it may not end in time."""
+        if not terms.is_end_known:
+            run_time = run_time_of(self.sources.jobs, pod)
+            if min(run_time.limit, run_time.deadline - start_of(pod, self.now)) <= BRIEF_SECONDS and self.now < inf:
+                return True
+        return self.is_evictable(pod, terms)
+
+    def is_evictable(self, pod: Pod, terms: ReservationTerms) -> bool:
+        """Whether the reserving job may evict the pod at any time, whatever else starts or ends."""
+        if not terms.takes_back:
+            return False
+        job, tree = self.sources.jobs.job_of(pod), self.sources.tree
+        if not job.is_preemptible and (job.preemptibility or tree):
+            return False
+        if tree and job.queue != terms.queue:
+            owed = self._owed_by(job.queue, terms)
+            has_right = bool(owed) and any(map(self._charges.demand((pod,)).get, owed))
+        else:
+            has_right = job.priority < terms.priority
+        if not has_right or (tree and tree.min_runtime(terms.queue, job.queue)):
+            return False
+        return not is_system_pod(pod) and not self.is_protected(pod, self.now)
+
+    def _owed_by(self, queue: str, terms: ReservationTerms) -> frozenset[str]:
+        """Return the devices that the job can always reclaim from a queue: it is within its quota, that has none."""
+        self.refresh()
+        key, tree = (queue, terms.queue, *terms.demand.items()), self.sources.tree
+        if key not in self._owed:
+            self._owed[key] = frozenset()
+            if tree.refusal(queue) is None and tree.refusal(terms.queue) is None:
+                table, demand = self._shares.current(), whole_amounts(terms.demand)
+                if not any(table.above_share(one, demand, table.deserved(one)) for one in tree.path(terms.queue)):
+                    quota = table.deserved(tree.diverging_ancestors(terms.queue, queue)[1])
+                    self._owed[key] = frozenset(one for one in demand if quota.get(one) == 0) - set(NODE_RESOURCES)
+        return self._owed[key]
+
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
         return _outranks(job, terms, partial(self._is_ahead, job, pod, terms))
 
     def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         if not self.sources.tree:
-            return False
+            return job.priority > terms.priority
         own = self.rank_of(job, pod)
         key = (terms.queue, *terms.demand.items())
         if key not in self._ranks:
@@ -165,7 +221,7 @@ class ReservedNodes:
     def refresh(self) -> None:
         """Forget the ranks if charges or shares have changed, other than by trial."""
         if not self._book.is_in_trial and self._revisions != (revisions := self._shares.revisions):
-            self._ranks, self._revisions = {}, revisions
+            self._ranks, self._owed, self._revisions = {}, {}, revisions
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
         """Return what the pod's attempt adds to the charges of its queue."""

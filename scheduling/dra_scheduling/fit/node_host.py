@@ -20,6 +20,7 @@ from dra_scheduling.devices.node_allocatable_resources import ClaimUse
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
 from dra_scheduling.fit.plugins.node_resources_fit import insufficient
+from dra_scheduling.fit.plugins.reservation import ledger_for
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.state.change_log import ChangeLog
@@ -60,7 +61,7 @@ class NodeHost(ResourceHost):
         self.steps = 0
         self._requested, self._resolved = pod_class.needs.requested, pod_class.resolved
         self._pools, self._ledger, self._takes_first = devices.pools, devices.ledger, devices.takes_first
-        self._changes = changes
+        self._changes, self._checks = changes, pod_class.plain_checks
         self._answers: dict[ClaimQuery, NodeAnswers] = {}
 
     def visit(self, state: NodeState, need: ExtendedNeed | None = None) -> Self:
@@ -167,7 +168,11 @@ class NodeHost(ResourceHost):
             for result in item.allocation.devices.results
             if not result.admin_access
         ]
-        return fulfil(query, self.state.place, self._pools, self._ledger, anchors, takes_first=self._takes_first)
+        return fulfil(query, self.state.place, self._pools, self._open_ledger(), anchors, takes_first=self._takes_first)
+
+    def _open_ledger(self) -> Ledger:
+        """Return the ledger in which the devices of a reservation that keeps the pod out are taken."""
+        return ledger_for(self._checks, self.state.place.name, self._ledger) if self._checks else self._ledger
 
     def _search(self, query: ClaimQuery, cached: NodeAnswers) -> Answer:
         place, budget = self.state.place, self.budget.after(self.steps)
@@ -205,7 +210,9 @@ class AllocatingNodeHost(NodeHost):
         if query is None or self.reporter is None:
             self.result = super()._allocation()
         else:
-            self.result = allocate(query.claims, self.state.place, self._pools, self._ledger, reporter=self.reporter)
+            self.result = allocate(
+                query.claims, self.state.place, self._pools, self._open_ledger(), reporter=self.reporter
+            )
         return None if self.result is None or isinstance(self.result, Allocated) else self.result.refusal
 
     def _allocation(self) -> Allocated | Impossible | Exhausted | None:

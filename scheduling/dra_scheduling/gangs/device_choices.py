@@ -21,6 +21,7 @@ from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, NodePlacement, find_placement
 from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices
+from dra_scheduling.fit.plugins.reservation import ledger_for
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.rules import first_refusal, first_resource_refusal
 from dra_scheduling.gangs.partial_gang import PartialGang
@@ -74,8 +75,9 @@ def placements_on(gang: PartialGang, pod_class: PodClass, node: str) -> Iterator
     if query is None or first.allocated is None:
         return
     pools = cluster.pools.on_node(state.place)
-    board = SearchSpace(pools, cluster.ledger)
-    for found in _choices(gang, query, pools, board):
+    ledger = ledger_for(pod_class.checks, node, cluster.ledger)
+    board = SearchSpace(pools, ledger)
+    for found in _choices(gang, query, pools, board, ledger):
         host = _AllocatedHost(pod_class, devices, WHOLE_BUDGET).visit(state)
         allocated = host.result = written(query, found, found.picks, board, node)
         is_new = allocated.allocations != first.allocated.allocations
@@ -93,7 +95,9 @@ def placement_with(
     host = _AllocatedHost(pod_class, ClaimDevices(cluster.pools, cluster.ledger, cluster.classes), WHOLE_BUDGET)
     allocated = None
     if need.query is not None:
-        space = _LimitedSpace(cluster.pools.on_node(state.place), cluster.ledger, allowed)
+        space = _LimitedSpace(
+            cluster.pools.on_node(state.place), ledger_for(pod_class.checks, node, cluster.ledger), allowed
+        )
         if not isinstance(found := choose(need.query, space, WHOLE_BUDGET.share), Chosen):
             return None
         allocated = written(need.query, found, found.picks, space, node)
@@ -103,7 +107,7 @@ def placement_with(
 
 
 def _choices(
-    gang: PartialGang, query: ClaimQuery, pools: tuple[PoolOnNode, ...], board: SearchSpace
+    gang: PartialGang, query: ClaimQuery, pools: tuple[PoolOnNode, ...], board: SearchSpace, ledger: Ledger
 ) -> Iterator[Chosen]:
     effort, classes = gang.effort, _device_classes(gang.all_claims, board)
     waiting = deque([Hidden()])
@@ -113,7 +117,7 @@ def _choices(
         if budget.is_spent:
             effort.is_undecided = True
             return
-        found = choose(query, _SmallerSpace(pools, gang.cluster.ledger, hidden), budget.share, is_late=budget.is_late)
+        found = choose(query, _SmallerSpace(pools, ledger, hidden), budget.share, is_late=budget.is_late)
         effort.steps += found.steps + ATTEMPT_COST
         effort.is_undecided |= isinstance(found, Exhausted)
         if not isinstance(found, Chosen):

@@ -175,7 +175,7 @@ class RoomTimes:
 
     def ends_of(self, occupants: Iterable[Occupant]) -> list[PodEnd]:
         """Return those of these occupants that will leave, the first one first."""
-        return _leaving(map(self._end, occupants))
+        return _leaving(map(self._end_if_lent, occupants))
 
     def _first_slots(self, nodes: Iterable[str]) -> FreeRoom | None:
         count, own, slots = self._preemptor.count, self._own, self._slots
@@ -189,7 +189,7 @@ class RoomTimes:
         table, job = (self._kept_for_job, self._job) if node in self._special else (self._kept, None)
         if (kept := table.get(node)) and self._now <= kept.until and kept.job == job:
             return kept.slots
-        every = list(map(self._end, self._occupants.on[node]))
+        every = list(map(self._end_if_lent if node in self._own else self._end, self._occupants.on[node]))
         ends, free, count = _leaving(every), dict(counts.free), self._preemptor.count
         slots = [RoomSlot(-inf, 0, ())] * min(pods_within(counts.need, free), count)
         for number, end in enumerate(ends, start=1):
@@ -202,8 +202,16 @@ class RoomTimes:
         table[node] = _KeptSlots(slots, min((one.expected_until for one in every), default=inf), job)
         return slots
 
+    def _end_if_lent(self, one: Occupant) -> PodEnd:
+        """Return when an occupant leaves. Room that the job has lent is taken back once the rest is free."""
+        reserved = self._cluster.reservations
+        terms = reserved.terms.get(self._preemptor.job.key)
+        is_exempt = one.hold is not None or one.is_leaving or one.attributes.is_infrastructure
+        is_lent = terms is not None and not is_exempt and reserved.is_evictable(one.pod, terms)
+        return PodEnd(-inf, one, self._now) if is_lent else self._end(one)
+
     def _end(self, one: Occupant) -> PodEnd:
-        """Return when an occupant leaves."""
+        """Return when an occupant leaves by itself."""
         jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self._now
         if one.hold is not None:
             # The job's own places are lent to it for its attempt.

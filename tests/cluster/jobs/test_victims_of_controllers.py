@@ -1,4 +1,4 @@
-"""Gangs and victims whose pods the real ReplicaSet and StatefulSet controllers replace."""
+"""Gangs and victims whose pods the real ReplicaSet, StatefulSet and Job controllers replace."""
 
 import json
 from collections.abc import Iterator
@@ -98,6 +98,35 @@ def test_an_evicted_gang_comes_back_only_as_a_whole(apart: Cluster, world: World
 
     world.remove(PODS, "p")
     wait_bound(world, "vvv")
+
+
+def test_reserved_room_is_lent_to_a_job_and_taken_back(apart, world, operator):
+    operator.kill()
+    reserving = apart.operators.add("lends", roles="scheduler,binder", account="dra-scheduler", reservation_seconds="0")
+    evictions = apart.proxy.disturb(EVICTION, passing(), times=0)
+    reserving.run()
+    try:
+        world.pod("awaited", limits={world.resource: 1}, priorityClassName="high")
+        wait_bound(world, "a")
+        world.pod("large", limits={world.resource: 3}, priorityClassName="high")
+        world.pending("large", "is reserved for it")
+        claims = [manifests.from_template("gpu", "gpus")]
+        template = manifests.workload("ReplicaSet", "filler", 2, resourceClaims=claims)["spec"]["template"]
+        spec = {"parallelism": 2, "template": merged(template, {"spec": {"restartPolicy": "Never"}})}
+        world.create({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "filler"}, "spec": spec})
+        wait_bound(world, "aff")
+        assert evictions.hits == 0
+
+        world.remove(PODS, "awaited")
+        world.bound("large")
+        assert evictions.hits == 2
+
+        world.remove(PODS, "large")
+        wait_bound(world, "ff")
+        assert evictions.hits == 2
+        world.mirror.until(lambda: not leftovers(world.mirror, world.namespace), "the binds to end")
+    finally:
+        reserving.kill()
 
 
 def test_a_recorded_reclaim_by_a_gang_replays(apart, world, operator, tmp_path):

@@ -31,7 +31,7 @@ def test_a_pod_passes_by_its_end_its_priority_its_share_or_its_kind(case):
 
 
 @pytest.mark.parametrize(
-    "case", [{}, {"end": 101.0}, {"end": 1.0, "lent_until": None}, {"queue": "b"}, {"is_ahead": True}]
+    "case", [{}, {"end": 101.0}, {"end": 1.0, "lent_until": None}, {"queue": "b", "priority": 6}, {"is_ahead": True}]
 )
 def test_any_other_pod_is_kept_out(case):
     assert not passes(**case)

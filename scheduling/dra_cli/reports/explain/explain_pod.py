@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext
+from functools import partial
 from itertools import islice
 
 import msgspec
@@ -36,6 +37,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
 from dra_scheduling.provisioning import Nomination, nominated_nodeclaim
 from dra_scheduling.state.assignments import Assignment, Outcome
+from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 
 MOST_TRIED = 8
@@ -177,7 +179,7 @@ def _as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None
     before, held_nodes = cluster.reservations.now, cluster.gang_nodes.holds
     expired = [one for one in cluster.holds if one.until is not None and one.until <= now]
     cluster.holds.lift(expired)
-    cluster.reservations.now = now
+    cluster.reservations.now, cluster.reservations.is_protected = now, partial(is_protected, cluster)
     try:
         with standing_in(cluster, filter(cluster.is_pending, [pod])):
             pods = cluster.placements.pods.values() if cluster.inventory.claims else ()

@@ -31,7 +31,7 @@ REMEDIES = {
     "NodeBeingSetUp": "the node is initialized",
     "NodeAvoided": "the time is over, or the EvictionRecord of the gang is deleted",
     "NodeHeldForGang": "the gang has started or the pod has a higher priority; or the replaced node is deleted",
-    "NodeReserved": "the reserving job has started, or the pod ends in time or has a higher priority",
+    "NodeReserved": "the reserving job has started, or the pod ends in time or has a higher priority in its queue",
     "NodeUnschedulable": "the node is uncordoned",
     "NodeNameMismatch": "the pod does not name another node in spec.nodeName",
     "UntoleratedTaint": "the pod tolerates the taints of the node",

@@ -1,4 +1,4 @@
-"""Reserves room for jobs that have waited long, as in EASY backfilling. Nobody is evicted for a reservation.
+"""Reserves room for jobs that have waited long, as in EASY backfilling. A reservation gives no right to evict.
 
 Overdue jobs are classed by queue and kind of hardware. After each change that matters, the job of each class that is
 first in queue order is reviewed: it gets a hold on each node of the room that will be free soonest. Jobs that end
@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from enum import Enum, auto
+from functools import partial
 from itertools import count
 from math import inf
 from typing import NamedTuple
@@ -28,7 +29,9 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
+from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.run_times import end_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import (
     COOLDOWN,
@@ -47,6 +50,8 @@ from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
 from dra_scheduling.state.node_state import charge_of
+from dra_scheduling.victims.actions import ineligible
+from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.quota_times import QuotaTimes
@@ -58,6 +63,8 @@ STALL_SECONDS = 12 * 3_600.0
 """If none of the awaited pods ends for so long, or for as long as the job had waited before, they count as staying."""
 RELEASE_SECONDS = 120.0
 """For so long a review waits for the devices of a pod that has ended."""
+MOST_PASSES = 3
+"""After so many pods of other queues have delayed a job, it does not wait for such pods alone."""
 JOB_STEPS = 100
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
 _FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
@@ -76,6 +83,10 @@ class ReservingJob(Value, frozen=True, kw_only=True):
     """The claims of the pods that have left its nodes since the last review."""
     released: float = 0.0
     needs_new_nodes: bool = False
+    passers: tuple[str, ...] = ()
+    """The UIDs of the pods of other queues that were placed on its nodes, and do not end in time."""
+    lends: bool = True
+    """False once the job has failed to take its room back."""
 
 
 class ReserveState(Value, frozen=True, kw_only=True):
@@ -132,6 +143,7 @@ class Reservations(LoopPart):
         *,
         reporter: CycleReporter,
         outdate_plans: Callable[[ClusterEvent], None] | None = None,
+        may_evict: bool = False,
     ) -> None:
         """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
         self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
@@ -148,6 +160,7 @@ class Reservations(LoopPart):
         """
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
+        self._may_evict, self._reserved.is_protected = may_evict, partial(is_protected, cluster)
         cluster.jobs.watchers.append(self._regrouped)
         cluster.jobs.time_watchers.append(self._retimed)
 
@@ -182,14 +195,19 @@ class Reservations(LoopPart):
         if (change.is_removed or change.value.is_finished) and not pod.is_finished:
             for key, one in self._reserved.quotas.items():
                 if one.quota and pod.metadata.uid in one.quota.awaited and (known := self._jobs.get(JobKey(*key))):
-                    self._jobs[known.job] = replace(known, progress=change.now)
+                    progress = known.progress if self._reserved.is_borrower(pod, one.quota.terms) else change.now
+                    self._jobs[known.job] = replace(known, progress=progress)
         hold = self._reserved.on(pod.spec.node_name or change.value.spec.node_name)
         if hold is None or hold.reservation is None or (job := self._jobs.get(JobKey(*hold.beneficiary))) is None:
             return
         self._due = 0.0
         if (change.is_removed or change.value.is_finished) and not pod.is_finished:
             claims = (*claim_keys(pod).values(), *(one.key for one in self._cluster.claims.special_claims_of(pod)))
-            progress = change.now if pod.metadata.uid in hold.reservation.awaited else job.progress
+            room = hold.reservation
+            is_progress = pod.metadata.uid in room.awaited and not self._reserved.is_borrower(pod, room.terms)
+            progress = change.now if is_progress else job.progress
+            # Other devices may be free first now.
+            job = replace(job, counted={}) if room.devices else job
             self._jobs[job.job] = replace(job, progress=progress, releasing=job.releasing + claims, released=change.now)
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
@@ -208,6 +226,8 @@ class Reservations(LoopPart):
         uid = outcome.pod.metadata.uid
         if isinstance(outcome, Nominated) and self._keeps_nodes(outcome.pod):
             return
+        if self._jobs and isinstance(outcome, Assignment):
+            self._placed(outcome, now)
         if isinstance(outcome, Unschedulable) and self._is_on:
             if self._overdue.refused(outcome.pod, now) or self._called.get(uid) is False:
                 self._due = 0.0
@@ -284,6 +304,26 @@ class Reservations(LoopPart):
                 self._overdue.drop(pod.metadata.uid)
                 self._overdue.refused(pod, now, is_due=True)
             self._jobs[key], self._due = ReservingJob(job=key, pod="", progress=now), 0.0
+
+    def _placed(self, placed: Assignment, now: float) -> None:
+        """Follow a pod that gets a place on a reserved node."""
+        hold, pod, jobs = self._reserved.on(placed.node), placed.pod, self._cluster.jobs
+        if hold is None or (room := hold.reservation) is None or not (job := self._jobs.get(JobKey(*hold.beneficiary))):
+            return
+        terms, end = room.terms, end_of(jobs, pod, now)
+        if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
+            job = replace(job, counted={})
+        is_late = end is None or terms.lent_until is None or terms.lent_until < end.time
+        is_foreign = self._cluster.queues and jobs.job_of(pod).queue != terms.queue
+        if (
+            is_late
+            and is_foreign
+            and pod.metadata.uid not in job.passers
+            and not self._reserved.is_borrower(pod, terms)
+        ):
+            older = filter(self._cluster.placements.takes_room, job.passers[:-MOST_PASSES])
+            job = replace(job, passers=(*older, *job.passers[-MOST_PASSES:], pod.metadata.uid))
+        self._jobs[job.job] = job
 
     def _drop(self, uid: str) -> None:
         self._called.pop(uid, None)
@@ -424,11 +464,17 @@ class Reservations(LoopPart):
         return start + max(STALL_SECONDS, job.progress - first.since)
 
     def _give_up_on_pods(self, job: ReservingJob, first: RefusedPod, now: float) -> _Review | None:
-        """Count the awaited pods as staying once they have stalled for too long."""
-        if now < self._lapses_at(job, first):
+        """Count the awaited pods as staying once they have stalled for too long, or all have passed the job."""
+        is_stalled = now >= self._lapses_at(job, first)
+        if not is_stalled and len(job.passers) < MOST_PASSES:
             return None
         rooms = (one.reservation or one.quota for one in self._book.held_for(job.job))
         awaited = {uid for room in rooms if room for uid in room.awaited if self._cluster.placements.takes_room(uid)}
+        if terms := self._reserved.terms.get(job.job):
+            pods = filter(None, map(self._cluster.placements.pod_with, awaited))
+            awaited = {pod.metadata.uid for pod in pods if not self._reserved.is_borrower(pod, terms)}
+        if not is_stalled and not (awaited and awaited.issubset(job.passers)):
+            return None
         self._staying |= awaited
         self._jobs[job.job] = replace(job, progress=now)
         return None if awaited else _Review.CANNOT
@@ -449,6 +495,12 @@ class Reservations(LoopPart):
         displaced = {one.beneficiary for one in filter(None, map(self._reserved.on, room.pods))} - {key}
         self._end(JobKey(*one) for one in displaced)
         former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
+        last = self._jobs.get(key)
+        # Its attempt has been refused although all that it needs counts as free.
+        is_whole = sum(kept.room.pods.values()) >= preemptor.count
+        has_failed = is_whole and kept.room.time == -inf and all(one.time == -inf for one in kept.awaited)
+        lends = last is None or (last.lends and not has_failed)
+        terms = replace(terms, takes_back=lends and self._may_evict and ineligible(preemptor, now) is None)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
         holds = holds_for(key, room, terms, before)
         self._book.put(*(one for one in holds if one != before.get(one.node)))
@@ -460,7 +512,13 @@ class Reservations(LoopPart):
         counted = dict(kept.room.pods) if kept.room.is_counted else {}
         is_short = 0 < sum(room.pods.values()) < preemptor.count
         job = self._jobs[key] = ReservingJob(
-            job=key, pod=first.uid, progress=progress, counted=counted, needs_new_nodes=is_short
+            job=key,
+            pod=first.uid,
+            progress=progress,
+            counted=counted,
+            needs_new_nodes=is_short,
+            passers=last.passers if last else (),
+            lends=lends,
         )
         # A plan's refusal is kept however much room comes free.
         if (is_due := is_short and room.time == -inf and former != terms) and self._outdate_plans:
@@ -540,10 +598,13 @@ def _taken_by(assignments: Sequence[Assignment], terms: ReservationTerms) -> Res
         amounts=dict(sum((Counter(one.amounts) for one in charges), Counter[str]())),
         pools=tuple(sorted({f"{one.driver}/{one.pool}" for one in results})),
         has_ports=any(one.ports for one in charges),
+        devices=devices_of(found for one in assignments for found in allocations_of(one)),
     )
 
 
 def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:
     """Whether a job that was kept out may pass now."""
     is_later = (terms.lent_until or 0.0) > (before.lent_until or 0.0)
+    if terms.takes_back > before.takes_back or terms.is_end_known < before.is_end_known:
+        return True
     return is_later or (terms.priority, terms.queue, terms.demand) != (before.priority, before.queue, before.demand)

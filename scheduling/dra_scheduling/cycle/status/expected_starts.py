@@ -234,6 +234,8 @@ class _Forecaster:
         return closed
 
     def _is_ahead(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
+        if self._shares is None:
+            return attempt.job.priority > other.job.priority
         return self._rank(attempt) < self._rank(other)
 
     def _rank(self, attempt: ForecastAttempt) -> ShareRank:

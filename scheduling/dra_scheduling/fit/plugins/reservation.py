@@ -1,13 +1,18 @@
 """Keeps pods off the room that is reserved for a job which has waited long, unless they end before it is free."""
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
+from dra_scheduling.allocation.allocator import survey
+from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.pod_needs import ExtendedNeed
-from dra_scheduling.fit.rule import Rule, RuleView, Wanted
+from dra_scheduling.fit.reserved_devices import left_over
+from dra_scheduling.fit.rule import Check, Rule, RuleView, Wanted
 from dra_scheduling.model.crds.holds import Hold, ReservedRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.node_state import NodeState
@@ -26,7 +31,7 @@ class _Closed(NamedTuple):
 
 
 class Reservation(Rule[_Closed]):
-    """Refuses reserved nodes. A pod that does not pass may still have what is left over: other room, other pools."""
+    """Refuses reserved nodes. A pod that does not pass may still have what the job leaves over."""
 
     name = "Reservation"
     part_of = "NodeResourcesFit"
@@ -53,8 +58,10 @@ class Reservation(Rule[_Closed]):
         need = state and prepared.wanted.needs.on(state.offered, nodes.sources.classes)
         if state is None or not isinstance(need, ExtendedNeed):
             return None
-        if (room.has_ports and prepared.wanted.ports) or _shares_pool(nodes, need, room, state):
+        if room.has_ports and prepared.wanted.ports:
             return reserved_refusal(hold, room, MAY_PASS)
+        if _shares_pool(nodes, need, room, state) and not _has_devices_left(nodes, need, room, state):
+            return reserved_refusal(hold, room, MAY_PASS | ClusterEvent.DEVICES)
         return None if _is_left_over(need, room, state) else reserved_refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
 
 
@@ -63,6 +70,21 @@ def _shares_pool(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, s
         return False
     pools = (pool for pool in nodes.sources.pools.on_node(state.place) if str(pool.key) in room.pools)
     return any(pool.verdict(criteria).usable for pool in pools for criteria in need.query.all_criteria)
+
+
+def _has_devices_left(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
+    if need.query is None or not room.devices:
+        return False
+    ledger = left_over(nodes, room, nodes.ledger)
+    return isinstance(survey(need.query, state.place, nodes.sources.pools, ledger), Chosen)
+
+
+def ledger_for(checks: Iterable[Check], node: str, ledger: Ledger) -> Ledger:
+    """Return the ledger from which pods with these checks get their devices on a node."""
+    for _, closed in checks:
+        if type(closed) is _Closed and (hold := closed.nodes.on(node)) and (room := hold.reservation):
+            return left_over(closed.nodes, room, ledger) if room.terms.number in closed.numbers else ledger
+    return ledger
 
 
 def _is_left_over(need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:

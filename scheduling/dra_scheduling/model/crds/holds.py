@@ -60,6 +60,8 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """The last known end of the awaited pods. Pods that end by then may use the room."""
     is_end_known: bool = False
     """Whether the ends of all awaited pods are known."""
+    takes_back: bool = False
+    """Whether the job may evict. Then the room is also lent to its possible victims."""
 
 
 class ReservedRoom(Value, frozen=True, kw_only=True):
@@ -71,6 +73,8 @@ class ReservedRoom(Value, frozen=True, kw_only=True):
     pools: tuple[str, ...] = ()
     """The pools of its devices, as `driver/pool`."""
     has_ports: bool = False
+    devices: dict[str, StoredAmounts] = {}
+    """By `driver/pool/device`, the capacity of its shares, or nothing for the whole device. If empty, all `pools`."""
 
 
 class ReservedCeiling(Value, frozen=True, kw_only=True):

@@ -28,12 +28,16 @@ only jobs that end in time are lent the room:
     - {end: [x, y, brief], reserved: {a: g, b: g}}
     - {end: [short], started: {m-00: "*", m-01: "*"}}
 
-nothing is lent while no end is known:
+only minutes are lent while no end is known:
   pods: &endless {x: {gpus: 1, runs: a}, y: {gpus: 1, runs: b}, m: *member}
   groups: *gang
   steps:
     - {wait: 15, reserved: {a: g, b: g}, says: {m-00: "at an unknown time"}}
-    - {add: {pods: {short: {gpus: 1, limit: 1}}}, says: {short: "reserved for PodGroup default/g"}}
+    - {add: {pods: {long: {gpus: 1, limit: 11}, unsure: {gpus: 1, takes: 1}}}, says: {long: "reserved for PodGroup default/g"}}
+    - {end: [unsure], add: {pods: {short: {gpus: 1, limit: 10}}}, started: {short: "*"}}
+    - {end: [x, y], reserved: {a: g, b: g}}
+    - {add: {pods: {next: {gpus: 1, limit: 10}}}}
+    - {end: [short], started: {m-00: "*", m-01: "*"}}
 
 a lone pod reserves the node that is free first, and takes one that is free sooner:
   pods: &lone
@@ -359,3 +363,109 @@ a job beyond its queue's limit reserves nothing:
   steps:
     - {wait: 15}
     - {add: {pods: {small: {gpus: 1, queue: q}}}, started: {small: a}}
+
+the devices that the job leaves over stay open:
+  nodes: {a: {gpus: 4, cpu: 8}}
+  pods: {x: {cpu: 4, runs: a}, big: {gpus: 2, cpu: 6}}
+  groups: *gang
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {m: {gpus: 1, group: g, count: 2}}}, started: {m-00: a, m-01: a}}
+    - {add: {pods: {late: {gpus: 1}}}, says: {late: reserved for Pod default/big}}
+    - {end: [x], started: {big: a}}
+
+a pod that takes a reserved device makes the job reserve another:
+  nodes: {a: {gpus: 3, cpu: 8}}
+  pods: {x: {cpu: 4, runs: a}, big: {gpus: 2, cpu: 6}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {vip: {gpus: 1, priority: 5}}}, started: {vip: a}}
+    - {add: {pods: {late: {gpus: 1}}}}
+    - {end: [x], started: {big: a}}
+
+the shares that the job leaves over stay open:
+  nodes: {a: {}}
+  slices: [{name: a, pool: a, node: a, devices: [{name: g, shared: true, has: {memory: "10"}}, {name: h, shared: true, has: {memory: "10"}}]}]
+  steps:
+    - {add: {pods: {x: {wants: [{name: r, takes: {memory: "6"}}], limit: 60}}}, started: {x: a}}
+    - {add: {pods: {y: {wants: [{name: r, takes: {memory: "6"}}], limit: 90}}}, started: {y: a}}
+    - {add: {pods: {big: {wants: [{name: r, takes: {memory: "9"}}]}}}}
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {four: {wants: [{name: r, takes: {memory: "4"}}]}}}, started: {four: a}}
+    - {add: {pods: {two: {wants: [{name: r, takes: {memory: "2"}}]}}}, says: {two: reserved for Pod default/big}}
+    - {add: {pods: {one: {wants: [{name: r, takes: {memory: "1"}}]}}}, started: {one: a}}
+    - {end: [x], started: {big: a}}
+
+the room is lent to a lower priority, and taken back when the rest is free:
+  nodes: *one
+  pods: {x: {gpus: 1, runs: a, priority: 5, started: 0, limit: 60}, big: {gpus: 2, priority: 5}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {low: {gpus: 1, limit: 600}}}, started: {low: a}}
+    - {add: {pods: {peer: {gpus: 1, priority: 5, limit: 300, spec: {preemptionPolicy: Never}}}}, reserved: {a: big}}
+    - {end: [x], evicts: [low]}
+    - {end: [low], started: {big: a}}
+
+room in a limit is lent to a lower priority too:
+  quotas: {q: {quota: 2, limit: 2}}
+  pods: {x: {gpus: 1, runs: a, priority: 5, queue: q, started: 0, limit: 60}, big: {gpus: 2, priority: 5, queue: q}}
+  steps:
+    - {wait: 15}
+    - {add: {pods: {low: {gpus: 1, limit: 600, queue: q}}}, started: {low: "*"}}
+    - {wait: 1, says: {big: "free by 2030-01-01T01:59:50Z"}}
+    - {end: [x], evicts: [low]}
+    - {end: [low], started: {big: "*"}}
+
+a job that may not evict lends nothing:
+  nodes: *one
+  pods: {x: {gpus: 1, runs: a, priority: 5}, big: {gpus: 2, priority: 5, spec: {preemptionPolicy: Never}}}
+  steps: [{wait: 15, reserved: {a: big}}, {add: {pods: {low: {gpus: 1}}}}]
+
+nothing is lent with eviction off:
+  eviction: "off"
+  nodes: *one
+  pods: {x: {gpus: 1, runs: a, priority: 5}, big: {gpus: 2, priority: 5}}
+  steps: [{wait: 15, reserved: {a: big}}, {add: {pods: {low: {gpus: 1}}}}]
+
+nothing is lent to a pod that is not preemptible or has a budget:
+  nodes: *one
+  quotas: {q: 4}
+  objects:
+    budget: {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b, namespace: default}, spec: {selector: {matchLabels: {app: db}}}}
+  pods: {x: {gpus: 1, runs: a, priority: 5, queue: q}, big: {gpus: 2, priority: 5, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {fixed: {gpus: 1, queue: q, is: non-preemptible}, db: {gpus: 1, queue: q, metadata: {labels: {app: db}}}}}}
+    - {add: {pods: {low: {gpus: 1, queue: q}}}, started: {low: a}}
+
+the room is lent to a queue without quota, and reclaimed:
+  nodes: *one
+  quotas: {q: 3, r: 0}
+  pods: &owned {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 2, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {guest: {gpus: 1, queue: r}}}, started: {guest: a}}
+    - {end: [x], evicts: [guest]}
+    - {end: [guest], started: {big: a}}
+
+priority gives no right over another queue, and nothing is lent for a minimum runtime:
+  nodes: *one
+  quotas: {q: 3}
+  objects:
+    r: {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: r}, spec: {reclaimMinRuntime: 2h, resources: {gpu: {quota: 0, limit: -1}}}}
+  pods: *owned
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {guest: {gpus: 1, queue: r, priority: 5}}}, says: {guest: reserved for Pod default/big}}
+    - {end: [x], started: {big: a}}
+
+a reservation that another queue keeps passing is given up:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 2, r: 2}
+  pods: {x: {gpus: 1, runs: a, queue: r}, big: {gpus: 4, queue: q}}
+  restarts: [never, replayed]
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1, queue: q}, p1: {gpus: 1, queue: r}}}, started: {p1: a}}
+    - {end: [x], add: {pods: {p2: {gpus: 1, queue: r}}}, started: {p2: a}, reserved: {a: big}}
+    - {end: [p1], add: {pods: {p3: {gpus: 1, queue: r}}}, started: {p3: a, own: a}, reserved: {}}

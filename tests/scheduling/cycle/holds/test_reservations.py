@@ -20,6 +20,7 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.holds import RESERVATION
 from dra_scheduling.model.pods import Node, Pod, PodCondition
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
 
 CASES = load_yaml(Path(__file__).with_name("reservations.yaml").read_text())
@@ -44,7 +45,11 @@ class Waiting(VictimWorld):
 
     def __init__(self, world, restart="never"):
         start = with_times({"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, **world}, NOW)
-        settings = SchedulerSettings(staleness_seconds=-1, reservation_seconds=world.get("seconds", 900))
+        settings = SchedulerSettings(
+            staleness_seconds=-1,
+            reservation_seconds=world.get("seconds", 900),
+            eviction=EvictionSettings(mode=EvictionMode(world.get("eviction", "on"))),
+        )
         super().__init__(objects_of(start), replace(settings, plan=PlanSettings() if "pools" in world else None))
         self._restart, self.started = restart, {}
         self.wait(0)
