@@ -86,7 +86,7 @@ class Trace:
             self._left_out += 1
 
     def _write(self, **event: object) -> None:
-        self._stream.write(json.dumps(event, ensure_ascii=False) + "\n")
+        self._stream.write(json.dumps(event) + "\n")
 
 
 @dataclass(slots=True)

@@ -1,6 +1,8 @@
 """Control characters as visible text. The author of an object must not control its reader's terminal."""
 
+import codecs
 import io
+import json
 import re
 from typing import TextIO
 
@@ -8,6 +10,7 @@ from typing import TextIO
 BEYOND_C0 = r"\x7f-\x9f\u2028-\u202e\u2066-\u2069"
 _CONTROL = re.compile(rf"[\x00-\x1f{BEYOND_C0}]")
 _CONTROL_IN_JSON = re.compile(f"[{BEYOND_C0}]")
+_BEYOND_ASCII = re.compile(r"[^\x00-\x7e]")
 
 
 def escaped(text: str) -> str:
@@ -15,9 +18,13 @@ def escaped(text: str) -> str:
     return text if text.isprintable() else _CONTROL.sub(lambda found: ascii(found[0])[1:-1], text)
 
 
-def escaped_json(text: str) -> str:
-    """Return JSON of the same value without the control characters that JSON itself allows in a string."""
-    return _CONTROL_IN_JSON.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+def escaped_json(text: str, encoding: str | None = None) -> str:
+    """Return JSON of the same value without the control characters that JSON itself allows in a string.
+
+    JSON is UTF-8, so for a stream with another `encoding` it is kept to ASCII.
+    """
+    unsafe = _CONTROL_IN_JSON if codecs.lookup(encoding or "utf-8").name == "utf-8" else _BEYOND_ASCII
+    return unsafe.sub(lambda found: json.dumps(found[0])[1:-1], text)
 
 
 class EscapingStream(io.TextIOBase):

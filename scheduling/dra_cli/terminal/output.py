@@ -58,7 +58,8 @@ def emit(value: object, blocks: Sequence[Block], wanted: str | None, stream: Tex
     """Write a result in the wanted format; `blocks` are what people see of it."""
     match form := chosen_format(wanted, stream):
         case "json":
-            stream.write(escaped_json(msgspec.json.format(msgspec.json.encode(value), indent=2).decode()) + "\n")
+            text = msgspec.json.format(msgspec.json.encode(value), indent=2).decode()
+            stream.write(escaped_json(text, stream.encoding) + "\n")
         case "yaml":
             write_yaml(value, stream)
         case _:

@@ -13,6 +13,7 @@ class JobField(StrEnum):
     NAME = "name"
     ID = "id"
     SUBMIT = "submit"
+    ELIGIBLE = "eligible"
     START = "start"
     END = "end"
     DURATION = "duration"
@@ -57,10 +58,11 @@ _NAMES: Mapping[JobField, tuple[str, Mapping[str, float]]] = {
     JobField.SUBMIT: (
         (
             "submit submittime submitted submittedat submission submissiontime arrival arrivaltime, "
-            "submitdate created createdat creationtime creationtimestamp queuedat, eligible"
+            "submitdate created createdat creationtime creationtimestamp queuedat"
         ),
         _MOMENTS,
     ),
+    JobField.ELIGIBLE: ("eligible eligibletime", _MOMENTS),
     JobField.START: ("start starttime started startedat", _MOMENTS),
     JobField.END: ("end endtime ended endedat finish finishtime finished finishedat completiontime", _MOMENTS),
     JobField.DURATION: ("duration, runtime runningtime, elapsedraw, elapsed elapsedtime", _SPANS),
@@ -71,7 +73,7 @@ _NAMES: Mapping[JobField, tuple[str, Mapping[str, float]]] = {
     JobField.CPU: ("cpu cpus numcpu numcpus cpunum cores, ncpus, alloccpus", CPU_UNITS | _COUNTS),
     JobField.MEMORY: ("memory mem ram", MEMORY_UNITS),
     JobField.TRES: ("alloctres, reqtres", {}),
-    JobField.QUEUE: ("queue, team, account, project, partition", {}),
+    JobField.QUEUE: ("queue, team, account, project, vc, partition", {}),
     JobField.PRIORITY: ("priority prio", {}),
     JobField.CLASS: ("deviceclass deviceclassname", {}),
     JobField.STATE: ("state, status", {}),

@@ -15,7 +15,7 @@ from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 
 T = TypeVar("T")
-_MOMENTS = (JobField.SUBMIT, JobField.START, JobField.END)
+_MOMENTS = (JobField.SUBMIT, JobField.ELIGIBLE, JobField.START, JobField.END)
 _AMOUNTS = (JobField.DURATION, JobField.LIMIT, JobField.GPUS, JobField.CPU, JobField.MEMORY)
 _NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
 _NO_LIMIT = _NOTHING | {"unlimited", "infinite", "inf", "partition_limit"}
@@ -32,6 +32,8 @@ _LATEST_SECOND = 10**11
 _NEVER_RAN, _NO_END, _REPEATED = "that never ran", "without an end or a run time", "repeated from an earlier row"
 _TRES_AMOUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]+)?)([kmgtp]?)")
 _GPU = "gres/gpu"
+_SHARES = ("gres/shard", "gres/mps")
+_PART = re.compile(r"(?:^|,) *(?:(gres/shard|gres/mps)[^,=]*|gres/gpu:[^,=]*[0-9]g\.[0-9]+gb[^,=]*)=0*[1-9]")
 
 
 class TresAmounts(NamedTuple):
@@ -80,7 +82,8 @@ class _RowReader:
         self._dates = DateReader(self._cells(*_MOMENTS), date_order)
         self._first_moment: tuple[str, int] | None = None
         self._left_out: Counter[str] = Counter()
-        self._running = 0
+        self._running = self._deferred = 0
+        self._parts: Counter[str] = Counter()
         self._has_clocks = False
         self._as_seconds: dict[JobField, None] = {}
         self._seen: set[tuple[str, float]] = set()
@@ -99,9 +102,10 @@ class _RowReader:
             self._left_out[_NEVER_RAN if never_ran else _NO_END] += 1
             return None
         submit, amounts = self._read(JobField.SUBMIT, self._moment), self._amounts()
+        arrival = max(submit, self._optional(JobField.ELIGIBLE, self._moment) or submit)
         job = JobRow(
             name=self._text(JobField.NAME) or self._text(JobField.ID) or f"line-{row.line}",
-            submit=submit,
+            submit=arrival,
             duration=self._duration(),
             gpus=amounts.gpus,
             queue=self._text(JobField.QUEUE).lower(),
@@ -122,6 +126,9 @@ class _RowReader:
                 return None
             self._seen.add((cells[JobField.ID], submit))
         self._running += is_running
+        self._deferred += arrival > submit
+        if part := _PART.search(self._text(JobField.TRES).lower()):
+            self._parts[part[1] or "MIG partitions"] += 1
         return job
 
     def notes(self) -> Iterator[str]:
@@ -130,6 +137,12 @@ class _RowReader:
         yield from (f"left out: {counted(count, 'job')} {why}" for why, count in self._left_out.items())
         if self._running:
             yield f"{counted(self._running, 'job')} had not ended: the run time so far is used"
+        if self._deferred:
+            jobs = counted(self._deferred, "job")
+            yield f"{sheet.columns[JobField.ELIGIBLE]} is the arrival of {jobs} that could not start at once"
+        for kind, count in self._parts.items():
+            jobs = counted(count, "job")
+            yield f"{jobs} had parts of GPUs ({kind}), but the replay gives whole ones: use and waits are too high"
         for field in self._as_seconds:
             yield f"{sheet.columns[field]} has no unit, and is read as seconds: for hours, end its name with (h)"
         if self._has_clocks:
@@ -268,7 +281,7 @@ def tres_amounts(text: str) -> TresAmounts:
     amounts: dict[str, float] = {}
     for entry in text.lower().split(","):
         name, equals, value = entry.strip().partition("=")
-        if equals and name not in {"cpu", "mem", "node"} and name.partition(":")[0] != _GPU:
+        if equals and name not in {"cpu", "mem", "node"} and name.partition(":")[0] not in {_GPU, *_SHARES}:
             continue
         if (found := _TRES_AMOUNT.fullmatch(value)) is None:
             raise expected("a resource such as gres/gpu=2 or mem=64G", entry)
@@ -276,4 +289,7 @@ def tres_amounts(text: str) -> TresAmounts:
         amounts[name] = float(found[1]) * 1024 ** " kmgtp".index(found[2] or ("m" if name == "mem" else " "))
     # GPUs that are tracked by type appear twice.
     gpus = amounts.get(_GPU, sum(count for name, count in amounts.items() if name.startswith(f"{_GPU}:")))
+    if not gpus and any(count and name.startswith(_SHARES) for name, count in amounts.items()):
+        # Slurm takes a job's shares on a node from one GPU.
+        gpus = amounts.get("node") or 1
     return TresAmounts(int(gpus), amounts.get("cpu", 0.0), round(amounts.get("mem", 0)), int(amounts.get("node", 0)))

@@ -15,7 +15,7 @@ HEADER_LINES = 50
 """The header is among so many first lines with text."""
 SACCT = "sacct --allusers --parsable2 --format JobID,Submit,Elapsed,Timelimit,Account,State,AllocTRES"
 _NEEDED = {
-    "the arrival (submit)": ({JobField.SUBMIT},),
+    "the arrival (submit)": ({JobField.SUBMIT}, {JobField.ELIGIBLE}),
     "the run time (duration, or start and end)": ({JobField.DURATION}, {JobField.START, JobField.END}),
     "the size (gpus, or AllocTRES)": ({JobField.GPUS}, {JobField.GPUS_EACH, JobField.NODES}, {JobField.TRES}),
 }
@@ -26,6 +26,8 @@ _SACCT_ROW = re.compile(r"[0-9][0-9_+]*\|.*[0-9]T[0-9]{2}:")
 _DAYS = frozenset({"date", "submitdate", "submissiondate", "arrivaldate"})
 """Columns with the day of an arrival whose own column has only the time of day."""
 _TIME_OF_DAY = re.compile(r"[0-9]{1,2}:[0-9]{2}[^/-]{0,12}")
+_NUMBER = re.compile(r"-?[0-9]+(?:[.,][0-9]+)?")
+_SAMPLE_ROWS = 100
 _TOTALS = frozenset({"total", "totals", "sum", "grandtotal", "summe", "gesamt"})
 
 
@@ -67,6 +69,8 @@ class JobSheet:
             ]
         self._titles = titles
         self.columns = _columns_of(self._titles, first + 1)
+        below += islice(records, _SAMPLE_ROWS)
+        self._doubt_queue([cells for _, cells in below], first + 1)
         self.is_sacct = JobField.TRES in self.columns or (self.separator == "|" and "JobID" in self._titles)
         days = (at for at, title in enumerate(self._titles) if letters_of(title) in _DAYS)
         self._day = next(days, self.columns[JobField.SUBMIT].position)
@@ -78,6 +82,21 @@ class JobSheet:
     def unread(self) -> list[str]:
         """The names of the columns that are not read."""
         return [title for position, title in enumerate(self._titles) if title and position not in self._read]
+
+    def _doubt_queue(self, sample: Sequence[Sequence[str]], line: int) -> None:
+        """Leave out a column `queue` of numbers beside a start: in the traces of Helios and Acme, it is the wait."""
+        column = self.columns.get(JobField.QUEUE)
+        if column is None or letters_of(column.title) != "queue":
+            return
+        texts = [text for cells in sample for text in cells[column.position : column.position + 1] if text]
+        if not texts or not all(map(_NUMBER.fullmatch, texts)):
+            return
+        if JobField.START not in self.columns:
+            self.notes.append(f"{column} has numbers, which are read as names of queues: if they are waits, rename it")
+            return
+        self.notes.append(f"{column} has numbers, which are taken for waits: if they are queues, name the column team")
+        titles = ["" if at == column.position else title for at, title in enumerate(self._titles)]
+        self.columns = _columns_of(titles, line)
 
     def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
         rows: list[SheetRow] = []
@@ -167,6 +186,8 @@ def _columns_of(titles: Sequence[str], line: int) -> dict[JobField, SheetColumn]
         if (other := columns.setdefault(meaning.field, column)) is not column:
             message = f"expected one column for {meaning.field.value}, got {other} and {column}: rename one"
             raise BrokenTextError(f"line {line}", message)
+    if JobField.SUBMIT not in columns:
+        columns[JobField.SUBMIT] = columns.pop(JobField.ELIGIBLE)
     return columns
 
 

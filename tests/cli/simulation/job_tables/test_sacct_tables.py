@@ -93,3 +93,39 @@ def test_raw_columns_are_seconds_and_minutes(write):
 def test_output_that_cannot_be_used_says_how_to_get_other(write, text, said):
     with pytest.raises(UnusableInputError, match=said):
         read_job_table(write("week.txt", text))
+
+
+def table_of(tmp_path, *lines):
+    (path := tmp_path / "jobs.txt").write_text("\n".join(lines))
+    return read_job_table(str(path))
+
+
+@pytest.mark.parametrize(
+    ("tres", "gpus", "named"),
+    [
+        ("gres/shard:l40=4,gres/shard=4,node=2", 2, "gres/shard"),
+        ("gres/mps=50", 1, "gres/mps"),
+        ("gres/gpu:a100_1g.5gb=1,gres/gpu=1", 1, "MIG partitions"),
+    ],
+)
+def test_parts_of_gpus_are_replayed_as_whole_ones_with_a_note(tmp_path, tres, gpus, named):
+    table = table_of(tmp_path, "JobID|Submit|Elapsed|AllocTRES", f"1|{DAY}08:00:00|01:00:00|cpu=1,{tres}")
+    assert table.rows[0].gpus == gpus
+    assert f"1 job had parts of GPUs ({named})" in table.notes[0]
+
+
+def test_a_job_arrives_when_it_is_eligible(tmp_path):
+    times = enumerate((f"{DAY}08:00:00", "Unknown", f"{DAY}10:00:00"))
+    rows = (f"{number}|{DAY}08:00:00|{time}|01:00:00|gres/gpu=1" for number, time in times)
+    table = table_of(tmp_path, "JobID|Submit|Eligible|Elapsed|AllocTRES", *rows)
+    assert [row.submit - table.rows[0].submit for row in table.rows] == [0, 0, 7_200]
+    assert table.notes == ("column 3 (Eligible) is the arrival of 1 job that could not start at once",)
+
+
+@pytest.mark.parametrize(
+    ("other", "queue", "note"), [("start_s", "a", "taken for waits"), ("x", "10", "read as names")]
+)
+def test_a_column_queue_of_numbers_is_a_wait_beside_a_start(tmp_path, other, queue, note):
+    table = table_of(tmp_path, f"vc,gpus,submit_s,{other},duration_s,queue", "a,1,0,10,60,10")
+    assert table.rows[0].queue == queue
+    assert note in table.notes[0]
