@@ -125,6 +125,8 @@ class Runtime:
         self._api: HttpApi | None = None
         self._lease_api: HttpApi | None = None
         self._management: Connection | None = None
+        shard = settings.own_shard
+        self._scope = None if shard is None else ShardScope(shard, settings.scheduler_name)
         self._intake: Intake | None = None
         self._upgrades: Upgrades | None = None
 
@@ -251,15 +253,14 @@ class Runtime:
     def _new_intake(
         self, api: HttpApi, recorder: Recorder, bad_input: BadInput, listeners: Sequence[CacheListener]
     ) -> Intake:
-        if (shard := self.settings.own_shard) is None:
+        if (scope := self._scope) is None:
             return Intake(self.cache, self.watches, bad_input, listeners)
-        scope = ShardScope(shard, self.settings.scheduler_name)
         leadership = self._leaderships[Role.SCHEDULER]
         status = PodStatusWriter(api, recorder, self.cache, clock=self._clock, may_write=lambda: leadership.is_leading)
         leaderless = LeaderlessShards(self.settings, api=api, scope=scope, status=status, leadership=leadership)
         intake = ShardIntake(self.cache, self.watches, bad_input, (*listeners, leaderless), api=api, scope=scope)
         self._spawn(*intake.jobs())
-        if shard.is_default and self.settings.leader_elect:
+        if scope.shard.is_default and self.settings.leader_elect:
             self._spawn(status.run(), leaderless.run(intake.set_led_shards))
         return intake
 
@@ -280,6 +281,7 @@ class Runtime:
                 progress=progress,
                 failed=self.fail,
                 served=self._optional,
+                scope=self._scope,
             )
         if role is Role.BINDER:
             report = EventReport(recorder)

@@ -144,6 +144,7 @@ def _branches(tree: QueueTree, parent: str, indent: str) -> Iterator[tuple[str, 
 
 def _state(tree: QueueTree, one: QueueFigures) -> QueueSummary:
     stored, terms = tree.objects.get(one.name), tree.terms(one.name)
+    missing = "it is in another shard" if tree.elsewhere(one.name) else "it does not exist"
     resources = (
         QueueAmounts(
             name=name,
@@ -166,5 +167,5 @@ def _state(tree: QueueTree, one: QueueFigures) -> QueueSummary:
         exists=stored is not None,
         created=stored.metadata.creation_timestamp if stored else "",
         resources=tuple(resources),
-        problems=tuple(map(str, (*one.errors, *one.warnings))) if stored else ("it does not exist",),
+        problems=tuple(map(str, (*one.errors, *one.warnings))) if stored else (missing,),
     )

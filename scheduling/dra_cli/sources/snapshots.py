@@ -111,6 +111,8 @@ class Snapshot:
     def cluster(self) -> Cluster:
         """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
         cluster = self.settings.new_cluster()
+        if self.shard is not None:
+            cluster.queues.elsewhere = self.shard.scope.queue_elsewhere
         for value in self._objects.values():
             cluster.apply(value)
         return cluster

@@ -25,6 +25,7 @@ from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import INHERITED, OF_SHARD, OWN_USAGE, WRITER_LABEL, Shard, scheduler_of
 from dra_scheduling.model.workloads import OwnerObject
+from dra_scheduling.queues.queue_tree import missing_queue_text
 
 Marked = TypeVar("Marked", QueueUsage, HoldSet)
 SpeakingObject = PodGroup | KubernetesPodGroup | OwnerObject
@@ -62,6 +63,21 @@ class ShardScope:
     def schedules(self, scheduler_name: str) -> bool:
         """Whether the shards schedule pods with this name in their spec."""
         return scheduler_name in self._names
+
+    def queue_elsewhere(self, queue: str) -> str | None:
+        """Return why the shard's pods cannot use the queue, if another shard has it."""
+        if (other := self._other_queues.get(queue)) is None:
+            return None
+        return (
+            f"queue {queue} is in the shard {other}, but the pod is in the shard {self.shard.name}: "
+            f"make the label {self.shard.label} the same on both, or name another queue"
+        )
+
+    def with_shard_of_queue(self, message: str) -> str:
+        """Return a message of the scheduling loop, corrected if it misses a queue that another shard has."""
+        for queue in self._other_queues:
+            message = message.replace(missing_queue_text(queue), self.queue_elsewhere(queue) or "")
+        return message
 
     def named_by(self, speaker: str) -> str:
         """Return the shard that a group or an owner names, empty for none."""

@@ -1,6 +1,6 @@
 """The cluster's queues as a tree. It is rebuilt at the first question after a spec has changed."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueUsage
@@ -14,6 +14,16 @@ DEEPEST = 16
 """The most levels. Every charge walks to the top, so a long chain would slow down everybody."""
 PARENT_PATH = "$.spec.parentQueue"
 SHOWN_NAMES = 4
+NO_QUEUE = "QueueDoesNotExist"
+
+
+def missing_queue_text(queue: str) -> str:
+    """Return the message for a pod whose queue the scheduler does not see."""
+    return f"queue {queue} does not exist: create it, or name another one in the label kai.scheduler/queue"
+
+
+def no_other_shard(_queue: str) -> None:
+    """Return nothing: a tree knows only its own queues."""
 
 
 class _Links:
@@ -71,6 +81,8 @@ class QueueTree:
         self.usage: QueueUsage | None = None
         self.revision = 0
         """Changes with the terms of any queue, but not with a status."""
+        self.elsewhere: Callable[[str], str | None] = no_other_shard
+        """Returns the message for a queue that another shard has."""
         self._terms: dict[str, QueueTerms] = {}
         self._built: _Links | None = None
 
@@ -157,8 +169,7 @@ class QueueTree:
         if not self.objects or queue in self._links.open:
             return None
         if queue not in self.objects:
-            advice = "create it, or name another one in the label kai.scheduler/queue"
-            return _refusal("QueueDoesNotExist", f"queue {queue} does not exist: {advice}")
+            return _refusal(NO_QUEUE, self.elsewhere(queue) or missing_queue_text(queue))
         for name in self.path(queue):
             for error in self.errors(name):
                 return _refusal("QueueInvalid", f"queue {name} is invalid: {error}")

@@ -7,11 +7,13 @@ from msgspec.structs import replace
 
 from dra_cli.__main__ import main
 from dra_cli.commands.doctor.shard_checks import grouper_findings, shard_findings
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.crds.queues import Queue, QueueSpec
 from dra_scheduling.model.shards import NO_LEADER, SHARD_LABEL, Shard
 from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.queues.queue_tree import missing_queue_text
 from dra_scheduling.wire import write
 from dra_simulator.testing.builders import node, pod
 
@@ -174,3 +176,25 @@ def test_pods_of_other_shards_are_not_offered_as_those_of_another_scheduler(dra)
 def test_only_a_pod_without_a_node_is_sent_to_the_doctor(dra) -> None:
     assert "dra doctor" in dra("explain", "pod/x", "-o", "wide").out
     assert "dra doctor" not in dra("explain", "pod/q", "-o", "wide").out
+
+
+@pytest.mark.parametrize("command", [("explain", "pod", "lost"), ("check",)])
+def test_the_shard_of_a_queue_is_named_to_a_pod_of_another(command, tmp_path, capsys):
+    objects = [
+        node("n"),
+        of("a", node("na")),
+        queue("own"),
+        of("a", queue("q")),
+        of(None, pod("lost"), **{QUEUE_LABEL: "q"}),
+    ]
+    (path := tmp_path / "all.yaml").write_text("\n---\n".join(json.dumps(write(one)) for one in objects))
+    main([*command, "-f", str(path), "-o", "json"])
+    out = capsys.readouterr().out
+    assert "queue q is in the shard a, but the pod is in the shard default" in out
+    assert "does not exist" not in out
+
+
+def test_the_operator_corrects_the_message_of_its_loop():
+    scope = ShardScope(Shard("default"), NAMES, [of("a", queue("q"))])
+    assert scope.with_shard_of_queue(missing_queue_text("q")).startswith("queue q is in the shard a")
+    assert scope.with_shard_of_queue(missing_queue_text("x")) == missing_queue_text("x")

@@ -50,6 +50,7 @@ from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedS
 from dra_scheduling.cycle.scheduler import Scheduler, SchedulingLoop
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings, scheduler_settings
 from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.queues import USAGE_NAME
@@ -87,6 +88,7 @@ class SchedulerRole:
         progress: Callable[[Kind], int],
         failed: Callable[[str], None],
         served: tuple[Resource, ...],
+        scope: ShardScope | None = None,
     ) -> None:
         self._gate = gate
         self._catch_up_wanted = asyncio.Event()
@@ -104,6 +106,8 @@ class SchedulerRole:
         self._is_beside_karpenter = False
         self._autoscalers = AutoscalerDemand(loop.cluster)
         self._build_writers(settings, api, recorder, clock, served)
+        if scope is not None:
+            self._status.with_shard_of_queue = scope.with_shard_of_queue
         self._stored_holds = loop.cluster.stored_holds
         self._stores_holds = HOLD_SETS in served
         if not self._stores_holds:

@@ -8,9 +8,11 @@ from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.queues.queue_warnings import queue_warnings
 from dra_scheduling.wire import KubernetesObject
 
@@ -22,6 +24,8 @@ class QueueChecks:
     def __init__(self, manifests: LoadedManifests, classes: Collection[str]) -> None:
         self._classes = classes
         self._cluster = cluster_of_jobs(manifests, Queue) if manifests.of(Queue) else Cluster()
+        self._manifests = manifests
+        self._scopes: dict[str, ShardScope] = {}
 
     def remarks(self, value: KubernetesObject) -> Remarks:
         """Yield what is wrong or suspicious in a Queue, or in the queue that a PodGroup names."""
@@ -37,6 +41,17 @@ class QueueChecks:
         """Yield why the queue of a pending pod does not take it."""
         if self._cluster.is_pending(pod) and (job := self._cluster.jobs.job_of(pod)).fault is None:
             yield from _refused("$.metadata.labels", self._cluster.queues.refusal(job.queue))
+            if job.queue in self._cluster.queues.objects:
+                own = self._scope(self._scope(DEFAULT_SHARD).shard_of(pod))
+                if elsewhere := own.queue_elsewhere(job.queue):
+                    # The label may be there without any shards.
+                    yield warning("$.metadata.labels", elsewhere)
+
+    def _scope(self, shard: str) -> ShardScope:
+        if shard not in self._scopes:
+            manifests = self._manifests
+            self._scopes[shard] = ShardScope(Shard(shard), manifests.settings.scheduler_names, manifests.objects)
+        return self._scopes[shard]
 
 
 def _refused(path: str, refusal: Refusal | None) -> Remarks:

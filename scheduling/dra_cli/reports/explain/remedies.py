@@ -62,7 +62,7 @@ POD_REMEDIES = {
     "SchedulingGated": "the scheduling gates are removed",
     "OverLimit": REMEDIES["OverLimit"],
     "NonPreemptibleOverQuota": REMEDIES["NonPreemptibleOverQuota"],
-    "QueueDoesNotExist": "the Queue is created, or the pod names another one",
+    "QueueDoesNotExist": "the pod's scheduler has that Queue, or the pod names another one",
     "QueueInvalid": "the field of the Queue that the message names is corrected",
     "QueueNotLeaf": "the pod names a queue without children",
     "ClaimOfAnotherQueue": "the pod is in the claim's queue, or has a claim of its own",
