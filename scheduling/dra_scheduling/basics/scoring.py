@@ -11,6 +11,7 @@ _IN_BOTH = (
     "NodeAffinity",
     "PodTopologySpread",
     "InterPodAffinity",
+    "QueueLimits",
     "DynamicResources",
     "VolumeBinding",
     "ImageLocality",

@@ -72,6 +72,7 @@ class Ceiling(NamedTuple):
 class Headroom(NamedTuple):
     """The ceilings that a pod may or may not exceed, depending on its devices.
 
+    There are none if it fits on any devices, but some would leave more of a ceiling than others.
     `paid` are the shared claims that have no devices yet, but that the plan has charged already.
     """
 
@@ -116,7 +117,12 @@ class QueueLimits:
 
     def headroom(self, pod: Pod) -> Headroom | None:
         """Return the `verdict` if it depends on the pod's devices. This is asked for every class of pods."""
-        found = self.verdict(pod) if self._sources.tree and self.has_ceiling(pod) else None
+        if not (self._sources.tree and self.has_ceiling(pod)):
+            return None
+        found = self.verdict(pod)
+        if found is None and pod.spec.resource_claims and not self._charges.is_exact(pod):
+            book = self._charges.book()
+            return None if book is None else Headroom((), book.reader.measure)
         return found if isinstance(found, Headroom) else None
 
     def has_ceiling(self, pod: Pod) -> bool:

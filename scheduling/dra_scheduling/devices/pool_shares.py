@@ -4,23 +4,28 @@ A share counts by the capacity of which it takes most. Each counter set is one d
 counter of which it draws most.
 """
 
+import re
 from collections import defaultdict
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import lru_cache
 
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import marks
-from dra_scheduling.devices.consumable_capacity import Sizes, whole_rooms
+from dra_scheduling.devices.consumable_capacity import Sizes, full_name, whole_rooms
 from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection, device_criteria, selection
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.partitionable_devices import charge_of
+from dra_scheduling.model.claims import DeviceRequestAllocationResult
+from dra_scheduling.model.slices import Device
 from kube_cel.reads import Read
 
 ONE = 1000
 """A whole device."""
 KEPT_MATCHES = 64
+MIG_SLICES = 7
+_MIG_RESOURCE = re.compile(r"nvidia\.com/mig-([1-7])g\.")
 
 
 class PoolShares:
@@ -48,7 +53,7 @@ class PoolShares:
         self.own = own & ~pool.shareable | measured
         self._matches: dict[frozenset[Read], dict[DeviceCriteria, int]] = {}
         charges = {number: charge_of(pool.device(number)) for number in members(self.own & pool.profile.consumers)}
-        self._sizes = {number: sum(self._by_card(charge, max)) for number, charge in charges.items()}
+        self._sizes = {number: sum(_by_card(charge, pool.pool.totals, max)) for number, charge in charges.items()}
         self._cards = {name for charge in charges.values() for (name, _), _ in charge}
         self._whole = self.own & ~pool.profile.consumers
         self.total = ONE * (self._whole.bit_count() + len(self._cards))
@@ -65,7 +70,9 @@ class PoolShares:
                 amount += max(min([left[name] * ONE // total for name, total in self._capacities[number].items()]), 0)
             if self._cards and not devices.closed:
                 counters = zip(self.pool.profile.keys, devices.left, strict=True)
-                amount += sum(self._by_card((one for one in counters if one[0][0] in self._cards), min))
+                amount += sum(
+                    _by_card((one for one in counters if one[0][0] in self._cards), self.pool.pool.totals, min)
+                )
             self._seen, self._free = devices, amount
         return self._free
 
@@ -106,13 +113,34 @@ class PoolShares:
             size = max([size * amount // totals[name] for name, amount in portion if name in totals])
         return size * (count or mask.bit_count())
 
-    def _by_card(self, amounts: Iterable[tuple[CounterKey, int]], pick: Callable[[list[int]], int]) -> Iterator[int]:
-        """Yield for each counter set one of the shares that the amounts are of its counters."""
-        totals, shares = self.pool.pool.totals, defaultdict[str, list[int]](list)
-        for key, amount in amounts:
-            if totals.get(key, 0) > 0:
-                shares[key[0]].append(max(amount, 0) * ONE // totals[key])
-        return map(pick, shares.values())
+
+def part_of_result(result: DeviceRequestAllocationResult, device: Device, totals: Mapping[CounterKey, int]) -> int:
+    """Return how much an allocated device is, at most a whole one. A share that consumes nothing counts in full."""
+    size = min(sum(_by_card(charge_of(device), totals, max)), ONE) or ONE
+    wholes = {full_name(name, result.driver): one.value.nano for name, one in device.capacity.items()}
+    parts = [
+        size * one.nano // whole
+        for name, one in result.consumed_capacity.items()
+        if one.nano > 0 and (whole := wholes.get(full_name(name, result.driver), 0)) > 0
+    ]
+    return min(max(*parts, 1), size) if parts else size
+
+
+def part_of_resource(name: str) -> int:
+    """Return how much one unit of a device plugin's resource is. Only the names of MIG partitions tell a part."""
+    found = _MIG_RESOURCE.match(name)
+    return ONE if found is None else ONE * int(found[1]) // MIG_SLICES
+
+
+def _by_card(
+    amounts: Iterable[tuple[CounterKey, int]], totals: Mapping[CounterKey, int], pick: Callable[[list[int]], int]
+) -> Iterator[int]:
+    """Yield for each counter set one of the shares that the amounts are of its counters."""
+    shares = defaultdict[str, list[int]](list)
+    for key, amount in amounts:
+        if totals.get(key, 0) > 0:
+            shares[key[0]].append(max(amount, 0) * ONE // totals[key])
+    return map(pick, shares.values())
 
 
 @lru_cache(maxsize=4096)

@@ -11,6 +11,7 @@ from collections.abc import Container, Hashable, Iterator
 from dra_scheduling.allocation.allocator import written
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.outcomes import Chosen, Exhausted
+from dra_scheduling.allocation.preferred_devices import occupancy_of, preferred
 from dra_scheduling.allocation.prioritized_list import ATTEMPT_COST, choose
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.refusals import Refusal
@@ -25,6 +26,7 @@ from dra_scheduling.fit.plugins.reservation import ledger_for
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.rules import first_refusal, first_resource_refusal
 from dra_scheduling.gangs.partial_gang import PartialGang
+from dra_scheduling.gangs.shared_gpus import gpu_shares
 from dra_scheduling.model.ids import DeviceID
 
 Hidden = frozenset[tuple[DeviceCriteria | None, int]]
@@ -53,6 +55,14 @@ class _LimitedSpace(SearchSpace):
         return super().available(criteria) & self._allowed
 
 
+class _AllBut(Container[DeviceID]):
+    def __init__(self, devices: Container[DeviceID]) -> None:
+        self._devices = devices
+
+    def __contains__(self, device: object) -> bool:
+        return device not in self._devices
+
+
 class _AllocatedHost(AllocatingNodeHost):
     def require_devices(self) -> Refusal | None:
         """Return nothing: `result` is given, and the later rules judge it."""
@@ -62,6 +72,12 @@ class _AllocatedHost(AllocatingNodeHost):
 def placements_on(gang: PartialGang, pod_class: PodClass, node: str) -> Iterator[NodePlacement]:
     """Yield the pod's placement on the node, and then those that differ from it for other members."""
     cluster, effort, state = gang.cluster, gang.effort, gang.cluster.nodes[node]
+    if gang.avoided is not None:
+        beside = (gpu for one in gang.placed.values() if one.node == node for gpu, _ in gpu_shares(cluster, one))
+        allowed = _AllBut(gang.avoided.union(beside))
+        if (apart := placement_with(cluster, pod_class, node, allowed, prefers=True)) is not None:
+            yield apart
+        return
     devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes, gang.tells_devices_apart)
     first = find_placement(pod_class, state, devices)
     if not isinstance(first, NodePlacement):
@@ -86,9 +102,12 @@ def placements_on(gang: PartialGang, pod_class: PodClass, node: str) -> Iterator
 
 
 def placement_with(
-    cluster: Cluster, pod_class: PodClass, node: str, allowed: Container[DeviceID]
+    cluster: Cluster, pod_class: PodClass, node: str, allowed: Container[DeviceID], *, prefers: bool = False
 ) -> NodePlacement | None:
-    """Return the pod's placement on the node with none but these devices; None if a rule refuses it."""
+    """Return the pod's placement on the node with none but these devices; None if a rule refuses it.
+
+    It has the first devices that fit, unless it `prefers` close and full ones.
+    """
     state = cluster.nodes.get(node)
     if state is None or isinstance(need := pod_class.needs.on(state.offered, cluster.classes), Refusal):
         return None
@@ -100,7 +119,11 @@ def placement_with(
         )
         if not isinstance(found := choose(need.query, space, WHOLE_BUDGET.share), Chosen):
             return None
-        allocated = written(need.query, found, found.picks, space, node)
+        picks = found.picks
+        if prefers and (layout := cluster.pools.layout_on(state.place)) is not None:
+            use = occupancy_of(space, layout, cluster.ledger.cooldown, ())
+            picks = preferred(need.query, found.choice, picks, space, use, None)
+        allocated = written(need.query, found, picks, space, node)
     host.visit(state).result = allocated
     refusal = first_refusal(pod_class.checks, state) or first_resource_refusal(pod_class.resource_checks, host)
     return NodePlacement(need, allocated) if refusal is None else None

@@ -2,7 +2,8 @@
 
 A gang first gets a quick search, which honours preferred levels and leaves a domain after a few retries. If members of
 one kind found no room after others, it starts over with those in front. Only then comes the complete search, whose
-failure is a proof. A gang that was placed on the first devices that fit gets its preferred ones in the end.
+failure is a proof. A gang that was placed on the first devices that fit gets its preferred ones in the end. If
+members then meet on a shared GPU, one more quick search tries to keep them apart.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -22,6 +23,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSearch, SearchPass
 from dra_scheduling.gangs.partial_gang import PartialGang
+from dra_scheduling.gangs.shared_gpus import gpu_shares, meet_on_a_gpu, shares_of_other_members
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
@@ -146,7 +148,7 @@ def _search(
             placed = tuple(gang.placed.values())
             if gang.has_better_devices:
                 placed = with_preferred_devices(cluster, trial, start, placed)
-            return JobPlacement(assignments=placed, steps=steps)
+            return _on_different_gpus(gang, trial, start, JobPlacement(assignments=placed, steps=steps), nodes)
         trial.rollback(start)
         # A refusal must not be about a level that is only preferred.
         if mode is SearchPass.COMPLETE or not (search.is_cut or has_preferences):
@@ -160,6 +162,29 @@ def _search(
         else:
             mode = SearchPass.COMPLETE
     return _not_placed(gang, search, nodes, budget, steps)
+
+
+def _on_different_gpus(
+    first: PartialGang, trial: Statement, start: Checkpoint, found: JobPlacement, nodes: NodeMask
+) -> JobPlacement:
+    """Return a placement in which no two members share a GPU, or else the one that was found."""
+    cluster = first.cluster
+    shares = [gpu_shares(cluster, one) for one in found.assignments]
+    if not any(shares):
+        return found
+    others = shares_of_other_members(cluster, first.step.job, found.assignments)
+    if not meet_on_a_gpu(shares, others):
+        return found
+    trial.rollback(start)
+    gang = PartialGang(cluster, trial, first.step, first.root, first.effort.budget)
+    gang.avoided = frozenset(gpu for gpu, _ in others)
+    if GangSearch(gang, SearchPass.QUICK).run(nodes):
+        found = replace(found, assignments=tuple(gang.placed.values()))
+    else:
+        trial.rollback(start)
+        for one in found.assignments:
+            trial.assume(one)
+    return replace(found, steps=found.steps + gang.effort.steps)
 
 
 def _not_placed(

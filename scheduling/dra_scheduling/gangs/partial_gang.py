@@ -17,7 +17,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.member_view import MemberView, SearchEffort
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.gangs.topology_domains import path_of
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.gang_refusals import Obstacle, TriedDomain
@@ -50,6 +50,8 @@ class PartialGang:
         """Whether what a member is charged against a limit or quota depends on where it goes."""
         self.has_better_devices = False
         """Whether a member was given the first devices although it prefers others."""
+        self.avoided: frozenset[DeviceID] | None = None
+        """If members must not meet on a GPU, the GPUs of those that were placed before this search."""
         self._views: dict[MemberKind, MemberView] = {}
         self._classes = [kind.pod_class for kind in step.kinds if isinstance(kind.pod_class, PodClass)]
 

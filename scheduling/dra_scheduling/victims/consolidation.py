@@ -9,10 +9,12 @@ from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from math import inf
 
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.devices.free_devices import NO_PROFILE
+from dra_scheduling.devices.pool_shares import ONE, PoolShares, part_of_resource
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
@@ -20,7 +22,7 @@ from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.victims.eviction_units import Cost, Unit, occupants_of
-from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
+from dra_scheduling.victims.lost_work import ON_TIME, lost_seconds, lost_work, stop_work
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
@@ -59,6 +61,21 @@ class SpareDevices:
         pods = (one for one in self._occupants.on[node] if not one.is_leaving)
         return self._on[node] + sum([_freed(one) for one in pods if self.may_take(one, displaced_by)])
 
+    def part_asked(self, pod_class: PodClass) -> int:
+        """Return the largest part of a device that the class asks for, in thousandths."""
+        query = pod_class.needs.requested.query
+        parts = [self._part(ask) for asks in (query.asks if query else ()) for ask in asks[:1]]
+        return max([*parts, *map(part_of_resource, pod_class.extended)], default=0)
+
+    def _part(self, ask: FlatRequest) -> int:
+        """Return what the request takes of a device on the first node that has parts for it."""
+        cluster, criteria = self._occupants.cluster, ask.alternative.criteria
+        for node in sorted(node for node, most in self._on.items() if most == inf) if self.total == inf else ():
+            for pool in cluster.pools.on_node(cluster.nodes[node].place):
+                if pool.verdict(criteria).usable:
+                    return min(PoolShares(pool).taken(criteria, 1, pool.everything), ONE) or ONE
+        return ONE
+
     def _count(self, node: str) -> float:
         cluster = self._occupants.cluster
         state = cluster.nodes[node]
@@ -80,6 +97,7 @@ class Consolidate(Rights):
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
         self._pods, demand = preemptor.pods[: preemptor.count], preemptor.demands[0]
+        self._classes = demand.classes
         self._sizes = _sizes(occupants.cluster, preemptor)
         self._least = _devices(occupants.cluster, demand.classes, demand.shared)
         super().__init__(occupants, preemptor)
@@ -125,15 +143,16 @@ class Consolidate(Rights):
         pods, now = occupants_of(units), self._occupants.now
         if not any(self._sizes):
             return sum([lost_seconds(one, now) for one in pods])
-        stops = sum([not unit.is_surplus and any(one.size for one in unit.occupants) for unit in units])
-        return sum([lost_work(one, now) for one in pods]) + stops * STOP_WORK
+        stops = sum([stop_work(unit.occupants) for unit in units if not unit.is_surplus])
+        return sum([lost_work(one, now) for one in pods]) + stops
 
     @cached_property
-    def _weight(self) -> int:
+    def _weight(self) -> float:
         """The job's devices, with those that idle until it is repaired. Without any, its pods are weighed."""
         is_repair = any(self._sizes) and self._cluster.repairs.is_under_repair(self._job)
         leaves = self._occupants.groups.get(self._job.key, {}).values() if is_repair else ()
-        return sum(self._sizes) + sum(one.size for leaf in leaves for one in leaf) or len(self._sizes)
+        own = sum(self._sizes) * max(map(self._spare.part_asked, self._classes), default=ONE)
+        return (own + sum(one.weight for leaf in leaves for one in leaf)) / ONE or len(self._sizes)
 
     @cached_property
     def _spare(self) -> SpareDevices:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.victims.occupants import Occupant, OccupantState
 
 RESTART_SECONDS = 1_800
@@ -19,7 +20,12 @@ def lost_seconds(one: Occupant, now: float) -> int:
 
 def lost_work(one: Occupant, now: float) -> int:
     """Return the work that has to be done again. Pods without devices are only counted, as kube-scheduler does."""
-    return 1 + one.size * lost_seconds(one, now)
+    return 1 + one.weight * lost_seconds(one, now) // ONE
+
+
+def stop_work(pods: Iterable[Occupant]) -> int:
+    """Return what the stop of a job of these pods loses besides. A job with less than a device loses its part."""
+    return STOP_WORK * min(sum([one.weight for one in pods]), ONE) // ONE
 
 
 def loss_of(pods: Iterable[Occupant], now: float) -> int:
@@ -30,4 +36,4 @@ def loss_of(pods: Iterable[Occupant], now: float) -> int:
 def stop_loss(pods: Iterable[Occupant], now: float) -> int:
     """Return what is added to their `loss_of` if these pods are a whole job."""
     running = [one for one in pods if one.size and one.attributes.state is OccupantState.RUNNING]
-    return max([STOP_WORK * (ON_TIME if now <= one.overdue_at else 1) for one in running], default=0)
+    return stop_work(running) * (ON_TIME if any(now <= one.overdue_at for one in running) else 1)

@@ -16,12 +16,13 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.devices.pool_shares import ONE, part_of_resource, part_of_result
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
-from dra_scheduling.model.claims import EXACT_COUNT, ResourceClaim
+from dra_scheduling.model.claims import EXACT_COUNT, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -158,17 +159,35 @@ class Occupant:
     @cached_property
     def devices(self) -> frozenset[DeviceID]:
         """The devices that it uses or is promised, alone or with others."""
+        return frozenset([device for one in self._allocations() for device in held_by("", one).everything])
+
+    def _allocations(self) -> list[AllocationResult]:
         allocations = [claim.status.allocation for claim in self._noted_claims()]
         if self.hold is not None:
             allocations += self.hold.allocations.values()
         elif (commitment := self._cluster.placements.commitment_of(self.pod.key)) is not None:
             allocations += [intent.allocation for intent in commitment.intents]
-        return frozenset([device for one in allocations for device in held_by("", one).everything])
+        return [one for one in allocations if one is not None]
 
     @cached_property
     def size(self) -> int:
         """The number of its devices, from DRA or from a device plugin."""
         return len(self.devices) or sum(amount for name, amount in self.gain.items() if is_extended_name(name))
+
+    @cached_property
+    def weight(self) -> int:
+        """Its `size` in thousandths of a device, where a share or a partition counts as its part."""
+        if not self.devices:
+            return sum(part_of_resource(name) * amount for name, amount in self.gain.items() if is_extended_name(name))
+        pools, weight = self._cluster.pools, 0
+        results = (result for one in self._allocations() for result in one.devices.results if not result.admin_access)
+        for (name, _), result in {(one.device_id, one.share_id): one for one in results}.items():
+            device = pools.device(name)
+            # Its slice may come back.
+            self.is_outdated |= device is None
+            is_part = device is not None and (result.consumed_capacity or device.consumes_counters)
+            weight += part_of_result(result, device, pools.counters(name.pool_key)) if device and is_part else ONE
+        return weight
 
     @cached_property
     def is_size_fixed(self) -> bool:

@@ -334,3 +334,64 @@ def test_only_names_that_annotations_give_stand_for_shares():
     assert share_named("gpu-fraction-0.5-x2") == GpuShare(Fraction(1, 2), 0, 2)
     others = ("gpu-fraction-1.5", "gpu-fraction-0.5-x1", "gpu-memory-0.5", "gpu-memory-1-x33", "my-gpu-memory-1")
     assert not any(map(share_named, others))
+
+
+def gang(size, asks="0.25", least=None):
+    group = manifest("scheduling.run.ai/v2alpha2", "PodGroup", "g", spec={"minMember": least or size, "queue": "q"})
+    return [group, *(pod(f"r{one}", {"gpu-fraction": asks, "pod-group-name": "g"}) for one in range(size))]
+
+
+@pytest.mark.parametrize("least", [2, 3])
+@pytest.mark.parametrize("gpus", [(3,), (1, 1, 1), (2, 8)])
+def test_the_members_of_a_gang_get_different_gpus(gpus, least):
+    nodes = [one for number, count in enumerate(gpus) for one in node(f"n{number}", count)]
+    run = Run(*nodes, queue(), *gang(3, least=least))
+    assert len(run.bound) == len(run.devices) == 3
+
+
+def test_a_gang_still_joins_the_gpus_of_other_jobs():
+    run = Run(*node("n", 4), queue(), pod("first", "0.5"), *gang(2))
+    assert (len(run.bound), len(run.devices)) == (3, 2)
+
+
+def test_members_share_a_gpu_where_there_is_no_other():
+    assert len(Run(*node("n"), queue(), *gang(3)).bound) == 3
+
+
+@pytest.mark.parametrize("small", ["a", "z"])
+def test_under_a_limit_a_share_goes_to_the_card_of_which_it_is_the_least(small):
+    nodes = (*node(small, 2, {"memory": capacity("24Gi")}), *node("large", 2))
+    run = Run(*nodes, queue(limit=1), *(pod(f"p{one}", {"gpu-memory": "20000"}) for one in range(4)))
+    assert list(run.bound.values()) == ["large"] * 4
+
+
+def test_a_share_loses_the_work_of_a_share():
+    quarters = [pod(f"q{one}", "0.25", of="other") for one in range(4)]
+    run = Run(*node("n", 2), queue(quota=1), queue("other"), template("whole"), *quarters)
+    run.add(pod("whole", of="other", claim="whole"))
+    run.add(pod("urgent", "0.25"))
+    assert {"whole", "urgent"} < set(run.bound)
+    assert len(run.bound) == 5
+
+
+UNSUPPORTED = (
+    "nvidia.com/container.main.gpu-memory.request",
+    "nvidia.com/container.main.gpu-memory.limit",
+    "kai.scheduler/container.main.gpu-memory.portion.limit",
+    "nvidia.com/mig-1g.5gb",
+)
+
+
+@pytest.mark.parametrize("key", UNSUPPORTED)
+def test_another_annotation_that_asks_for_a_gpu_is_refused(key, command):
+    objects = (*node("n"), queue(), template("nic", "nic"), device_class("nic"), *node("m", driver="nic"))
+    assert not Run(*objects, pod("p", {key: "1"}), pod("with-nic", {key: "1"}, claim="nic")).bound
+    assert [one["severity"] for one in command("check", *objects, pod("p", {key: "1"})) if key in one["message"]] == [
+        "error"
+    ]
+
+
+def test_such_an_annotation_does_not_stop_a_pod_that_gets_a_gpu_anyway():
+    asks = {UNSUPPORTED[0]: "1Gi"}
+    pods = pod("p", {**asks, "gpu-fraction": "0.5"}), pod("own", asks, claim="whole")
+    assert len(Run(*node("n", 2), queue(), template("whole"), *pods).bound) == 2

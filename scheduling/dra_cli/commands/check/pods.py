@@ -13,7 +13,14 @@ from dra_scheduling.extended_resources.device_plugin_or_dra import extended_name
 from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.fractions import fraction_problem, fraction_request, has_fraction_claim, share_named
+from dra_scheduling.model.metadata.fractions import (
+    fraction_problem,
+    fraction_request,
+    has_fraction_claim,
+    missing_claim_text,
+    share_named,
+    unsupported_annotation,
+)
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import KubernetesObject
 
@@ -65,6 +72,9 @@ def _fraction_remarks(pod: Pod, fractions: FractionAdmission) -> Remarks:
     request = fraction_request(pod)
     if isinstance(request, str):
         yield error(ANNOTATIONS, request)
+    elif unsupported_annotation(pod) and fractions.is_ours(pod) and not pod.spec.node_name:
+        # With a claim for a GPU the pod runs, but the annotation has no effect.
+        yield (warning if pod.spec.resource_claims else error)(ANNOTATIONS, missing_claim_text(pod))
     elif request is None or has_fraction_claim(pod) or pod.spec.node_name or not fractions.is_ours(pod):
         return
     elif fractions.has_own_share(pod):

@@ -1,16 +1,22 @@
 """A queue's limit, for pods whose charge depends on the host: mode All, `firstAvailable`, partitions and shares."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import islice, product
 
 from dra_scheduling.allocation.claims.requests import Alternative
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.demand import bounds_of, sum_of
-from dra_scheduling.charges.device_measure import ClaimResults
+from dra_scheduling.charges.device_measure import ONE_DEVICE, ClaimResults, DeviceMeasure, fraction_of
 from dra_scheduling.charges.queue_limits import Headroom
+from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.fit.host import MachineDevices, ResourceHost
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
+from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
+from dra_scheduling.fit.scoring.terms import FULL, FeasibleNode
+from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 
@@ -98,7 +104,22 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
     def prepare(self, wanted: Wanted, view: RuleView) -> LimitedClaims | None:
         """Return the claims with their headroom, None if the queue's answer does not depend on the host."""
         found = view.limits(wanted.pod) if wanted.has_devices else None
-        return LimitedClaims(wanted, found) if isinstance(found, Headroom) else None
+        return LimitedClaims(wanted, found) if isinstance(found, Headroom) and found.ceilings else None
+
+    def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
+        """Prefer the nodes on whose cards the pod's shares are charged least. The pod's own alternatives come first."""
+        query = wanted.needs.requested.query
+        requests = [
+            request.alternatives
+            for claim in (query.claims if query else ())
+            for request in claim.requests
+            if all(one.criteria.capacity and not one.is_admin for one in request.alternatives)
+            and (len(request.alternatives) == 1 or all(SIZE_ALTERNATIVE in one.name for one in request.alternatives))
+        ]
+        if not requests or not isinstance(found := view.limits(wanted.pod), Headroom):
+            return None
+        count = partial(_charged, found.measure, requests)
+        return RuleScore(count=count, weight=2, normalization=Normalization(is_reversed=True))
 
     def fit(self, prepared: LimitedClaims, host: ResourceHost) -> Sequence[Refusal]:
         """Keep the machines with devices within the headroom; else return the refusal of the preferred ones."""
@@ -112,3 +133,19 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
             if host.is_undecided:
                 return (failure,)
         return (refusal,)
+
+
+def _charged(measure: DeviceMeasure, requests: Sequence[Sequence[Alternative]], node: FeasibleNode) -> int:
+    """Return the thousandths of a device that the shares count on the node's first matching cards."""
+    return sum(next(_charges_on(measure, alternatives, node), 0) for alternatives in requests)
+
+
+def _charges_on(measure: DeviceMeasure, alternatives: Sequence[Alternative], node: FeasibleNode) -> Iterator[int]:
+    for asked, pool in product(alternatives, node.pools.on_node(node.state.place)):
+        for number in members(pool.verdict(asked.criteria).usable):
+            device, driver = pool.device(number), pool.key.driver
+            taken = {full_name(name, driver): one for name, one in pool.portions(asked.criteria).get(number, ())}
+            resources = measure.counting(asked.class_name)
+            amount = sum(fraction_of(one, device, driver, taken, pool.pool.totals) for one in resources)
+            # Rounded up, so that a fraction is the same on all sizes, although its MiB were rounded down.
+            yield -(-amount * FULL // ONE_DEVICE) * (asked.wanted or 1)

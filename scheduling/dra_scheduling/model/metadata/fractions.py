@@ -30,6 +30,10 @@ _VALUES = {
     GPU_MEMORY: (r"[1-9][0-9]{0,8}", "a whole number of MiB above 0, such as 2000"),
     NUM_DEVICES: (r"[1-9]|[12][0-9]|3[0-2]", f"a whole number from 1 to {MAX_DEVICES_PER_CLAIM}"),
 }
+_UNSUPPORTED = re.compile(
+    r"(?:nvidia\.com|kai\.scheduler)/container\..+\.gpu-memory\.(?:portion\.)?(?:request|limit)|nvidia\.com/mig-[0-9]g\..+"
+)
+"""KAI's other annotations that ask for a GPU: those of its mode NvFractions, and its old ones for MIG."""
 _TEMPLATE_NAME = re.compile(rf"({GPU_FRACTION}|{GPU_MEMORY})-([0-9][0-9.]*)(?:-x([0-9]+))?")
 
 
@@ -49,9 +53,20 @@ class FractionRequest(NamedTuple):
 
 
 def asks_for_fraction(pod: Pod) -> bool:
-    """Whether the pod has one of the annotations. As in KAI, an empty value is none."""
+    """Whether an annotation of the pod asks for a part of a GPU. As in KAI, an empty value is none."""
     annotations = pod.metadata.annotations
-    return bool(annotations) and any(map(annotations.get, FRACTION_ANNOTATIONS))
+    return bool(annotations) and (any(map(annotations.get, FRACTION_ANNOTATIONS)) or bool(unsupported_annotation(pod)))
+
+
+def unsupported_annotation(pod: Pod) -> str:
+    """Return an annotation that asks for a GPU and gets no claim, unless the pod asks in another way too."""
+    annotations = pod.metadata.annotations
+    found = min((key for key in filter(_UNSUPPORTED.fullmatch, annotations) if annotations[key]), default="")
+    if not found or any(map(annotations.get, FRACTION_ANNOTATIONS)):
+        return ""
+    containers = (*pod.spec.containers, *pod.spec.init_containers)
+    names = (name for one in containers for name in (*one.resources.limits, *one.resources.requests))
+    return "" if any(name.startswith((WHOLE_GPU, "nvidia.com/mig-")) for name in names) else found
 
 
 def has_fraction_claim(pod: Pod) -> bool:
@@ -61,9 +76,9 @@ def has_fraction_claim(pod: Pod) -> bool:
 
 def fraction_request(pod: Pod) -> FractionRequest | str | None:
     """Return what the annotations ask for, or why admission refuses them, or None if there are none."""
-    if not asks_for_fraction(pod):
-        return None
     given = {name: value for name in FRACTION_ANNOTATIONS if (value := pod.metadata.annotations.get(name))}
+    if not given:
+        return None
     for name, value in given.items():
         if not _is_valid(name, value):
             return f"annotation {name}: expected {_VALUES[name][1]}, got {value[:63]!r}"
@@ -117,6 +132,8 @@ def with_fraction_claim(pod: Pod, request: FractionRequest) -> Pod:
 
 def missing_claim_text(pod: Pod) -> str:
     """Return why an annotated pod has no claim for its GPU, and what to do."""
+    if name := unsupported_annotation(pod):
+        return f"unsupported: annotation {name} asks for a GPU; use the annotation {GPU_MEMORY} (in MiB), or {INSTEAD}"
     request = fraction_request(pod)
     if isinstance(request, str):
         return request
