@@ -11,7 +11,6 @@ _IN_BOTH = (
     "NodeAffinity",
     "PodTopologySpread",
     "InterPodAffinity",
-    "QueueLimits",
     "DynamicResources",
     "VolumeBinding",
     "ImageLocality",

@@ -22,7 +22,7 @@ from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.victims.eviction_units import Cost, Unit, occupants_of
-from dra_scheduling.victims.lost_work import ON_TIME, lost_seconds, lost_work, stop_work
+from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
@@ -143,8 +143,8 @@ class Consolidate(Rights):
         pods, now = occupants_of(units), self._occupants.now
         if not any(self._sizes):
             return sum([lost_seconds(one, now) for one in pods])
-        stops = sum([stop_work(unit.occupants) for unit in units if not unit.is_surplus])
-        return sum([lost_work(one, now) for one in pods]) + stops
+        stops = sum([not unit.is_surplus and any(one.size for one in unit.occupants) for unit in units])
+        return sum([lost_work(one, now) for one in pods]) + stops * STOP_WORK
 
     @cached_property
     def _weight(self) -> float:

@@ -23,11 +23,6 @@ def lost_work(one: Occupant, now: float) -> int:
     return 1 + one.weight * lost_seconds(one, now) // ONE
 
 
-def stop_work(pods: Iterable[Occupant]) -> int:
-    """Return what the stop of a job of these pods loses besides. A job with less than a device loses its part."""
-    return STOP_WORK * min(sum([one.weight for one in pods]), ONE) // ONE
-
-
 def loss_of(pods: Iterable[Occupant], now: float) -> int:
     """Return the figure by which victims are chosen. It grows with time, until a pod outlives its estimate."""
     return sum([lost_work(one, now) * (ON_TIME if now <= one.overdue_at else 1) for one in pods])
@@ -36,4 +31,4 @@ def loss_of(pods: Iterable[Occupant], now: float) -> int:
 def stop_loss(pods: Iterable[Occupant], now: float) -> int:
     """Return what is added to their `loss_of` if these pods are a whole job."""
     running = [one for one in pods if one.size and one.attributes.state is OccupantState.RUNNING]
-    return stop_work(running) * (ON_TIME if any(now <= one.overdue_at for one in running) else 1)
+    return max([STOP_WORK * (ON_TIME if now <= one.overdue_at else 1) for one in running], default=0)

@@ -119,7 +119,7 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
         if not requests or not isinstance(found := view.limits(wanted.pod), Headroom):
             return None
         count = partial(_charged, found.measure, requests)
-        return RuleScore(count=count, weight=2, normalization=Normalization(is_reversed=True))
+        return RuleScore(count=count, weight=2, normalization=Normalization(is_reversed=True), is_charge=True)
 
     def fit(self, prepared: LimitedClaims, host: ResourceHost) -> Sequence[Refusal]:
         """Keep the machines with devices within the headroom; else return the refusal of the preferred ones."""

@@ -44,6 +44,8 @@ class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
     normalization: Normalization | None = Normalization()
     is_default: bool = False
     """Whether pods get it without stating a preference. In tiers, it then counts less than the packing of devices."""
+    is_charge: bool = False
+    """Whether it is what the pod is charged. In tiers, it then comes just before the packing of devices."""
 
     def as_tier(self) -> Term:
         """Return the count as a term whose smallest value is the best."""
@@ -136,9 +138,11 @@ class Tiers(msgspec.Struct, frozen=True):
 
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Tiers":
         """Return the profile with one more tier for each score."""
-        own = [(name, score.as_tier()) for name, score in scores.items() if not score.is_default]
+        own = [(name, score.as_tier()) for name, score in scores.items() if not (score.is_default or score.is_charge)]
         defaults = [(name, score.as_tier()) for name, score in scores.items() if score.is_default]
-        groups = self.with_tiers([[term] for term in self.terms.items()], own, defaults)
+        charges = [(name, score.as_tier()) for name, score in scores.items() if score.is_charge]
+        fixed = [[*charges, term] if term[0] == DEVICE_WASTE else [term] for term in self.terms.items()]
+        groups = self.with_tiers(fixed, own, defaults)
         tiers = {name: term if self.weights.get(name, 1) else _switched_off for group in groups for name, term in group}
         before, after = self.before_rules + len(own), self.after_defaults + len(defaults)
         return replace(self, terms=tiers, before_rules=before, after_defaults=after)
