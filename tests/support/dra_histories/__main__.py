@@ -12,11 +12,11 @@ from pathlib import Path
 from dra_checkout.other_commits import environment, unpacked
 from dra_histories.campaign import run
 from dra_histories.failures import judged, shrunk, story
-from dra_histories.plans import random_plan
+from dra_histories.mixed_plans import plan_of
 
 
 def replay(seed: int) -> int:
-    plan = random_plan(seed)
+    plan = plan_of(seed)
     found = judged(plan)[1]
     print(story(shrunk(plan, found[0].invariant), found[0].invariant) if found else "all invariants hold")
     return int(bool(found))

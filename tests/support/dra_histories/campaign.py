@@ -2,27 +2,37 @@
 
 import time
 from collections import Counter
+from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS
 from dra_histories.failures import CRASH, judged
-from dra_histories.plans import random_plan
+from dra_histories.mixed_plans import FIRST_MIXED, plan_of
 
 PROGRESS_EVERY = 500
 
 
 def summary(seed: int) -> tuple[list[ev.Violation], Counter]:
     began = time.process_time()
-    history, found = judged(random_plan(seed))
+    history, found = judged(plan_of(seed))
     counts = Counter(one.reason for _, one in history if isinstance(one, ev.Evicted))
     counts["hours"] = history[-1][0] / 3600 if history else 0
     counts["CPU-seconds"] = time.process_time() - began
     return found, counts
 
 
-def run(seeds: range, workers: int | None) -> int:
+def with_mixed(seeds: range) -> Iterator[int]:
+    """Yield the seeds, and after every fourth plain one a mixed one."""
+    for seed in seeds:
+        yield seed
+        if seed < FIRST_MIXED and seed % 4 == 1:
+            yield FIRST_MIXED + seed // 4
+
+
+def run(asked: range, workers: int | None) -> int:
+    seeds = list(with_mixed(asked))
     failed: dict[str, list[int]] = {name: [] for name in (*INVARIANTS, CRASH)}
     totals = Counter()
     with ProcessPoolExecutor(workers, get_context("spawn")) as pool:
@@ -32,10 +42,10 @@ def run(seeds: range, workers: int | None) -> int:
                 failed[one.invariant].append(seed)
                 if len(failed[one.invariant]) <= 10:
                     print(f"seed {seed}: {one.invariant}: {one.text.splitlines()[-1]}", flush=True)
-            if (following := seed + 1) % PROGRESS_EVERY == 0 and following in seeds:
-                print(f"still to play: FIRST={following} HISTORIES={seeds.stop - following}", flush=True)
+            if (following := seed + 1) % PROGRESS_EVERY == 0 and following in asked:
+                print(f"still to play: FIRST={following} HISTORIES={asked.stop - following}", flush=True)
     for name, some in failed.items():
-        print(f"{len(some):6} {name:7} {INVARIANTS.get(name, 'nothing raises an exception')}")
+        print(f"{len(some):6} {name:8} {INVARIANTS.get(name, 'nothing raises an exception')}")
     bad = {seed for some in failed.values() for seed in some}
     print(f"{len(bad)} of {len(seeds)} histories fail;", ", ".join(f"{n:.0f} {k}" for k, n in sorted(totals.items())))
     return int(bool(bad))

@@ -54,13 +54,28 @@ def _smaller(plan: Plan) -> Iterator[Plan]:
     yield from (plan._replace(nodes=_without(plan.nodes, one)) for one in plan.nodes if plan.nodes[1:])
     named = {*(one.queue for one in plan.wishes), *(one.parent for one in plan.queues), *(s.target for s in plan.steps)}
     yield from (plan._replace(queues=_without(plan.queues, one)) for one in plan.queues if one.name not in named)
-    for field, fixed in (("wishes", {"queue", "size"}), ("queues", {"parent"}), ("nodes", set())):
+    for field, fixed in (
+        ("wishes", {"queue", "size", "has_claims", "every", "run_time"}),
+        ("queues", {"parent"}),
+        ("nodes", set()),
+    ):
         values = getattr(plan, field)
         for value in values:
             for name, default in value._field_defaults.items():
-                if name not in fixed and getattr(value, name) != default and not _is_system_class(value, name):
+                if (
+                    (name not in fixed or _is_free(value, name))
+                    and getattr(value, name) != default
+                    and not _is_system_class(value, name)
+                ):
                     plainer = value._replace(**{name: default})
                     yield plan._replace(**{field: tuple(plainer if one is value else one for one in values)})
+
+
+def _is_free(value, name: str) -> bool:
+    """Whether the field means nothing to the others: a fraction needs its claim, and a stream its times."""
+    if name == "has_claims":
+        return value.gpus >= 1 and not value.is_mig
+    return name == "run_time" and value.kind != "Stream"
 
 
 def _is_system_class(value, name: str) -> bool:
@@ -86,6 +101,10 @@ def told(event: ev.Event) -> str:
             return f"{event.pod}@{event.node or 'nowhere'}"
         case ev.Evicted():
             return f"{event.pod} ({event.reason}{event.preemptor and ' for '}{event.preemptor})"
+        case ev.Held():
+            return " ".join(
+                [*(f"{node}:{'+'.join(pods[:1])}" for node, pods in event.reserved), *["places"] * event.has_others]
+            )
         case ev.Acted():
             return f"{event.verb} {event.target}"
         case _:

@@ -1,6 +1,6 @@
 """The objects of a history that belong to no workload."""
 
-from math import inf
+from math import ceil, inf
 
 from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.plans import PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY
@@ -9,6 +9,8 @@ GPU, DRIVER, NAMESPACE = "nvidia.com/gpu", "gpu.nvidia.com", "default"
 FAULT = "gpu.nvidia.com/xid"
 RACK = "example.com/rack"
 RESOURCES = "resource.k8s.io/v1"
+MIG, UNREACHABLE = "mig.nvidia.com", "node.kubernetes.io/unreachable"
+CARD_GIB = 80
 SHAREABLE = {"allowMultipleAllocations": True, "capacity": {"memory": {"value": "80Gi"}}}
 VALUES = PRIORITIES | {SYSTEM_CLASS: SYSTEM_PRIORITY}
 
@@ -35,25 +37,63 @@ def classes() -> list[dict]:
     ]
 
 
-def claim_spec(gpus: int) -> dict:
-    return {"devices": {"requests": [{"name": "gpu", "exactly": {"deviceClassName": DRIVER, "count": gpus}}]}}
+def mig_classes() -> list[dict]:
+    """Return the classes of whole GPUs and of partitions, for a cluster that has both."""
+    of_driver, is_part = f'device.driver == "{DRIVER}"', f'("profile" in device.attributes["{DRIVER}"])'
+    whole, part = ({"selectors": [{"cel": {"expression": f"{of_driver} && {no}{is_part}"}}]} for no in ("!", ""))
+    return [
+        manifest(RESOURCES, "DeviceClass", DRIVER, spec=whole | {"extendedResourceName": GPU}),
+        manifest(RESOURCES, "DeviceClass", MIG, spec=part),
+    ]
+
+
+def claim_spec(gpus: float, *, is_mig: bool = False) -> dict:
+    request = {"deviceClassName": MIG if is_mig else DRIVER, "count": ceil(gpus)}
+    if gpus < 1 and not is_mig:
+        request["capacity"] = {"requests": {"memory": f"{gpus * CARD_GIB:g}Gi"}}
+    return {"devices": {"requests": [{"name": "gpu", "exactly": request}]}}
 
 
 def node_objects(node: NodeSet) -> list[dict]:
     allocatable = {"cpu": "64", "memory": "256Gi", "pods": "110"} | ({} if node.has_dra else {GPU: str(node.gpus)})
-    status = {"allocatable": allocatable, "conditions": [{"type": "Ready", "status": "True"}]}
+    status = {
+        "allocatable": allocatable,
+        "conditions": [{"type": "Ready", "status": "Unknown" if node.is_dead else "True"}],
+    }
     labels = {"labels": {"kubernetes.io/hostname": node.name, RACK: f"r{node.rack}"}}
-    found = [manifest("v1", "Node", node.name, labels, spec={"unschedulable": node.is_cordoned}, status=status)]
+    unreachable = {"taints": [{"key": UNREACHABLE, "effect": one} for one in ("NoSchedule", "NoExecute")]}
+    spec = unreachable if node.is_dead else {"unschedulable": node.is_cordoned}
+    found = [manifest("v1", "Node", node.name, labels, spec=spec, status=status)]
     if node.has_dra:
-        pool = {"name": node.name, "generation": 1, "resourceSliceCount": 1}
+        pool = {"name": node.name, "generation": 1, "resourceSliceCount": 1 + node.has_mig}
         taints = [{"key": FAULT, "effect": "NoSchedule"}]
         names = (f"gpu-{index}" for index in range(node.gpus))
-        # Claims that name no amount take a share of all the memory, so the checker still counts whole GPUs.
-        shared = SHAREABLE if node.rack % 2 else {}
+        # Claims that name no amount take a share of all the memory.
+        shared = SHAREABLE if node.has_shares else {}
         devices = [{"name": name, "taints": taints if name in node.tainted else [], **shared} for name in names]
         spec = {"driver": DRIVER, "nodeName": node.name, "pool": pool, "devices": devices}
-        found.append(manifest(RESOURCES, "ResourceSlice", node.name, spec=spec))
+        found += (
+            _with_partitions(spec) if node.has_mig else [manifest(RESOURCES, "ResourceSlice", node.name, spec=spec)]
+        )
     return found
+
+
+def _with_partitions(spec: dict) -> list[dict]:
+    """Return slices in which each GPU is published whole and as two halves."""
+
+    def memory(part: float) -> dict:
+        return {"memory": {"value": f"{part * CARD_GIB:g}Gi"}}
+
+    cards, node, devices = spec.pop("devices"), spec["nodeName"], []
+    for card in cards:
+        whole, half = ({"consumesCounters": [{"counterSet": card["name"], "counters": memory(n)}]} for n in (1, 0.5))
+        half["attributes"] = {"profile": {"string": "half"}}
+        devices += [card | whole, *(card | half | {"name": f"{card['name']}-mig-{index}"} for index in range(2))]
+    counters = [{"name": one["name"], "counters": memory(1)} for one in cards]
+    return [
+        manifest(RESOURCES, "ResourceSlice", f"{node}-counters", spec=spec | {"sharedCounters": counters}),
+        manifest(RESOURCES, "ResourceSlice", node, spec=spec | {"devices": devices}),
+    ]
 
 
 def queue_object(queue: QueueSet) -> dict:

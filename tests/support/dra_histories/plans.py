@@ -31,8 +31,8 @@ class Wish(NamedTuple):
     kind: str
     queue: str = ""
     priority: str = "train"
-    gpus: int = 1
-    """Of each worker."""
+    gpus: float = 1
+    """Of each worker. Less than 1 is a share, or with `is_mig` a partition."""
     size: int = 1
     """Pods; for Ray, replicas."""
     surplus: int = 0
@@ -56,6 +56,13 @@ class Wish(NamedTuple):
     warm_up: int = 0
     linger: int = 1
     """Seconds that a pod takes to terminate."""
+    is_mig: bool = False
+    run_time: int = 0
+    """Its work is done once its pods have been ready for so long; 0 for never."""
+    declared: int = 0
+    """The run time that its pods declare."""
+    every: int = 0
+    """Seconds between the `size` jobs of a stream."""
 
 
 class Step(NamedTuple):
@@ -75,6 +82,9 @@ class Plan(NamedTuple):
     staleness_seconds: float = 60.0
     """The scheduler's setting. The checker expects the default, so another value plants a fault."""
     reservation_seconds: float = 900.0
+    has_brake: bool = False
+    machines: int = 0
+    """The limit of the NodePool; without machines there is none."""
 
 
 def random_plan(seed: int) -> Plan:

@@ -3,16 +3,20 @@
 from functools import partial
 
 from dra_histories.checker import events as ev
+from dra_histories.checker.books import card
 from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.jobset import JobSet
 from dra_histories.controllers.lws import LeaderWorkerSet
 from dra_histories.controllers.mpi import MpiJob
-from dra_histories.controllers.pods import Deployment, LonePod
+from dra_histories.controllers.pods import Deployment, LonePod, Notebook, Stream
 from dra_histories.controllers.ray import RayCluster
+from dra_histories.controllers.spark import SparkApplication
 from dra_histories.controllers.workload import Workload
-from dra_histories.manifests import queue_object
+from dra_histories.manifests import mig_classes, queue_object
 from dra_histories.plans import Plan, Step
+from dra_histories.stage import settings_of
 from dra_histories.world import World
+from dra_soak.cluster_objects import MACHINE_GPUS, MACHINE_RACK, POOL, instance_type, node_pool
 
 ENDING_SECONDS = 5
 """So long after its work is done a workload is not scaled: the checker does not count completed members."""
@@ -26,6 +30,9 @@ CONTROLLERS = {
     "MPI": MpiJob,
     "JobSet": JobSet,
     "LWS": LeaderWorkerSet,
+    "Notebook": Notebook,
+    "Spark": SparkApplication,
+    "Stream": Stream,
 }
 REST_SECONDS = 1000.0
 """A cluster is at rest after so long without an event: the longest back-off or min-runtime, and a retry."""
@@ -35,7 +42,14 @@ MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 
 
 def play(plan: Plan) -> ev.History:
-    world = World(plan.staleness_seconds, plan.reservation_seconds)
+    world = World(settings_of(plan))
+    for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
+        world.save(raw)
+    if plan.machines:
+        world.machine = ev.NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK)
+        world.note(ev.PoolSet(plan.machines, world.machine))
+        world.save(instance_type())
+        world.save(node_pool(plan.machines))
     outside = Outside(world, plan)
     for step in plan.steps:
         world.after(step.time, partial(outside.act, step))
@@ -98,17 +112,17 @@ class Outside:
             self._world.lose_node(node)
         else:
             self._lost.discard(node.name)
-            self._world.set_node(node._replace(is_cordoned=step.verb == "cordon"))
+            self._world.set_node(node._replace(is_cordoned=step.verb in {"cordon", "die"}, is_dead=step.verb == "die"))
 
     def _taint(self, step: Step, workload: Workload) -> None:
         world, running = self._world, {one.made.pod for one in workload.pods if one.is_active}
         bound = [one for _, one in world.history if isinstance(one, ev.Bound) and one.pod in running and one.devices]
-        if bound:
+        if bound := [one for one in bound if one.node in self._nodes]:
             pod = bound[step.number % len(bound)]
             now = next(
                 one for _, one in reversed(world.history) if isinstance(one, ev.NodeSet) and one.name == pod.node
             )
-            tainted = tuple(sorted({*now.tainted, pod.devices[0]}))
+            tainted = tuple(sorted({*now.tainted, card(pod.devices[0])}))
             self._nodes[pod.node] = self._nodes[pod.node]._replace(tainted=tainted)
             world.note(ev.Acted(step.verb, pod.pod))
             world.set_node(now._replace(tainted=tainted))

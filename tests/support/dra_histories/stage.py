@@ -8,10 +8,12 @@ from msgspec.structs import replace
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.evictions import SimulatedEvictions
+from dra_cli.simulation.node_life_cycle import SimulatedNodes
 from dra_histories.grouping import SimulatedGrouping
-from dra_histories.manifests import FAULT
+from dra_histories.manifests import DRIVER, FAULT, GPU, MIG
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.group_status import pod_group_status
@@ -24,6 +26,18 @@ from dra_scheduling.victims.settings import EvictionSettings
 NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct_fields__ else EvictionSettings()
 FAULTS = {"fault_taints": frozenset({FAULT})} if hasattr(NO_BRAKE, "fault_taints") else {}
 SETTINGS = SchedulerSettings(grouping=Grouping.WATCHED, eviction=replace(NO_BRAKE, **FAULTS))
+LAUNCH_SECONDS = 30.0
+
+
+def settings_of(plan) -> dict:
+    """Return the scheduler's settings that a plan changes."""
+    settings = {"staleness_seconds": plan.staleness_seconds, "reservation_seconds": plan.reservation_seconds}
+    if plan.has_brake:
+        settings["eviction"] = EvictionSettings(**FAULTS)
+    if any(one.has_mig for one in plan.nodes):
+        # A partition is then charged like a share.
+        settings["gpu"] = gpu_named(f"{DRIVER},{MIG},{GPU},counter=memory")
+    return settings
 
 
 class WatchedApi(SimulatedApi):
@@ -47,9 +61,7 @@ class WatchedApi(SimulatedApi):
 class Stage(SimulatedCluster):
     """Starts from stored objects alone. The `watcher` sees each change first, and `admit` returns what is stored."""
 
-    def __init__(
-        self, objects: Iterable, workloads: Iterable[dict], now: float, watcher, settings: dict[str, float]
-    ) -> None:
+    def __init__(self, objects: Iterable, workloads: Iterable[dict], now: float, watcher, settings: dict) -> None:
         # Older commits lack some settings.
         known = {name: value for name, value in settings.items() if hasattr(SETTINGS, name)}
         super().__init__((), replace(SETTINGS, **known), (), time_of(now))
@@ -58,6 +70,7 @@ class Stage(SimulatedCluster):
         self.api = WatchedApi(self._scheduler, now, self)
         self.grouping = SimulatedGrouping(self.api)
         self.evictions = SimulatedEvictions(self.api)
+        self._machines = SimulatedNodes(self, self._scheduler, LAUNCH_SECONDS)
         self._is_binding = True
         self._sampler = GroupSampler(self.cluster, self._reported)
         self._reports: list = []
@@ -77,14 +90,20 @@ class Stage(SimulatedCluster):
         holds = (one for one in getattr(cluster, "holds", ()) if one.kind == "reservation")
         return tuple((one.node, tuple(name for name in jobs if jobs[name] == one.beneficiary)) for one in holds)
 
+    def hold_kinds(self) -> set[str]:
+        return {one.kind for one in getattr(self.cluster, "holds", ())}
+
     def next_time(self) -> float:
         when = self._scheduler.next_time()
-        return min(inf if when is None else when, self._sample_at, *self.grouping.due.values())
+        return min(
+            inf if when is None else when, self._sample_at, self._machines.next_time(), *self.grouping.due.values()
+        )
 
     def work(self) -> None:
         """Let each role do one piece of what is due."""
         now = self.api.time
         self.grouping.work()
+        self._machines.advance()
         if (when := self._scheduler.next_time()) is not None and when <= now:
             self._decide()
         self._sample_at = self._sampler.run(now)

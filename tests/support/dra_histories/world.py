@@ -10,14 +10,15 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
-from dra_histories.manifests import classes, node_objects
+from dra_histories.manifests import RACK, classes, node_objects
 from dra_histories.stage import Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
 
 START = seconds_of("2026-01-01T00:00:00Z")
@@ -45,13 +46,17 @@ class LivePod:
 
 
 class World:
-    def __init__(self, staleness_seconds: float, reservation_seconds: float = 900.0) -> None:
-        self._settings = {"staleness_seconds": staleness_seconds, "reservation_seconds": reservation_seconds}
+    def __init__(self, settings: dict) -> None:
+        self._settings = settings
+        self.machine: ev.NodeSet | None = None
+        """What the nodes of the NodePool are like."""
+        self._dead: set[str] = set()
+        self._held = ev.Held()
         self.history: ev.History = []
         self.pods: dict[str, LivePod] = {}
         """Those that have not finished."""
         self.racks: dict[str, str] = {}
-        self.down_until = 0.0
+        self.down_until = self._braked_until = 0.0
         self._stored: dict[tuple[str, str], dict] = {}
         self._timers: list[tuple[float, int, Callable]] = []
         self._serial = count(1)
@@ -81,6 +86,7 @@ class World:
         else:
             self.stage.work()
             self._note_evictions()
+            self._note_holds()
         return True
 
     def stop_operator(self, seconds: float) -> None:
@@ -118,9 +124,19 @@ class World:
         self.racks[node.name] = f"r{node.rack}"
         for raw in node_objects(node):
             self.save(raw)
+        was_dead = node.name in self._dead
+        (self._dead.add if node.is_dead else self._dead.discard)(node.name)
+        for pod in [one for one in self.pods.values() if one.node == node.name]:
+            if node.is_dead and pod.is_active:
+                # The pods have no toleration, so the taint manager deletes them at once.
+                pod.is_disrupted = True
+                self.delete(pod)
+            elif was_dead and not node.is_dead:
+                self.end(pod, "Failed")
 
     def lose_node(self, node: ev.NodeSet) -> None:
         self.note(node._replace(gpus=0))
+        self._dead.discard(node.name)
         for raw in node_objects(node):
             self.drop(raw)
         for pod in [one for one in self.pods.values() if one.node == node.name]:
@@ -194,12 +210,30 @@ class World:
             self.note(ev.Evicted(one.pod.key.name, one.reason, one.preemptor.name if one.preemptor else ""))
         self._told = len(done)
 
+    def _note_holds(self) -> None:
+        kinds = self.stage.hold_kinds()
+        held = ev.Held(self.stage.reserved() if "reservation" in kinds else (), bool(kinds - {"reservation"}))
+        if held != self._held:
+            self._held = held
+            self.note(held)
+
+    def _note_object(self, value) -> None:
+        if isinstance(value, Node) and value.spec.provider_id and value.name not in self.racks:
+            self.racks[value.name] = value.metadata.labels[RACK]
+            self.note(self.machine._replace(name=value.name))
+        elif isinstance(value, EvictionRecord) and value.spec.spared_until:
+            until = seconds_of(value.spec.spared_until) - START
+            if until > self._braked_until:
+                self._braked_until = until
+                self.note(ev.Braked(until))
+
     def removed(self, value) -> None:
         if isinstance(value, BindRequest):
             self._nominate(value.pod_key.name, "")
 
     def admit(self, value):
         """Note promises, and play the kubelet of a pod that was just bound, or deleted."""
+        self._note_object(value)
         if isinstance(value, BindRequest) and value.spec.promise:
             self._nominate(value.pod_key.name, "" if value.status.phase == FAILED else value.spec.selected_node)
         pod = self.pods.get(value.metadata.name) if isinstance(value, Pod) else None
@@ -217,7 +251,7 @@ class World:
             return _with_ready(value, is_ready=pod.is_ready)
         if value.metadata.is_deleting and pod.is_active:
             pod.left_at, pod.is_ready = self.now, False
-            self.after(wish.linger, lambda: self.end(pod, "Failed"))
+            self.after(wish.linger, lambda: pod.node in self._dead or self.end(pod, "Failed"))
             pod.owner.wake()
         return value
 

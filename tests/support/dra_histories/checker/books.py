@@ -74,7 +74,21 @@ def has(pods: list[Member], minimum) -> bool:
     return all(counts[part] >= count for part, count in minimum.items())
 
 
-def gpus(pods) -> int:
+def card(device: str) -> str:
+    """Return the GPU that a device is, or is a partition of."""
+    return device.partition("-mig-")[0]
+
+
+def loads(pods, node: str) -> Counter[str]:
+    """Return how much of each GPU of the node these pods have."""
+    found = Counter[str]()
+    for pod in (one for one in pods if one.node == node):
+        for device in pod.devices:
+            found[card(device)] += min(pod.made.gpus, 1)
+    return found
+
+
+def gpus(pods) -> float:
     return sum(one.made.gpus for one in pods)
 
 
@@ -88,7 +102,9 @@ class Books:
         self.pods: dict[str, Member] = {}
         self.known: dict[str, Member] = {}
         """Also the pods that are gone: victims may make room for their replacements."""
-        self.down_until = -inf
+        self.down_until = self.braked_until = -inf
+        self.held = ev.Held()
+        self.pool: ev.PoolSet | None = None
 
     def add(self, event: ev.Event) -> None:  # noqa: C901, PLR0912  a line for each kind
         match event:
@@ -125,6 +141,12 @@ class Books:
                 gang.waits_until = max(gang.waits_until, event.until)
             case ev.Down():
                 self.down_until = event.until
+            case ev.Braked():
+                self.braked_until = max(self.braked_until, event.until)
+            case ev.Held():
+                self.held = event
+            case ev.PoolSet():
+                self.pool = event
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
 
@@ -169,11 +191,18 @@ class Books:
         return gpus(one for one in self.pods.values() if one.node == node)
 
     def is_faulty(self, pod: Member) -> bool:
-        return bool(pod.node) and not {*pod.devices}.isdisjoint(self.nodes[pod.node].tainted)
+        return bool(pod.node) and not {*map(card, pod.devices)}.isdisjoint(self.nodes[pod.node].tainted)
 
     def free(self, node: ev.NodeSet) -> int:
-        used = {device for one in self.pods.values() if one.node == node.name for device in one.devices}
-        return node.gpus - self.taken(node.name) - len({*node.tainted} - used)
+        """Return how many whole GPUs nobody has."""
+        if node.has_dra:
+            return node.gpus - len({*node.tainted, *loads(self.pods.values(), node.name)})
+        return node.gpus - self.taken(node.name)
+
+    def machines_left(self) -> int:
+        """Return how many more nodes the NodePool may add."""
+        pool = self.pool
+        return pool.machines - sum(name.startswith(pool.like.name) for name in self.nodes) if pool else 0
 
     def _gang(self, name: str) -> Gang:
         return self.gangs.setdefault(name, Gang(name, ev.Needs(name, {"": 1})))

@@ -23,7 +23,7 @@ FAULTY = "DeviceFault"
 
 
 class NodeSet(NamedTuple):
-    """A node that is lost has no GPUs."""
+    """A node that is lost has no GPUs. A dead one is cordoned too, and its pods never finish terminating."""
 
     name: str
     gpus: int
@@ -31,6 +31,20 @@ class NodeSet(NamedTuple):
     is_cordoned: bool = False
     rack: int = 0
     tainted: tuple[str, ...] = ()
+    has_mig: bool = False
+    """Each GPU can also be had as two halves."""
+    is_dead: bool = False
+
+    @property
+    def has_shares(self) -> bool:
+        return self.has_dra and not self.has_mig and self.rack in {1, 3}
+
+
+class PoolSet(NamedTuple):
+    """A NodePool may add so many nodes like this one. Their names begin with its name."""
+
+    machines: int
+    like: NodeSet
 
 
 class Submitted(NamedTuple):
@@ -45,6 +59,18 @@ class Submitted(NamedTuple):
     in_one_rack: bool = False
     is_lws: bool = False
     """An LWS in one rack is exclusive: the rack has no pod of another replica, of any LWS."""
+    needs_mig: bool = False
+    declared: int = 0
+    """The run time that its pods declare, rightly or not."""
+    is_service: bool = False
+    """Its kind shows that it never ends."""
+    is_small: bool = False
+    """It is one of a stream of jobs that end within `SMALL_SECONDS`."""
+    child_gpus: int = 0
+    """Its first pod is a driver, which will create pods with so many GPUs."""
+
+
+SMALL_SECONDS = 600
 
 
 class Needs(NamedTuple):
@@ -59,15 +85,19 @@ class Needs(NamedTuple):
 
 
 class Created(NamedTuple):
-    """The `hosts` pods of a `replica` are of use only together. A gang without `Needs` needs one pod."""
+    """The `hosts` pods of a `replica` are of use only together. A gang without `Needs` needs one pod.
+
+    `gpus` below 1 are a share or a partition. The pod `parent` cannot end before one of its children has run.
+    """
 
     pod: str
     workload: str
     gang: str
-    gpus: int
+    gpus: float
     part: str = ""
     replica: str = ""
     hosts: int = 1
+    parent: str = ""
 
 
 class Bound(NamedTuple):
@@ -129,6 +159,19 @@ class Stopped(NamedTuple):
     reserved: tuple[tuple[str, tuple[str, ...]], ...] = ()
 
 
+class Held(NamedTuple):
+    """What the stored holds keep from now on: `reserved` as for `Stopped`, and whether there are others."""
+
+    reserved: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    has_others: bool = False
+
+
+class Braked(NamedTuple):
+    """The eviction back-off spares some job until then."""
+
+    until: float
+
+
 class Down(NamedTuple):
     """No scheduler runs before this time."""
 
@@ -138,6 +181,9 @@ class Down(NamedTuple):
 Event = (
     QueueSet
     | NodeSet
+    | PoolSet
+    | Held
+    | Braked
     | Submitted
     | Needs
     | Created

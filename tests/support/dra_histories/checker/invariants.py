@@ -6,9 +6,11 @@ from itertools import groupby
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang
+from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.places import Places
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
+from dra_histories.checker.waits import Waits
 
 INVARIANTS = {
     "right": "every eviction has a right",
@@ -19,8 +21,13 @@ INVARIANTS = {
     "place": "a gang within its quota keeps its place when a pod fails",
     "start": "a gang that has room starts",
     "leak": "a node is reserved only for a job that waits",
-    "limit": "no queue exceeds its limit",
+    "limit": "no queue and no NodePool exceeds its limit",
     "device": "no device is given out twice",
+    "deadlock": "nothing waits for a pod whose end depends on a pod that it keeps out",
+    "starve": "a job with a right to room starts within a bound behind a stream of small jobs",
+    "waste": "room is kept only if lending it could delay a job that can be expected to start",
+    "invert": "a job with a right to victims waits only as long as their protections demand",
+    "failure": "no move or repair uses up a workload's last retry while another way exists",
 }
 UNREST = "rest", "the cluster is still changing"
 PART_SECONDS = 300.0
@@ -42,6 +49,7 @@ class _Reader:
     def __init__(self) -> None:
         self._books = Books()
         self._places = Places(self._books)
+        self._waits, self._retries = Waits(self._books), LastRetries(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
         self._returns = Counter[str]()
@@ -49,6 +57,7 @@ class _Reader:
     def read(self, time: float, kind: type, events: list) -> Iterator[tuple[str, str]]:
         """Take in the events of one kind and moment: a gang is bound, or evicted, by several."""
         books = self._books
+        yield from self._waits.until(time)
         books.now = time
         yield from self._overdue()
         if kind is ev.Evicted:
@@ -58,7 +67,11 @@ class _Reader:
             self._disturbed_at = time
         for event in events:
             yield from self._places.see(event)
+            yield from self._retries.see(event)
+            self._waits.see(event)
             books.add(event)
+        if books.machines_left() < 0:
+            yield "limit", "the NodePool has more nodes than its limit"
         if kind is ev.Bound:
             bound = [books.pods[one.pod] for one in events]
             yield from bind_faults(books, bound)
@@ -80,7 +93,10 @@ class _Reader:
         for gang, since in self._in_part.items():
             # A budget may forbid to evict the rest.
             is_spared = gang.workload.budget or gang.lost_room
-            if not is_spared and books.now > max(since, gang.waits_until, books.down_until) + PART_SECONDS:
+            if (
+                not is_spared
+                and books.now > max(since, gang.waits_until, books.down_until, books.braked_until) + PART_SECONDS
+            ):
                 yield "part", f"{gang.name} has run in part since {since:g}s"
 
     def _repeated(self, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:

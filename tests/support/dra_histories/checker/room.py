@@ -2,8 +2,9 @@
 
 from collections import Counter
 from collections.abc import Container, Iterator, Sequence
+from math import ceil
 
-from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 
 
 def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
@@ -11,11 +12,14 @@ def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
     users = Counter((one.node, device) for one in books.pods.values() for device in one.devices)
     for pod in bound:
         name, node, workload = pod.made.pod, books.nodes[pod.node], pod.gang.workload
-        if books.taken(pod.node) > node.gpus or any(users[pod.node, one] > 1 for one in pod.devices):
+        is_share = pod.made.gpus < 1 and not workload.needs_mig
+        is_twice = not is_share and any(users[pod.node, one] > 1 for one in pod.devices)
+        is_overdrawn = max(loads(books.pods.values(), pod.node).values(), default=0) > 1
+        if books.taken(pod.node) > node.gpus or is_twice or is_overdrawn:
             yield "device", f"{name} gets a GPU of {pod.node} that another pod has"
         if books.is_faulty(pod):
             yield "device", f"{name} gets a tainted GPU of {pod.node}"
-        if len(pod.devices) != pod.made.gpus * node.has_dra:
+        if len(pod.devices) != ceil(pod.made.gpus) * node.has_dra:
             yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
         if pod.made.gpus and (over := next((q for q in books.path(workload.queue) if books.used(q) > q.limit), None)):
             yield "limit", f"{name} takes queue {over.name} over its limit"
@@ -37,12 +41,19 @@ def idle_faults(books: Books, reserved: Sequence[tuple[str, Sequence[str]]] = ()
     for gang in books.gangs.values():
         own = {one.made.pod for one in gang.members}
         closed = {node for node, pods in reserved if own.isdisjoint(pods)}
-        sizes = [] if gang.running else _sizes(gang)
+        sizes = [] if gang.running else sizes_of(gang)
         if sizes and _fits(books, gang, sizes, closed) and _may(books, gang, sum(sizes)):
             yield "start", f"{gang.name} stays pending, though it has room"
 
 
-def _sizes(gang: Gang) -> list[int]:
+def serves(node, gang: Gang, sizes: list[float]) -> bool:
+    """Whether the node has the kind of GPUs that the pods ask for."""
+    if gang.workload.needs_mig:
+        return node.has_mig
+    return node.has_shares if any(0 < one < 1 for one in sizes) else node.has_dra or not gang.workload.needs_dra
+
+
+def sizes_of(gang: Gang) -> list[int]:
     """Return the GPUs of each pod of the minimum; nothing if the pods that are to exist do not."""
     pending = [one for one in gang.members if not one.is_leaving]
     sizes = []
@@ -52,12 +63,13 @@ def _sizes(gang: Gang) -> list[int]:
         if len(found) < count:
             return []
         sizes += found[:count]
-    return sizes if pending else []
+    # A driver is of no use without room for a child.
+    return sizes + [gang.workload.child_gpus] * bool(gang.workload.child_gpus) if pending else []
 
 
 def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str]) -> bool:
     nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned and one.name not in reserved]
-    nodes = [one for one in nodes if one.has_dra or not gang.workload.needs_dra]
+    nodes = [one for one in nodes if serves(one, gang, sizes)]
     rivals = [one for one in books.pods.values() if one.node and one.gang.workload.is_lws and gang.workload.is_lws]
     closed = {
         books.nodes[one.node].rack for one in rivals if one.gang.workload.in_one_rack or gang.workload.in_one_rack
@@ -65,7 +77,7 @@ def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str]) 
     nodes = [one for one in nodes if one.rack not in closed]
     racks = {one.rack for one in nodes}
     domains = [[one for one in nodes if one.rack == rack] for rack in racks] if gang.workload.in_one_rack else [nodes]
-    return any(_packs(sizes, [books.free(one) for one in domain]) for domain in domains)
+    return any(_packs([*map(ceil, sizes)], [books.free(one) for one in domain]) for domain in domains)
 
 
 def _packs(sizes: list[int], free: list[int]) -> bool:

@@ -9,6 +9,8 @@ from dra_histories.plans import Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
+RUN_TIME = "dra-scheduler.dev/expected-run-time"
+
 
 class Workload:
     """A kind implements `sync`, which brings its objects and pods up to `wish`."""
@@ -21,9 +23,13 @@ class Workload:
         self._needs: dict[str, ev.Needs] = {}
         self.is_exclusive = wish.in_one_rack and wish.kind == "LWS"
         terms = wish.queue, VALUES[wish.priority], wish.kind == "System", wish.budget
-        world.note(ev.Submitted(self.name, *terms, wish.has_claims, wish.in_one_rack, wish.kind == "LWS"))
+        terms += wish.has_claims, wish.in_one_rack, wish.kind == "LWS", wish.is_mig, wish.declared
+        terms += wish.kind == "Deployment", bool(wish.every), wish.gpus if wish.kind == "Spark" else 0
+        world.note(ev.Submitted(self.name, *terms))
+        self._working: LivePod | None = None
         for gpus in sorted({wish.gpus, wish.head_gpus} - {0}) if wish.has_claims else ():
-            self.save(RESOURCES, "ResourceClaimTemplate", f"{self.name}-{gpus}", spec={"spec": claim_spec(gpus)})
+            spec = {"spec": claim_spec(gpus, is_mig=wish.is_mig)}
+            self.save(RESOURCES, "ResourceClaimTemplate", f"{self.name}-{gpus}", spec=spec)
 
     @property
     def pods(self) -> list[LivePod]:
@@ -87,7 +93,8 @@ class Workload:
             spec["resourceClaims"] = [{"name": "gpu", "resourceClaimTemplateName": f"{self.name}-{gpus}"}]
         elif gpus:
             limits[GPU] = str(gpus)
-        meta = {"labels": {"app": self.name, **(labels or {})}, "annotations": annotations or {}}
+        declared = {RUN_TIME: f"{wish.declared}s"} if wish.declared else {}
+        meta = {"labels": {"app": self.name, **(labels or {})}, "annotations": (annotations or {}) | declared}
         return {"metadata": meta, "spec": spec}
 
     def create(self, made: ev.Created, template: dict, owner: dict | None, index: int = 0) -> tuple[LivePod, dict]:
@@ -101,6 +108,24 @@ class Workload:
         self._is_due = False
         if not self.has_ended:
             self.sync()
+            self._follow_work()
+
+    def worker(self) -> LivePod | None:
+        """Return the pod whose run time counts, while the work goes on."""
+        pods = self.pods
+        return pods[0] if pods and all(one.is_ready for one in pods) else None
+
+    def _follow_work(self) -> None:
+        if self.wish.run_time and (pod := self.worker()) is not self._working:
+            self._working = pod
+            self.world.after(self.wish.run_time, lambda: self._work_is_done(pod))
+
+    def _work_is_done(self, pod: LivePod | None) -> None:
+        if pod is not None and pod is self.worker() and not self.has_ended:
+            self.world.note(ev.Acted("finish", self.name))
+            self.finished_at = self.world.now
+            self.finish()
+            self.wake()
 
     def _sync_budget(self) -> None:
         wanted = self.wish.budget

@@ -1,0 +1,52 @@
+"""Blames the scheduler for a workload that fails of a move or a repair that it could have been spared."""
+
+from collections.abc import Iterator
+from math import inf
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.asks import Ask, can_start, victims_of
+from dra_histories.checker.books import Books, Gang, has
+from dra_histories.checker.places import HARMLESS
+
+OPTIONAL = frozenset({ev.MOVED, ev.GANG_MOVED, ev.FAULTY})
+"""The evictions to which there is always another way: to leave the pod alone."""
+COUNTED_SECONDS = 100.0
+"""Within so long a pod has terminated, and its Job has counted it."""
+
+
+class LastRetries:
+    """Is shown each event before the books are."""
+
+    def __init__(self, books: Books) -> None:
+        self._books = books
+        self._needless: dict[str, tuple[float, ev.Evicted]] = {}
+        """By workload, its last eviction, if there was another way and nothing else has harmed it since."""
+        self._judged: tuple[float, Gang | None] = (-inf, None)
+
+    def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
+        books = self._books
+        match event:
+            case ev.Evicted(pod, reason) if self._judged != (books.now, gang := books.pods[pod].gang):
+                self._judged = books.now, gang
+                self._needless.pop(gang.workload.workload, None)
+                if reason in OPTIONAL or (reason == ev.STALE and self._could_be_repaired(gang)):
+                    self._needless[gang.workload.workload] = books.now, event
+            case ev.Acted(verb) if verb not in HARMLESS:
+                self._needless.clear()
+            case ev.Ended(workload, has_failed=True) if workload in self._needless:
+                time, eviction = self._needless.pop(workload)
+                if books.now <= time + COUNTED_SECONDS:
+                    yield "failure", f"{workload} fails of the eviction of {eviction.pod} ({eviction.reason})"
+
+    def _could_be_repaired(self, gang: Gang) -> bool:
+        """Whether its replacements exist, and have room or victims that nobody else is promised."""
+        books = self._books
+        pending = [one for one in gang.members if not one.node]
+        is_busy = any(one.is_leaving or (one.is_nominated and not one.node) for one in books.pods.values())
+        if is_busy or books.held.has_others or books.now < books.braked_until or gang.workload.in_one_rack:
+            return False
+        ask, running = Ask(gang, [one.made.gpus for one in pending]), [one for one in books.pods.values() if one.runs]
+        if not pending or ask.is_fraction or not has([*gang.running, *pending], gang.needs.minimum):
+            return False
+        victims = victims_of(books, ask, running)
+        return can_start(books, ask, [one for one in running if one not in victims])

@@ -1,0 +1,123 @@
+"""Plans in which all features meet in one cluster, and jobs wait for long. Their seeds begin at `FIRST_MIXED`."""
+
+from math import inf
+from random import Random
+
+from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
+from dra_histories.plans import Plan, Step, Wish, random_plan, random_queues, random_steps, random_wish
+from dra_soak.cluster_objects import MACHINE_GPUS
+
+FIRST_MIXED = 1_000_000
+MONTH = 30 * 86_400
+STREAM_SECONDS = 4500
+"""Longer than any job may starve."""
+VERBS = {"crash": 2, "scale": 1, "quota": 1, "lose": 1, "cordon": 1, "die": 3, "taint": 3, "restart": 4}
+MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
+
+
+def plan_of(seed: int) -> Plan:
+    return mixed_plan(seed) if seed >= FIRST_MIXED else random_plan(seed)
+
+
+def mixed_plan(seed: int) -> Plan:
+    """Return a few residents, a job that needs most of what is left, and small jobs that keep coming.
+
+    Odd seeds have the eviction back-off.
+    """
+    dice = Random(f"mixed {seed}")
+    nodes = _nodes(dice)
+    capacity, machines = sum(one.gpus for one in nodes), dice.choice([0, 0, 0, 1])
+    queues = _queues(dice, capacity + machines * MACHINE_GPUS)
+    leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
+    home = leaves[0] if leaves else ""
+    residents = [_resident(dice, index, leaves) for index in range(dice.choice([0, 1, 1, 2, 3]))]
+    large = _large(dice, nodes, machines, next((one for one in queues if one.name == home), None))
+    streams = [_stream(dice, index, dice.choice([home, *leaves])) for index in range(dice.choice([1, 1, 2]))]
+    if dice.random() < 0.15:
+        # Each job of the stream has to preempt.
+        residents = [*residents[:1], Wish("filler", "Deployment", home, "low", gpus=4, size=len(nodes) + machines)]
+        streams[0] = streams[0]._replace(queue=home, priority="high", run_time=100, every=400, size=8)
+    late = [_resident(dice, index, leaves) for index in range(5, 5 + dice.choice([0, 1, 2]))]
+    residents, streams, late = ([_on(dice, one, nodes) for one in some] for some in (residents, streams, late))
+    wishes, steps, start = [*residents, *streams, large, *late], [], 0
+    if dice.random() < 0.25 and all(one.limit for one in queues):
+        wishes.append(Wish("notebook", "Notebook", home, dice.choice(["train", "high"])))
+        steps, start = [Step(0, "submit", "notebook")], MONTH
+    steps += (Step(start + dice.choice([0, 5, 20]), "submit", one.name) for one in (*residents, *streams))
+    steps.append(Step(start + dice.choice([30, 250, 450]), "submit", large.name))
+    steps += (Step(start + dice.choice([500, 1500, 2500]), "submit", one.name) for one in late)
+    for verb in dice.choices([*VERBS], [*VERBS.values()], k=dice.randint(0, 3)):
+        step = Step(start + dice.choice([40, 100, 300, 700, 1400, 3000]), verb)
+        steps += _steps(dice, step, nodes, leaves, [*residents, large])
+    steps.sort(key=lambda one: one.time)
+    parts = map(tuple, (nodes, queues, wishes, steps))
+    return Plan(*parts, reservation_seconds=dice.choice([30, 30, 900]), has_brake=bool(seed % 2), machines=machines)
+
+
+def _nodes(dice: Random) -> list[NodeSet]:
+    dra, racks = dice.choice([0, 0.7, 1, 1]), dice.choice([(0, 1, 1), (1, 1, 0), (1, 0, 0)])
+    nodes = [NodeSet(f"n{i}", 4, dice.random() < dra, rack=racks[i]) for i in range(dice.choice([2, 2, 3]))]
+    return [one._replace(has_mig=one.has_dra and not one.rack and dice.random() < 0.6) for one in nodes]
+
+
+def _queues(dice: Random, capacity: int) -> list[QueueSet]:
+    if dice.random() < 0.5:
+        return random_queues(dice, capacity)
+    quota = dice.choice([4, capacity - 4, capacity])
+    return [QueueSet("a", quota, dice.choice([inf, quota])), QueueSet("b", dice.choice([0, capacity - quota]))]
+
+
+def _resident(dice: Random, index: int, queues: list[str]) -> Wish:
+    wish = random_wish(dice, index, queues, has_dra=False)
+    kind = dice.choice(["", "", "", "Spark", "Spark", "Notebook", "Deployment"])
+    if kind:
+        wish = Wish(
+            f"{kind.lower()}{index}", kind, wish.queue or next(iter(queues), ""), dice.choice(["train", "high"])
+        )
+    if kind == "Spark":
+        # A driver that is slow to start asks for its executors when the room is reserved.
+        wish = wish._replace(head_gpus=dice.choice([0, 1, 1]), size=dice.randint(1, 2), warm_up=dice.choice([5, 600]))
+    if wish.kind in {"Deployment", "Notebook", "LWS", "Ray"}:
+        return wish
+    return _timed(dice, wish, dice.choice([300, 900, 3000]))
+
+
+def _large(dice: Random, nodes: list[NodeSet], machines: int, queue: QueueSet | None) -> Wish:
+    most = len(nodes) + machines
+    if queue is not None and dice.random() < 0.7:
+        most = max(min(most, queue.quota // 4 if queue.limit == inf else queue.limit // 4), 1)
+    wish = Wish("large", "Gang", queue.name if queue else "", dice.choice(["train", "train", "train", "build"]))
+    wish = wish._replace(gpus=dice.choice([3, 4, 4, 4]), size=dice.choice([most, most, max(most - 1, 1)]))
+    wish = wish._replace(in_one_rack=wish.size < 3 and dice.random() < 0.2, retries=dice.choice([0, 1, 6]))
+    return _timed(dice, wish, dice.choice([300, 900]))
+
+
+def _stream(dice: Random, index: int, queue: str) -> Wish:
+    seconds = dice.choice([SMALL_SECONDS // 2, SMALL_SECONDS])
+    every = seconds * 2 // 3 if index else dice.choice([seconds * 2 // 3, 200])
+    priority = dice.choice(["low", "train", "train", "train", "high"])
+    wish = Wish(f"stream{index}", "Stream", queue, priority, size=STREAM_SECONDS // every, every=every)
+    return _timed(dice, wish, seconds)
+
+
+def _timed(dice: Random, wish: Wish, seconds: int) -> Wish:
+    """Return the wish with a run time, which it declares rightly, wrongly or not at all."""
+    return wish._replace(run_time=seconds, declared=int(seconds * dice.choice([0, 0, 1, 1, 0.3, 4])))
+
+
+def _on(dice: Random, wish: Wish, nodes: list[NodeSet]) -> Wish:
+    """Return the wish with a way to ask for GPUs that some node serves."""
+    ways = [{}, {"has_claims": all(one.has_dra for one in nodes)}]
+    if wish.kind in MAY_BE_FRACTIONS and wish.name != "filler":
+        part = {"has_claims": True, "head_gpus": 0}
+        ways += [part | {"gpus": dice.choice([0.25, 0.5])}] * any(one.has_shares for one in nodes)
+        ways += [part | {"gpus": 0.5, "is_mig": True}] * any(one.has_mig for one in nodes)
+    return wish._replace(**dice.choice(ways))
+
+
+def _steps(dice: Random, step: Step, nodes: list[NodeSet], queues: list[str], wishes: list[Wish]) -> list[Step]:
+    if step.verb != "die":
+        return random_steps(dice, step, nodes, queues, wishes)
+    node = dice.choice(nodes).name
+    end = Step(step.time + dice.choice([200, 1000]), dice.choice(["uncordon", "lose"]), node)
+    return [step._replace(target=node), end][: dice.randint(1, 2)]
