@@ -68,6 +68,41 @@ DEVICES = [ev.NodeSet("n", 4, has_dra=True), *pending("v", 2, minimum=1), ev.Bou
 YOUNG = [A._replace(preempt_after=100), *running("v", 2, minimum=1, queue="a")]
 SYSTEM = {"is_system": True, "priority": 10**9}
 
+
+def reserved(pod):
+    return ev.Held((("n", (pod,)),))
+
+
+def driver(name, gpus=1):
+    """A running driver, whose child of one GPU waits."""
+    child = ev.Created(f"{name}1", name, name, 1, parent=f"{name}0")
+    return [ev.Submitted(name, child_gpus=1), ev.Created(f"{name}0", name, name, gpus), *bound(name, 0), child]
+
+
+def kept_out(awaited=None, large=4, **terms):
+    """A small job waits for a while beside the room of a large one, which awaits a pod."""
+    jobs = [*running("v", **awaited or {}), *pending("w", gpus=large), *pending("p", **terms)]
+    return [*jobs, reserved("w0"), 400, LATER]
+
+
+def stream(seconds, *before, **terms):
+    """A job of all GPUs waits behind small jobs that overlap."""
+    events = [*before, *running("s0-", is_small=True, **terms), *pending("w", gpus=4, queue="a" if before else "")]
+    for index in range(1, seconds // 500 + 1):
+        events += [index * 500, *running(f"s{index}-", is_small=True, **terms), ev.Gone(f"s{index - 1}-0")]
+    return events
+
+
+LATER = ev.Acted("restart")
+FULL = [*running("v", gpus=4), *pending("p", priority=1)]
+LOOPED = [*running("v", gpus=4), *preempted("v0"), ev.Gone("v0"), ev.Gone("p0"), ev.Braked(900)]
+AGAIN = [ev.Created("v1", "v", "v", 4), *bound("v", 1), *pending("q", priority=1), 200, LATER]
+SHARES = [ev.NodeSet("n", 1, has_dra=True, rack=1), *pending("v", 3, 0.5, minimum=1)]
+HALVES = [ev.NodeSet("n", 2, has_dra=True, has_mig=True), *pending("v", gpus=0.5, needs_mig=True), *pending("w")]
+TAINTED = [*DEVICES, ev.NodeSet("n", 4, has_dra=True, tainted=("gpu-0",)), ev.Evicted("v0", ev.FAULTY)]
+FAILS = ev.Ended("v", has_failed=True)
+POOL = ev.PoolSet(1, ev.NodeSet("pool", 4))
+
 # A number is the time of the events after it.
 CASES = {
     "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),
@@ -134,7 +169,7 @@ CASES = {
     "the history does not end": ("rest", [ev.Stopped(is_at_rest=False)]),
     "a moved pod returns": ("", [A, B, *MOVED, ev.Created("v1", "v", "v", 1), *bound("v", 1), ev.Stopped()]),
     "it stays pending": ("moved", [A, B, *MOVED, *bound("p", 0), ev.Created("v1", "v", "v", 1), ev.Stopped()]),
-    "its workload fails": ("moved", [A, B, *MOVED, ev.Ended("v", has_failed=True)]),
+    "its workload fails": ("moved failure", [A, B, *MOVED, FAILS]),
     "a stranger takes the place of a failed pod": (
         "place",
         [A, B, *CRASHED, *running("p", queue="b"), 70, *stale("v0")],
@@ -169,6 +204,67 @@ CASES = {
     ),
     "a pod gets no device": ("device", [*DEVICES, ev.Bound("v1", "n")]),
     "a device plugin is overdrawn": ("device", running("v", 5)),
+    "two shares fill a GPU": ("", [*SHARES, *(ev.Bound(f"v{i}", "n", ("gpu-0",)) for i in range(2))]),
+    "a third is added": ("device", [*SHARES, *(ev.Bound(f"v{i}", "n", ("gpu-0",)) for i in range(3))]),
+    "a GPU is given beside a partition": (
+        "",
+        [*HALVES, ev.Bound("v0", "n", ("gpu-0-mig-0",)), ev.Bound("w0", "n", ("gpu-1",))],
+    ),
+    "it is that of the partition": (
+        "device",
+        [*HALVES, ev.Bound("v0", "n", ("gpu-0-mig-0",)), ev.Bound("w0", "n", ("gpu-0",))],
+    ),
+    "a NodePool reaches its limit": ("", [POOL, ev.NodeSet("pool-1", 4)]),
+    "it exceeds it": ("limit", [POOL, ev.NodeSet("pool-1", 4), ev.NodeSet("pool-2", 4)]),
+    "a reservation awaits a driver and keeps its child out": (
+        "deadlock",
+        [*driver("d"), *pending("w", gpus=4), reserved("w0"), 400, LATER],
+    ),
+    "the child passes": ("", [*driver("d"), *pending("w", gpus=4), reserved("w0"), 5, *bound("d", 1), 400, LATER]),
+    "drivers fill the cluster": ("deadlock", [*driver("d", 2), *driver("e", 2), 400, LATER]),
+    "a job that will end shares it with one": ("", [*driver("d", 2), *running("v", gpus=2), 400, LATER]),
+    "small jobs pass a large one for a while": ("", stream(2500)),
+    "they keep passing": ("starve", stream(3000)),
+    "they have a higher priority": ("", stream(3000, priority=1)),
+    "they are of another queue, and it has no quota": ("", stream(3000, A, B, queue="b")),
+    "it has the quota": ("starve", stream(3000, A._replace(quota=4), B._replace(quota=1), queue="b")),
+    "they use up the limit of its own queue": ("starve", stream(3000, OTHER_RACK, A._replace(limit=4), queue="a")),
+    "room is kept from a job that might delay the large one": ("", kept_out()),
+    "the large one awaits a service": ("waste", kept_out({"is_service": True})),
+    "it awaits a pod that is a month old": ("waste", [*running("v"), 30 * 86_400, *kept_out()[4:-2], 2_592_400, LATER]),
+    "it may evict the small job": ("waste", kept_out(priority=-1)),
+    "a budget would protect that": ("", kept_out(priority=-1, budget=1)),
+    "the small job ends before the awaited pod": ("waste", kept_out({"declared": 3000}, declared=600)),
+    "it ends after it": ("", kept_out({"declared": 3000}, declared=3600)),
+    "room is kept for nobody": ("waste", [*pending("p"), 400, LATER]),
+    "a job waits, though it may preempt": ("invert", [*FULL, 200, LATER]),
+    "it waits, though it may reclaim": (
+        "invert",
+        [A._replace(quota=0), B, *running("v", gpus=4, queue="a"), *pending("p", queue="b"), 200, LATER],
+    ),
+    "a budget protects the victim": ("", [*running("v", gpus=4, budget=1), *FULL[4:], 200, LATER]),
+    "a min-runtime does": (
+        "",
+        [
+            A._replace(preempt_after=600),
+            *running("v", gpus=4, queue="a"),
+            *pending("p", priority=1, queue="a"),
+            700,
+            LATER,
+        ],
+    ),
+    "the victim is terminating": ("", [*FULL, ev.Nominated("p0", "n"), *evicted("v0"), 200, LATER]),
+    "it is gone": ("invert", [*FULL, ev.Nominated("p0", "n"), *evicted("v0"), ev.Gone("v0"), 200, LATER]),
+    "the back-off spares a job that was evicted in vain": ("", [*LOOPED, *AGAIN]),
+    "it spares one whose eviction was of use": ("invert", [*LOOPED[:-2], *bound("p", 0), *LOOPED[-2:], *AGAIN]),
+    "a job survives the eviction from a faulty GPU": ("", TAINTED),
+    "it fails of it": ("failure", [*TAINTED, FAILS]),
+    "it fails of a crash": ("", [*TAINTED, ev.Acted("crash", "v1"), FAILS]),
+    "a job fails as stale without a place for its replacement": (
+        "",
+        [*BROKEN, *running("w", gpus=3), ev.Created("v2", "v", "v", 1), 70, *stale("v0"), FAILS],
+    ),
+    "there is a place": ("failure", [*BROKEN, ev.Created("v2", "v", "v", 1), 70, *stale("v0"), FAILS]),
 }
 
 
@@ -181,11 +277,11 @@ def test_the_checker_finds_the_planted_fault_and_no_other(broken, events):
         else:
             history.append((time, one))
 
-    assert [one.invariant for one in violations(history)] == ([broken] if broken else [])
+    assert [one.invariant for one in violations(history)] == broken.split()
 
 
 def test_each_invariant_has_a_planted_fault():
-    assert {broken for broken, _ in CASES.values()} == {"", *INVARIANTS}
+    assert {broken for broken, _ in CASES.values()} >= {"", *INVARIANTS}
 
 
 def test_the_checker_imports_nothing_but_itself_and_the_standard_library():

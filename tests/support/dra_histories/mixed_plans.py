@@ -41,8 +41,8 @@ def mixed_plan(seed: int) -> Plan:
     residents, streams, late = ([_on(dice, one, nodes) for one in some] for some in (residents, streams, late))
     wishes, steps, start = [*residents, *streams, large, *late], [], 0
     if dice.random() < 0.25 and all(one.limit for one in queues):
-        wishes.append(Wish("notebook", "Notebook", home, dice.choice(["train", "high"])))
-        steps, start = [Step(0, "submit", "notebook")], MONTH
+        wishes.append(Wish("old", "Pod", home, dice.choice(["train", "high"])))
+        steps, start = [Step(0, "submit", "old")], MONTH
     steps += (Step(start + dice.choice([0, 5, 20]), "submit", one.name) for one in (*residents, *streams))
     steps.append(Step(start + dice.choice([30, 250, 450]), "submit", large.name))
     steps += (Step(start + dice.choice([500, 1500, 2500]), "submit", one.name) for one in late)

@@ -150,6 +150,15 @@ class Books:
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
 
+    @property
+    def terminating(self) -> list[Member]:
+        """The pods that are about to free their room, which those on dead nodes are not."""
+        return [one for one in self.pods.values() if one.node and one.is_leaving and not self.nodes[one.node].is_dead]
+
+    @property
+    def promised(self) -> list[Member]:
+        return [one for one in self.pods.values() if one.is_nominated and not one.node]
+
     def path(self, queue: str) -> list[ev.QueueSet]:
         """Return the queue and its ancestors."""
         found = self.queues.get(queue)
@@ -163,8 +172,7 @@ class Books:
 
     def charged(self, queue: ev.QueueSet) -> int:
         """Return what the queue uses, and what it is promised."""
-        promised = (one for one in self.pods.values() if one.is_nominated and not one.node)
-        return self.used(queue) + gpus(self.below(queue, promised))
+        return self.used(queue) + gpus(self.below(queue, self.promised))
 
     def held_for_later(self, queue: ev.QueueSet) -> int:
         """Return what the queue is charged for the later pods of leaders that are bound or nominated."""

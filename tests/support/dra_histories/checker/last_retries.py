@@ -42,7 +42,7 @@ class LastRetries:
         """Whether its replacements exist, and have room or victims that nobody else is promised."""
         books = self._books
         pending = [one for one in gang.members if not one.node]
-        is_busy = any(one.is_leaving or (one.is_nominated and not one.node) for one in books.pods.values())
+        is_busy = books.terminating or books.promised
         if is_busy or books.held.has_others or books.now < books.braked_until or gang.workload.in_one_rack:
             return False
         ask, running = Ask(gang, [one.made.gpus for one in pending]), [one for one in books.pods.values() if one.runs]

@@ -3,7 +3,6 @@
 Each is a state that may pass, and must not last. Where the events leave a doubt, the scheduler is right.
 """
 
-from collections import Counter
 from collections.abc import Iterator
 from math import ceil, inf
 
@@ -63,11 +62,11 @@ class Waits:
         # Without an ask, as for a gang that runs in part, it is not known what the reservation is for.
         holders = {node: by_gang.get(gang) for node, gang in reserving.items()}
         yield from self._starving(waiting, running, holders)
-        leaving = [one for one in books.pods.values() if one.node and one.is_leaving]
-        if books.held.has_others or any(not books.nodes[one.node].is_dead for one in leaving):
+        if books.held.has_others or books.terminating:
             return
-        if promised := [one for one in books.pods.values() if one.is_nominated and not one.node]:
-            if not leaving:
+        if promised := books.promised:
+            # A victim on a dead node has its grace period, too.
+            if not any(one.is_leaving for one in books.pods.values()):
                 yield "invert", f"{promised[0].made.pod} still waits, though its victims are gone"
             return
         yield from self._stuck_drivers(waiting)
@@ -174,7 +173,9 @@ class Waits:
             yield "invert", f"{ask.gang.name} waits, though it may evict pods that would make room"
 
     def _looping(self) -> set[str]:
-        """Return the workloads that the back-off may spare: evicted for nobody who started, or by their own victim."""
-        pairs = Counter((one.made.workload, by.made.workload) for one, by in self._evictions if by)
+        """Return the workloads that the back-off may spare: evicted for nobody who started, or in turn with others."""
+        pairs = {(one.made.workload, by.made.workload) for one, by in self._evictions if by}
+        while longer := {(first, last) for first, one in pairs for other, last in pairs if one == other} - pairs:
+            pairs |= longer
         in_vain = {one.made.workload for one, by in self._evictions if by is None or not by.node}
-        return in_vain | {victim for victim, by in pairs if pairs[by, victim]}
+        return in_vain | {victim for victim, by in pairs if victim == by}

@@ -23,7 +23,7 @@ class LonePod(Workload):
 
 
 class Notebook(LonePod):
-    """A server of JupyterHub. It has no owner, so only its age shows that it does not end."""
+    """A server of JupyterHub. It has no owner, so only its label shows that it does not end."""
 
     labels = (("component", "singleuser-server"),)
 

@@ -24,7 +24,11 @@ class Workload:
         self.is_exclusive = wish.in_one_rack and wish.kind == "LWS"
         terms = wish.queue, VALUES[wish.priority], wish.kind == "System", wish.budget
         terms += wish.has_claims, wish.in_one_rack, wish.kind == "LWS", wish.is_mig, wish.declared
-        terms += wish.kind == "Deployment", bool(wish.every), wish.gpus if wish.kind == "Spark" else 0
+        terms += (
+            wish.kind in {"Deployment", "LWS", "Notebook"},
+            bool(wish.every),
+            wish.gpus if wish.kind == "Spark" else 0,
+        )
         world.note(ev.Submitted(self.name, *terms))
         self._working: LivePod | None = None
         for gpus in sorted({wish.gpus, wish.head_gpus} - {0}) if wish.has_claims else ():

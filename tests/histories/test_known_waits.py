@@ -1,0 +1,55 @@
+"""Small plans in which a job once waited without a good reason, each with and without a restart."""
+
+import pytest
+
+from dra_histories.checker import events as ev
+from dra_histories.failures import judged
+from dra_histories.plans import Plan, Step, Wish
+
+NODES = (ev.NodeSet("n0", 4), ev.NodeSet("n1", 4, has_dra=True))
+LARGE = Wish("large", "Gang", gpus=4, size=2, run_time=300)
+SMALL = Wish("small", "Stream", size=10, every=400, run_time=600)
+LIMITED = (ev.QueueSet("a", 4, 4),)
+
+
+def plan(*wishes, steps=(), **terms):
+    """The workloads come ten seconds apart."""
+    submits = (Step(10 * index, "submit", one.name) for index, one in enumerate(wishes))
+    return Plan(NODES, (), wishes, (*submits, *steps), reservation_seconds=30)._replace(**terms)
+
+
+CASES = {
+    "a reservation lets the executors of a driver pass": plan(
+        Wish("spark", "Spark", head_gpus=1, warm_up=100, run_time=300), LARGE
+    ),
+    "it does not await a notebook": plan(Wish("notebook", "Notebook"), LARGE, SMALL._replace(size=3)),
+    "its room is lent to a lower priority": plan(
+        Wish("long", "Pod", run_time=900), LARGE, SMALL._replace(size=3, priority="low")
+    ),
+    "a job does not starve at its limit": plan(
+        SMALL._replace(queue="a"), LARGE._replace(queue="a", size=1), queues=LIMITED
+    ),
+    "nor if it needs a new node as well": plan(SMALL, LARGE._replace(size=3), machines=1),
+    "nor behind a higher priority of a queue without quota": plan(
+        SMALL._replace(queue="b", priority="high"),
+        LARGE._replace(queue="a"),
+        queues=(ev.QueueSet("a", 8), ev.QueueSet("b", 0, reclaim_after=600)),
+    ),
+    "the back-off does not count evictions that were of use": plan(
+        Wish("low", "Deployment", priority="low", gpus=4, size=2),
+        SMALL._replace(size=6, run_time=100),
+        has_brake=True,
+    ),
+    "a pod on a dead node does not cost its Job the last retry": plan(
+        Wish("gang", "Gang", "a", gpus=4, size=2, retries=1),
+        steps=[Step(100, "die", "n0")],
+        nodes=(NODES[0], *(ev.NodeSet(name, 4) for name in ("n1", "n2"))),
+        queues=(ev.QueueSet("a", 8, 8),),
+    ),
+}
+
+
+@pytest.mark.parametrize("restarts", [(), (Step(450, "restart"),)], ids=["one leader", "restart"])
+@pytest.mark.parametrize("case", CASES.values(), ids=list(CASES))
+def test_no_job_waits_without_a_good_reason(case, restarts):
+    assert judged(case._replace(steps=case.steps + restarts))[1] == []
