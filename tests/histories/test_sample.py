@@ -2,9 +2,12 @@
 
 from collections import Counter
 
+import pytest
+
 from dra_cases.sampling import sample_size
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
+from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan
 from dra_histories.plans import KINDS, VERBS, random_plan
 
 SEEDS = range(sample_size(120))
@@ -22,3 +25,8 @@ def test_the_invariants_hold_in_histories_of_every_kind_of_workload_step_and_evi
 
     assert failures == []
     assert seen.keys() >= {*KINDS, *VERBS, "Preempt", "Reclaim", ev.MOVED, ev.STALE, ev.FAULTY}
+
+
+@pytest.mark.parametrize("seed", range(FIRST_MIXED, FIRST_MIXED + 12))
+def test_they_hold_where_all_features_meet(seed):
+    assert judged(mixed_plan(seed))[1] == [], f"make histories SEED={seed}"

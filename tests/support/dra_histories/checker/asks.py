@@ -77,7 +77,7 @@ def can_start(books: Books, ask: Ask, staying: Collection[Member], kept: Mapping
 def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
     """Return whole gangs that the job surely may evict together, by priority or to get its quota."""
     job, found = ask.job, []
-    may_reclaim = bool(job.queue) and is_in_quota(books, ask, running)
+    may_reclaim = job.queue in books.queues and is_in_quota(books, ask, running)
     for gang in dict.fromkeys(one.gang for one in running):
         victim, pods = gang.workload, gang.running
         path = books.path(victim.queue)
