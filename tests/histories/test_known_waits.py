@@ -37,7 +37,7 @@ CASES = {
     ),
     "the back-off does not count evictions that were of use": plan(
         Wish("low", "Deployment", priority="low", gpus=4, size=2),
-        SMALL._replace(size=6, run_time=100),
+        SMALL._replace(size=9, run_time=100),
         has_brake=True,
     ),
     "a pod on a dead node does not cost its Job the last retry": plan(
