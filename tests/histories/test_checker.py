@@ -188,6 +188,16 @@ CASES = {
         "",
         [*pending("v", 2, 2), *pending("w", 3, 2), ev.Stopped(reserved=(("n", ("w0",)),))],
     ),
+    "the room in its queue is reserved": (
+        "",
+        [
+            A._replace(limit=4),
+            *running("x", queue="a"),
+            *pending("v", queue="a"),
+            *pending("w", gpus=4, queue="a"),
+            ev.Stopped(reserved=((ev.IN_QUEUES, ("w0",)),)),
+        ],
+    ),
     "it is reserved for nobody": ("leak", [ev.Stopped(reserved=(("n", ()),))]),
     "it fits into no rack": ("", [OTHER_RACK, *pending("v", 3, 2, in_one_rack=True), ev.Stopped()]),
     "it is split over racks": (

@@ -9,6 +9,7 @@ from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.node_life_cycle import SimulatedNodes
+from dra_histories.checker.events import IN_QUEUES
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import DRIVER, FAULT, GPU, MIG
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
@@ -27,6 +28,7 @@ NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct
 FAULTS = {"fault_taints": frozenset({FAULT})} if hasattr(NO_BRAKE, "fault_taints") else {}
 SETTINGS = SchedulerSettings(grouping=Grouping.WATCHED, eviction=replace(NO_BRAKE, **FAULTS))
 LAUNCH_SECONDS = 30.0
+RESERVATIONS = frozenset({"reservation", "quota"})
 
 
 def settings_of(plan) -> dict:
@@ -87,8 +89,11 @@ class Stage(SimulatedCluster):
         """Return each reserved node with the pods of its job."""
         cluster = self.cluster
         jobs = {pod.metadata.name: cluster.jobs.job_of(pod).key for pod in cluster.placements.pods.values()}
-        holds = (one for one in getattr(cluster, "holds", ()) if one.kind == "reservation")
-        return tuple((one.node, tuple(name for name in jobs if jobs[name] == one.beneficiary)) for one in holds)
+        holds = (one for one in getattr(cluster, "holds", ()) if one.kind in RESERVATIONS)
+        found = ((one, tuple(name for name in jobs if jobs[name] == one.beneficiary)) for one in holds)
+        return tuple(
+            (one.node if one.kind == "reservation" else IN_QUEUES + min(pods, default=""), pods) for one, pods in found
+        )
 
     def hold_kinds(self) -> set[str]:
         return {one.kind for one in getattr(self.cluster, "holds", ())}

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.manifests import RACK, classes, node_objects
-from dra_histories.stage import Stage
+from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
@@ -212,7 +212,7 @@ class World:
 
     def _note_holds(self) -> None:
         kinds = self.stage.hold_kinds()
-        held = ev.Held(self.stage.reserved() if "reservation" in kinds else (), bool(kinds - {"reservation"}))
+        held = ev.Held(self.stage.reserved() if kinds & RESERVATIONS else (), bool(kinds - RESERVATIONS))
         if held != self._held:
             self._held = held
             self.note(held)

@@ -152,8 +152,14 @@ class Acted(NamedTuple):
     target: str = ""
 
 
+IN_QUEUES = "queues of "
+
+
 class Stopped(NamedTuple):
-    """The end of the history. `reserved` has each reserved node with the pods of the job that it is reserved for."""
+    """The end of the history. `reserved` has each reserved node with the pods of the job that it is reserved for.
+
+    For room in a job's queues, the node is `IN_QUEUES` and the name of a pod.
+    """
 
     is_at_rest: bool = True
     reserved: tuple[tuple[str, tuple[str, ...]], ...] = ()

@@ -5,6 +5,7 @@ from collections.abc import Container, Iterator, Sequence
 from math import ceil
 
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
+from dra_histories.checker.events import IN_QUEUES
 
 
 def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
@@ -38,11 +39,14 @@ def idle_faults(books: Books, reserved: Sequence[tuple[str, Sequence[str]]] = ()
     for node, pods in reserved:
         if not any(name in books.pods and not books.pods[name].node for name in pods):
             yield "leak", f"{node} is reserved for a job without pending pods"
+    names = (name for node, pods in reserved if node.startswith(IN_QUEUES) for name in pods)
+    in_queues = {books.pods[name].gang for name in names if name in books.pods and not books.pods[name].node}
     for gang in books.gangs.values():
         own = {one.made.pod for one in gang.members}
         closed = {node for node, pods in reserved if own.isdisjoint(pods)}
+        ahead = {one for one in in_queues if one is not gang}
         sizes = [] if gang.running else sizes_of(gang)
-        if sizes and _fits(books, gang, sizes, closed) and _may(books, gang, sum(sizes)):
+        if sizes and _fits(books, gang, sizes, closed) and _may(books, gang, sum(sizes), ahead):
             yield "start", f"{gang.name} stays pending, though it has room"
 
 
@@ -88,10 +92,14 @@ def _packs(sizes: list[int], free: list[int]) -> bool:
     return True
 
 
-def _may(books: Books, gang: Gang, amount: int) -> bool:
+def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
+    """Whether its queues have room, beside what they reserve for the gangs `ahead`."""
     safe = [one for one in books.pods.values() if one.runs and not books.is_preemptible(one.gang.workload)]
-    return all(
-        books.used(queue) + amount <= queue.limit
-        and (books.is_preemptible(gang.workload) or gpus(books.below(queue, safe)) + amount <= queue.quota)
-        for queue in books.path(gang.workload.queue)
-    )
+    for queue in books.path(gang.workload.queue):
+        rivals = [one for one in ahead if queue in books.path(one.workload.queue)]
+        if books.used(queue) + amount + sum(sum(sizes_of(one)) for one in rivals) > queue.limit:
+            return False
+        reserved = sum(sum(sizes_of(one)) for one in rivals if not books.is_preemptible(one.workload))
+        if not books.is_preemptible(gang.workload) and gpus(books.below(queue, safe)) + amount + reserved > queue.quota:
+            return False
+    return True

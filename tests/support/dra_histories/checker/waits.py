@@ -83,7 +83,11 @@ class Waits:
         staying = [one for one in running if one.gang.workload not in small]
         due = [one for one in waiting if small and not one.job.is_small and self._has_right(one, staying, small)]
         # A job may rightly await a long pod, and so may one that is ahead of it.
-        is_excused = any(one.node in holders and not self._is_endless(one) for one in staying)
+        limited = [one for node, one in holders.items() if one and node.startswith(ev.IN_QUEUES)]
+        in_queues = [
+            pod for one in limited for queue in books.path(one.job.queue) for pod in books.below(queue, staying)
+        ]
+        is_excused = any((one.node in holders or one in in_queues) and not self._is_endless(one) for one in staying)
         if not is_excused and all(one is not None and (one in due or one.job.is_small) for one in holders.values()):
             yield from (("starve", f"{one.gang.name} waits while small jobs keep passing it") for one in due)
 

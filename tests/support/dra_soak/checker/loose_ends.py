@@ -12,6 +12,7 @@ from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE_GPUS, MACHI
 from dra_soak.stored import Stored, devices_of, live_machines, machine_limit
 
 SPECIAL = "resource.kubernetes.io/extended-resource-claim"
+RESERVATIONS = frozenset({"reservation", "quota"})
 Faults = Iterator[tuple[str, str]]
 
 
@@ -36,9 +37,12 @@ def loose_ends(stored: Stored, books: Books) -> Faults:
 def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...]) -> Faults:
     """Yield the gangs that wait, though free GPUs or machines that the NodePool still allows would hold them."""
     reserved = [
-        (hold["node"], [name for name, one in books.pods.items() if one.made.workload == _beneficiary(hold, books)])
+        (
+            hold["node"] if hold["kind"] == "reservation" else ev.IN_QUEUES,
+            [name for name, one in books.pods.items() if one.made.workload == _beneficiary(hold, books)],
+        )
         for hold in _all_holds(stored)
-        if hold["kind"] == "reservation"
+        if hold["kind"] in RESERVATIONS
     ]
     names = [f"unlaunched-{index}" for index in range(machine_limit(stored) - len(stored.of("NodeClaim")))]
     books.nodes |= {name: ev.NodeSet(name, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK) for name in names}
@@ -74,7 +78,7 @@ def _claims(stored: Stored) -> Iterator[str]:
 def _holds(stored: Stored, books: Books) -> Iterator[str]:
     for hold in _all_holds(stored):
         pods = [one for one in books.pods.values() if one.made.workload == _beneficiary(hold, books)]
-        if hold["kind"] == "reservation":
+        if hold["kind"] in RESERVATIONS:
             is_needed = any(not one.node for one in pods)
         elif hold.get("until") is None:
             is_needed = any(one.runs for one in pods)
