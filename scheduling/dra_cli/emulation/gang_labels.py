@@ -13,7 +13,7 @@ from dra_scheduling.jobs.families.grove import POD_CLIQUE, POD_GANG
 from dra_scheduling.jobs.families.jobset import JOB_INDEX
 from dra_scheduling.jobs.families.kubeflow import REPLICA_INDEX, REPLICA_TYPE
 from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_WORKER
-from dra_scheduling.jobs.families.ray import RAY_GROUP, RAY_HEAD, REPLICA_NAME
+from dra_scheduling.jobs.families.ray import NODE_TYPE, RAY_CLUSTER, RAY_GROUP, RAY_HEAD, REPLICA_NAME
 from dra_scheduling.jobs.owners import owner_kinds as kinds
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
@@ -52,7 +52,7 @@ class GangController:
         if not labels:
             return pod
         if self._owner.kind in {"RayJob", "RayService"}:
-            name, version = f"{self._owner.name}-raycluster", self._owner.api_version
+            name, version = labels[RAY_CLUSTER], self._owner.api_version
             self._create(version, "RayCluster", name, template.holders[1])
             uid = uid_of("RayCluster", meta.namespace, name)
             meta = replace(meta, owner_references=(OwnerReference(version, "RayCluster", name, uid, controller=True),))
@@ -87,7 +87,9 @@ class GangController:
             case "RayCluster" | "RayJob" | "RayService" if holders[1:]:
                 hosts = _at_least_one(holders[-1], "numOfHosts")
                 replica = {REPLICA_NAME: f"{template.role}-{index // hosts}"} if hosts > 1 else {}
-                return {RAY_GROUP: template.role or RAY_HEAD, **replica}
+                cluster = self._owner.name + ("" if self._owner.kind == "RayCluster" else "-raycluster")
+                own = {RAY_CLUSTER: cluster, NODE_TYPE: "worker" if template.role else "head"}
+                return {RAY_GROUP: template.role or RAY_HEAD, **own, **replica}
             case "PodCliqueSet" if holders[1:]:
                 return self._in_pod_gang(template, index)
             case _ if "ReplicaSpecs." in template.path:

@@ -21,6 +21,7 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.queue_limits import QueueLimits
+from dra_scheduling.cluster.driver_admission import DriverAdmission
 from dra_scheduling.cluster.faulty_pods import FaultyPods
 from dra_scheduling.cluster.gpu_fractions import GpuSharing
 from dra_scheduling.cluster.karpenter_initialization import ServedNodes
@@ -168,6 +169,7 @@ class Cluster:
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
         self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger)
         self.limits = QueueLimits(self.charges, self.journal, self.reservations.quotas_closed_to)
+        self.driver_admission = DriverAdmission(self.charges, self.reservations, self.changes)
         self.waste = DeviceWaste(self.pools, self.ledger)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)
         self.failed_starts = FailedStarts(self.jobs)

@@ -25,6 +25,8 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
     if refusal is None and cluster.placements.plans.is_awaiting:
         refusal = _promised_away(cluster, pod)
+    if refusal is None and cluster.jobs.drivers.drivers:
+        refusal = cluster.driver_admission.refusal(pod)
     group = cluster.jobs.kubernetes.named_by(pod)
     found = refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers, group)
     if asks_for_fraction(pod):

@@ -35,6 +35,10 @@ class DriverIndex:
         """Whether the pod is a driver or a head."""
         return bool(self.drivers) and pod.key in self._roles and self._roles[pod.key][1]
 
+    def executors_of(self, driver: Pod) -> Collection[ObjectKey]:
+        """Return the executors of a pod that `is_driver`, placed or not."""
+        return self.executors.get(self._roles[driver.key][0], ())
+
     def driver_of(self, pod: Pod) -> Pod | None:
         """Return the running pod that has asked for this one: its application's driver, or its controller."""
         keys: list[ObjectKey] = []

@@ -57,6 +57,22 @@ def test_the_owner_of_a_ray_cluster_says_whether_it_ends(kind: str, spec: Json, 
     assert {jobs.lifetime(pod) for pod in world.of(Pod)} == {lifetime}
 
 
+def test_the_heads_of_ray_jobs_leave_room_for_workers() -> None:
+    main = {"name": "main", "resources": {"requests": {"cpu": "2"}}}
+    group = {"template": {"spec": {"schedulerName": "dra-scheduler", "containers": [main]}}}
+    workers = [{"groupName": "gpu", "replicas": 0, **group}]
+    spec = {"rayClusterSpec": {"enableInTreeAutoscaling": True, "headGroupSpec": group, "workerGroupSpecs": workers}}
+    status = {"allocatable": {"cpu": "8", "pods": "110"}}
+    items = [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n"}, "status": status}]
+    items += [
+        {"apiVersion": "ray.io/v1", "kind": "RayJob", "metadata": {"name": name}, "spec": spec} for name in "abcd"
+    ]
+
+    said = dra("simulate", "-", "-o", "table", text=as_list(items)).out
+    assert "2 of 4 pods placed" in said
+    assert "waiting until other drivers have an executor" in said
+
+
 SPARK = {
     "the defaults": ({}, {"driver": ("1", "1408Mi"), "exec-1": ("1", "1408Mi")}),
     "Python has a larger overhead": (

@@ -11,7 +11,7 @@ from dra_scheduling.model.crds.podgroups import SubGroup
 from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
 from dra_scheduling.model.workload_specs import WorkloadPart
 
-RAY_GROUP, NODE_TYPE = "ray.io/group", "ray.io/node-type"
+RAY_CLUSTER, RAY_GROUP, NODE_TYPE = "ray.io/cluster", "ray.io/group", "ray.io/node-type"
 REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker-group-replica-index"
 RAY_HEAD = "headgroup"
 _ENDS_BY_OWNER = {"RayJob": True, "RayService": False}
@@ -28,7 +28,7 @@ class Ray(family.WorkloadFamily):
         OwnerKind("ray.io", "RayService", GroupedBy.OWNER, "rayservices"),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
-    application_label = "ray.io/cluster"
+    application_label = RAY_CLUSTER
     lifetimes = family.services("ray.io", "RayService") | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
 
     def describe(self, given: family.ShapeInput) -> GangShape:

@@ -24,6 +24,7 @@ from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
 
 CASES = load_yaml(Path(__file__).with_name("reservations.yaml").read_text())
+CASES |= load_yaml(Path(__file__).with_name("drivers.yaml").read_text())
 RESTARTS = ("never", "stored", "replayed")
 REFUSED = (PodCondition(type="PodScheduled", status="False", reason="Unschedulable"),)
 
@@ -238,6 +239,15 @@ def test_what_a_running_job_needs_passes(driver, child, passes, restart):
     world.replace_scheduler()
     world.take({"add": {"pods": {"another": {"gpus": 1}, "child": {"gpus": 1, "metadata": child}}}})
     assert (world.reserved, world.started) == ({"a": "big"}, {"child": "a"} if passes else {})
+
+
+def test_a_new_leader_lets_no_more_drivers_start():
+    case = CASES["drivers get half of the nodes that they can use"]
+    world = Waiting(case)
+    world.take(case["steps"][0])
+    world.start_anew(world.settings)
+    world.wait(60)
+    assert world.started == {"d1": "a", "d2": "a"}
 
 
 def test_pods_with_any_run_time_share_two_classes():

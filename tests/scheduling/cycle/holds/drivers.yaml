@@ -1,0 +1,67 @@
+# Drivers that start without an executor. The cases are written as those of reservations.yaml.
+
+a burst of drivers leaves room for executors, and starts in waves:
+  nodes: &node {a: {cpu: 8}}
+  steps:
+    - add:
+        pods: &burst
+          d1: &d1 {cpu: 2, labels: {spark-role: driver, spark-app-selector: app1}}
+          d2: &d2 {cpu: 2, labels: {spark-role: driver, spark-app-selector: app2}}
+          d3: &d3 {cpu: 2, labels: {spark-role: driver, spark-app-selector: app3}}
+          d4: {cpu: 2, labels: {spark-role: driver, spark-app-selector: app4}}
+      started: {d1: a, d2: a}
+      says: {d3: "may take only half of the cpu that services leave on its nodes"}
+    - {wait: 60, reserved: {}}
+    - {add: {pods: {e1: &e1 {cpu: 2, labels: {spark-role: executor, spark-app-selector: app1}}}}, wait: 1, started: {e1: a, d3: a}}
+    - {end: [d1, e1], wait: 1}
+    - {end: [d2], wait: 1, started: {d4: a}}
+
+drivers get half of what services leave:
+  nodes: *node
+  pods: {web: {cpu: 4, runs: a, moves: true}}
+  steps: [{add: {pods: *burst}, started: {d1: a}}]
+
+drivers get half of the nodes that they can use:
+  nodes: {a: {cpu: 8}, b: {cpu: 64, taints: ["x=y:NoSchedule"]}}
+  steps: [{add: {pods: *burst}, started: {d1: a, d2: a}}]
+
+drivers get half of their queue's limit:
+  nodes: {a: {cpu: 64}}
+  objects:
+    queue:
+      apiVersion: scheduling.run.ai/v2
+      kind: Queue
+      metadata: {name: q}
+      spec: {resources: {cpu: {quota: 6000, limit: 6000}, memory: {quota: -1, limit: -1}, gpu: {quota: -1, limit: -1}}}
+  steps:
+    - add: {pods: {d1: {<<: *d1, queue: q}, d2: {<<: *d2, queue: q}, d3: {<<: *d3, queue: q}}}
+      started: {d1: a}
+      says: {d2: "half of the cpu that queue q may use"}
+
+one driver starts whatever its size, and so does one of a higher priority:
+  nodes: *node
+  steps:
+    - {add: {pods: {d1: {<<: *d1, cpu: 5}, d2: *d2}}, started: {d1: a}}
+    - {add: {pods: {d3: {<<: *d3, priority: 5}}}, started: {d3: a}}
+
+a stream of drivers does not starve a reserving job:
+  nodes: {a: {gpus: 2}, b: {cpu: 64}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 2}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {d1: {<<: *d1, selector: {kubernetes.io/hostname: b}}}}, started: {d1: b}}
+    - {add: {pods: {e1: {<<: *e1, cpu: 0, gpus: 1}}}, started: {e1: a}}
+    - {add: {pods: {d2: *d2}}, says: {d2: "waiting until Pod default/big has started"}}
+    - {end: [x], reserved: {a: big}}
+    - {end: [e1], wait: 1, started: {big: a, d2: "*"}}
+
+executors pass the room that is kept in a queue, and then further drivers wait:
+  nodes: {a: {gpus: 8, cpu: 64}}
+  quotas: {q: {quota: 2, limit: 2}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 2, queue: q}}
+  steps:
+    - {wait: 15}
+    - {add: {pods: {d1: {<<: *d1, queue: q}, late: {gpus: 1, queue: q}}}, started: {d1: a}}
+    - {add: {pods: {e1: {<<: *e1, gpus: 1, queue: q}}}, started: {e1: a}}
+    - {wait: 16}  # The next review finds that it awaits the executor.
+    - {add: {pods: {d2: {<<: *d2, queue: q}}}, says: {d2: "waiting until Pod default/big has started"}}
