@@ -30,14 +30,14 @@ def mixed_plan(seed: int) -> Plan:
     queues = _queues(dice, capacity + machines * MACHINE_GPUS)
     leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
     home = leaves[0] if leaves else ""
-    residents = [_resident(dice, index, leaves) for index in range(dice.choice([0, 1, 1, 2, 3]))]
+    residents = [resident(dice, index, leaves) for index in range(dice.choice([0, 1, 1, 2, 3]))]
     large = _large(dice, nodes, machines, next((one for one in queues if one.name == home), None))
     streams = [_stream(dice, index, dice.choice([home, *leaves])) for index in range(dice.choice([1, 1, 2]))]
     if dice.random() < 0.15:
         # Each job of the stream has to preempt.
         residents = [*residents[:1], Wish("filler", "Deployment", home, "low", gpus=4, size=len(nodes) + machines)]
         streams[0] = streams[0]._replace(queue=home, priority="high", run_time=100, every=400, size=8)
-    late = [_resident(dice, index, leaves) for index in range(5, 5 + dice.choice([0, 1, 2]))]
+    late = [resident(dice, index, leaves) for index in range(5, 5 + dice.choice([0, 1, 2]))]
     residents, streams, late = ([_on(dice, one, nodes) for one in some] for some in (residents, streams, late))
     wishes, steps, start = [*residents, *streams, large, *late], [], 0
     if dice.random() < 0.25 and all(one.limit for one in queues):
@@ -67,7 +67,8 @@ def _queues(dice: Random, capacity: int) -> list[QueueSet]:
     return [QueueSet("a", quota, dice.choice([inf, quota])), QueueSet("b", dice.choice([0, capacity - quota]))]
 
 
-def _resident(dice: Random, index: int, queues: list[str]) -> Wish:
+def resident(dice: Random, index: int, queues: list[str]) -> Wish:
+    """Return a workload of any kind, with a run time if it is of a kind that ends."""
     wish = random_wish(dice, index, queues, has_dra=False)
     kind = dice.choice(["", "", "", "Spark", "Spark", "Notebook", "Deployment"])
     if kind:

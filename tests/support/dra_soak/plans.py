@@ -4,6 +4,7 @@ from random import Random
 from typing import NamedTuple
 
 from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.mixed_plans import resident
 from dra_histories.plans import Step, Wish, random_queues, random_steps, random_wish
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 
@@ -20,6 +21,8 @@ LONGEST_SKEW = 4.0
 """Seconds by which a replica's clock is wrong, in either direction."""
 FIRST_SHARDED = 1_000_000
 """From this seed on, the cluster has two shards."""
+FIRST_MIXED = 2_000_000
+"""From this one on it has one again, and the kinds and run times of the mixed histories."""
 
 
 class Blow(NamedTuple):
@@ -73,7 +76,7 @@ class SoakPlan(NamedTuple):
 
     @property
     def is_sharded(self) -> bool:
-        return self.seed >= FIRST_SHARDED
+        return FIRST_SHARDED <= self.seed < FIRST_MIXED
 
 
 def soak_plan(seed: int) -> SoakPlan:
@@ -94,7 +97,8 @@ def soak_plan(seed: int) -> SoakPlan:
         wave = []
         for _ in range(dice.randint(2, 4)):
             time += dice.choice([0, 0, 1, 3, 10, 30])
-            wishes.append(random_wish(dice, len(wishes), leaves, has_dra=dra == 1))
+            wish = random_wish(dice, len(wishes), leaves, has_dra=dra == 1)
+            wishes.append(resident(dice, len(wishes), leaves) if seed >= FIRST_MIXED else wish)
             wave.append(Step(time, "submit", wishes[-1].name))
             steps += _ending(dice, wave[-1])
         for verb in dice.choices([*verbs], [*verbs.values()], k=dice.randint(1, 4)):
