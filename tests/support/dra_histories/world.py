@@ -213,6 +213,11 @@ class World:
     def _note_holds(self) -> None:
         kinds = self.stage.hold_kinds()
         held = ev.Held(self.stage.reserved() if kinds & RESERVATIONS else (), bool(kinds - RESERVATIONS))
+        time, last = self.history[-1]
+        if held != self._held and time == self.now and isinstance(last, ev.Held):
+            # What is held for no time keeps nobody out.
+            self.history.pop()
+            self._held = next((one for _, one in reversed(self.history) if isinstance(one, ev.Held)), ev.Held())
         if held != self._held:
             self._held = held
             self.note(held)
