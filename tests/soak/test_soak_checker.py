@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from dra_apiserver.server import MemoryServer
-from dra_histories.checker.events import NodeSet
+from dra_histories.checker.events import Bound, Created, Needs, NodeSet
 from dra_histories.controllers.pods import LonePod
 from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest
 from dra_histories.plans import Wish
@@ -125,3 +125,18 @@ def test_a_bind_whose_binding_was_refused_fails_only_after_its_undo(*, is_undone
     site.stored.patch(request, {"status": {"phase": "Failed"}}, "status")
 
     assert site.broken == broken
+
+
+@pytest.mark.parametrize(("fault_at", "is_whole"), [(110, True), (200, False)])
+def test_an_earlier_minimum_counts_only_if_the_fault_can_have_hidden_the_edit(fault_at: int, *, is_whole: bool) -> None:
+    site = Site()
+    books = site.world.books
+    books.add(Needs("g", {"": 1}))
+    books.add(Created("member", "p", "g", 1))
+    books.now = 100
+    books.add(Needs("g", {"": 2}))
+    site.checker.trouble.add(fault_at, 60)
+    books.now, books.down_until = fault_at + 30, site.checker.trouble.ends_at
+    books.add(Bound("member", "node"))
+
+    assert books.gangs["g"].is_whole == is_whole

@@ -105,6 +105,9 @@ class Books:
         self.down_until = self.braked_until = -inf
         self.held = ev.Held()
         self.pool: ev.PoolSet | None = None
+        self.down_until = -inf
+        self.oldest_view = lambda _: -inf
+        """Since when a scheduler that acts at this time may have missed an edit, while it is down or disturbed."""
 
     def add(self, event: ev.Event) -> None:  # noqa: C901, PLR0912  a line for each kind
         match event:
@@ -224,6 +227,7 @@ class Books:
             time, needs, members = gang.edit
             if (
                 self.now <= max(time, self.down_until) + EDIT_SECONDS
+                and time >= self.oldest_view(self.now)
                 and {*pods} <= {*members}
                 and has(pods, needs.minimum)
             ):

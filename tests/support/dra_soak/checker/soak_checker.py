@@ -25,6 +25,7 @@ class SoakChecker:
     def __init__(self, world, counts: Counter) -> None:
         self._world = world
         self.trouble = Trouble()
+        world.books.oldest_view = self.trouble.oldest_view
         self.violation: ev.Violation | None = None
         self.loose: dict[tuple[str, str], float] = {}
         """The loose ends of the last look, each with the time since which it is there."""
