@@ -127,6 +127,8 @@ class _Run:
         return end if isinstance(end, Evicted | Foreign) else await self._back_out(end)
 
     async def _attempt(self) -> Bound | Evicted | Stop:
+        if self.ports.is_late is not None and self.ports.is_late(self.request):
+            return GiveUp(f"BindRequest {self.request.key} came too late, and is revoked by the next scheduler's term")
         progress, promise = self.progress, self.request.spec.promise
         attempt = BindAttempt(progress, self.turns) if promise is None else EvictionAttempt(progress, promise)
         try:

@@ -303,3 +303,5 @@ class Ports(msgspec.Struct, frozen=True, kw_only=True):
     dry_runs: DryRuns | None = None
     revoke: Callable[[Pod], Awaitable[None]] | None = None
     """Makes the Bindings of an unbound pod fail that are still on their way. Given where writes can arrive late."""
+    is_late: Callable[[BindRequest], bool] | None = None
+    """Whether a request arrived after the next scheduler had taken over, which may have given its room away."""

@@ -9,7 +9,7 @@ from dra_apiserver.statuses import StatusError
 from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import manifest, node_objects
 from dra_kube.api import MERGE_PATCH, Json
-from dra_scheduling.model.metadata.revocations import POD_VERSION
+from dra_scheduling.model.metadata.revocations import POD_VERSION, TERM
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_soak.replica import Replica
 from dra_soak.small_site import SmallSite
@@ -174,7 +174,7 @@ def test_that_of_an_older_release_fails_and_its_next_decision_is_carried_out() -
         start_binder(site)
         held = lose_a_request_with_its_leader(site)
         await asyncio.sleep(30)
-        del held[0]["metadata"]["annotations"][POD_VERSION]
+        del held[0]["metadata"]["annotations"][POD_VERSION], held[0]["metadata"]["annotations"][TERM]
         deliver(site, held[0])
         await asyncio.sleep(10)
         assert site.bound() == {"q"}
@@ -218,6 +218,60 @@ def test_a_revocation_that_failed_at_the_takeover_is_made_up_for() -> None:
         assert site.bound() == {"q"}
 
     plugin_site(DRA_EVICTION="off").run(story)
+
+
+@pytest.mark.parametrize("restarts_binder", [False, True])
+@pytest.mark.parametrize("why", ["no election", "a webhook", "another shard"])
+def test_that_for_a_pod_without_the_condition_fails_by_its_term(why: str, *, restarts_binder: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        binder = start_binder(site)
+        held = lose_a_request_with_its_leader(site)
+        await asyncio.sleep(2)
+        del site.server.handle
+        handle = site.server.handle
+
+        def refuse(method: str, path: str, *rest: Json) -> tuple[int, Json]:
+            is_refused = why == "a webhook" and path == f"{PODS}/p/status"
+            return (500, {"message": "failed calling webhook"}) if is_refused else handle(method, path, *rest)
+
+        site.server.handle = refuse  # type: ignore[method-assign]
+        if why == "another shard":
+            site.server.call("PATCH", f"{PODS}/p", {"metadata": {"labels": {SHARD_LABEL: "east"}}}, MERGE_PATCH)
+        site.replicas[0].start()
+        await asyncio.sleep(30)
+        assert site.bound() == {"q"}
+        if restarts_binder:
+            binder.stop()
+            await asyncio.sleep(5)
+        site.server.call("POST", REQUESTS, held[0])
+        if restarts_binder:
+            binder.start()
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+        assert "term" in outcome(site)["reason"]
+
+    environment = {"no election": {"DRA_LEADER_ELECT": "false"}, "another shard": {"DRA_SHARD": "default"}}
+    site = plugin_site("scheduler", DRA_EVICTION="off", **environment.get(why, {}))
+    del site.replicas[1]
+    site.run(story)
+
+
+def test_a_request_of_an_earlier_term_that_came_in_time_is_carried_out() -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("p")
+        await asyncio.sleep(2)
+        site.replicas[0].kill()
+        site.replicas[0].start()
+        site.add_pod("q", gpus=0)
+        await asyncio.sleep(5)
+        start_binder(site)
+        await asyncio.sleep(5)
+        assert site.bound() == {"p", "q"}
+        assert not site.server.call("GET", f"{REQUESTS}/p")["spec"].get("decision")
+
+    site = plugin_site("scheduler", DRA_LEADER_ELECT="false")
+    del site.replicas[1]
+    site.run(story)
 
 
 @pytest.mark.parametrize("deleter", ["the scheduler", "a user"])

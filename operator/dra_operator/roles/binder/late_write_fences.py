@@ -13,8 +13,9 @@ from dra_kube.api import JSON, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError, ThrottledError, UnclearError
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.leader_election import Leadership
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.revocations import revocation_of
+from dra_scheduling.model.metadata.revocations import TermStart, pod_version, revocation_of, term_of
 from dra_scheduling.model.pods import Pod
 
 
@@ -37,6 +38,29 @@ class LeadersApi:
         if method != "GET" and not self._leadership.is_leading:
             raise ThrottledError(f"write {path}", HTTPStatus.TOO_MANY_REQUESTS, message="this replica does not lead")
         return await self._api.request(method, path, body, content_type=content_type, accept=accept)
+
+
+class KnownTerms:
+    """The schedulers' terms, as their BindRequests name them. One watch shows these in order, so nothing is read."""
+
+    def __init__(self) -> None:
+        self._terms: set[TermStart] = set()
+
+    def see(self, request: BindRequest) -> None:
+        """Take note of the request's term."""
+        if (term := term_of(request)) is not None:
+            self._terms.add(term)
+
+    def is_late(self, request: BindRequest) -> bool:
+        """Whether the request was decided before another takeover of its scheduler, and stored after it."""
+        own, meta = term_of(request), request.metadata
+        # A binder's status has raised the version, so it no longer tells when the request arrived.
+        if own is None or request.phase or request.status.observed_generation == meta.generation:
+            return False
+        # With the pod's version, a term that a restored backup names cannot refuse a pod for ever.
+        earliest = max(own.version + 1, int(pod_version(request) or 0))
+        stored = int(meta.resource_version) if meta.resource_version.isdecimal() else 0
+        return any(one.scheduler == own.scheduler and earliest <= one.version < stored for one in self._terms)
 
 
 class OpenBindings:

@@ -23,7 +23,7 @@ from dra_operator.concurrency import Slot
 from dra_operator.host import monotonic
 from dra_operator.rate_limiting import CaughtUpGate, timestamp
 from dra_operator.roles.binder.binding import Binding
-from dra_operator.roles.binder.late_write_fences import FencedPods, LeadersApi, OpenBindings
+from dra_operator.roles.binder.late_write_fences import FencedPods, KnownTerms, LeadersApi, OpenBindings
 from dra_operator.roles.binder.success_writer import LateSuccesses, SuccessWriter
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
@@ -137,6 +137,7 @@ class BinderRole:
         self._leadership = leadership
         changes, api = ChangeHub(), LeadersApi(api, leadership)
         self._open = OpenBindings(api, view.pod, leadership)
+        self._terms = KnownTerms()
 
         def ports(slot: Slot) -> Ports:
             patient = RetryingApi(api, PATIENCE, slot.sleep)
@@ -153,6 +154,7 @@ class BinderRole:
                 report=report,
                 dry_runs=KubeDryRuns(patient),
                 revoke=self._open.revoke,
+                is_late=self._terms.is_late,
             )
 
         rules = BinderSettings(
@@ -180,6 +182,8 @@ class BinderRole:
 
     def changed(self, value: KubernetesObject) -> None:
         """Pass an object on."""
+        if isinstance(value, BindRequest):
+            self._terms.see(value)
         self._binding.changed(value)
         if isinstance(value, Pod) and releases_of(value):
             self._releases.add(value.key)

@@ -143,6 +143,7 @@ class SchedulerRole:
             Reports(ended=self._bind_request_written, refused=self._not_written),
             gpu=gpu_named(settings.gpu),
             backoff_limit=settings.backoff_limit,
+            term=self._takeover.term,
             may_write=term.is_leading,
         )
         orders = Reports(ended=self._node_claim_written, refused=self._order_refused)

@@ -2,9 +2,11 @@
 
 A creation cannot be made conditional, but a Binding can. So a request names the version of its pod, the condition names
 the last version whose requests are revoked, and the binder binds only a version of the pod that allows the request.
+For pods that lack the condition, a request also names its scheduler's term, and a later term outdates it.
 """
 
 import re
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -14,8 +16,32 @@ from dra_scheduling.model.pods import Pod
 REVOKED = "dra-scheduler.dev/BindRequestsRevoked"
 POD_VERSION = "dra-scheduler.dev/pod-version"
 """`DECISION/VERSION`. An older scheduler leaves it on its next decision, which has another number."""
+TERM = "dra-scheduler.dev/term"
+"""`DECISION/VERSION/SCHEDULER`."""
+_TERM = re.compile(r"([0-9]{1,30})/([0-9]{1,30})/(.+)")
 _REVOCATION = re.compile(r"BindRequests up to pod version ([0-9]{1,30}) are revoked(?:, except (\S+))?")
 _STAMP = re.compile(r"([0-9]{1,30})/([0-9]{1,30})")
+
+
+class TermStart(NamedTuple):
+    """A scheduler has taken over, and has seen all BindRequests up to this resourceVersion."""
+
+    scheduler: str
+    version: int
+
+
+def with_term(request: BindRequest, term: TermStart | None) -> BindRequest:
+    """Return the request with the annotation; without a term, as it is."""
+    if term is None:
+        return request
+    annotations = {**request.metadata.annotations, TERM: f"{request.spec.decision}/{term.version}/{term.scheduler}"}
+    return replace(request, metadata=replace(request.metadata, annotations=annotations))
+
+
+def term_of(request: BindRequest) -> TermStart | None:
+    """Return the term in which the request was decided. None for other writers and releases before 0.8.0."""
+    found = _TERM.fullmatch(request.metadata.annotations.get(TERM, ""))
+    return TermStart(found[3], int(found[2])) if found and int(found[1]) == request.spec.decision else None
 
 
 def with_pod_version(request: BindRequest, version: str) -> BindRequest:

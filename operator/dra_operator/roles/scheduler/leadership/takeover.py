@@ -25,6 +25,7 @@ from dra_operator.watch.freshness import NAMES_ONLY, list_pages
 from dra_operator.watch.session import version_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.metadata.revocations import TermStart
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import scheduler_of
 
@@ -52,6 +53,11 @@ class Takeover:
 
     def __post_init__(self) -> None:
         self._records = tuple(one for one in RECORDS if one in self.served)
+        self._seen_up_to = 0
+
+    def term(self) -> TermStart:
+        """Return where the last takeover left off."""
+        return TermStart(f"{min(self.settings.scheduler_name)}/{self.settings.shard}".rstrip("/"), self._seen_up_to)
 
     async def run(self, left: Callable[[Pod], None] = lambda _: None) -> None:
         """Return when it is safe to decide, or this replica no longer leads. `left` gets the pods still to revoke."""
@@ -59,6 +65,7 @@ class Takeover:
             await self._learn_node_claims()
         if not self.settings.leader_elect:
             # The process has only just listed everything.
+            self._seen_up_to = self.progress(BindRequest)
             return
         await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
         if not self.leadership.was_handed_over:
@@ -107,6 +114,8 @@ class Takeover:
         newest, is_first = 0, True
         async with aclosing(list_pages(self.api, resource.path, NAMES_ONLY, selector)) as pages:
             async for page in pages:
+                if is_first and resource is BIND_REQUESTS:
+                    self._seen_up_to = version_of(page)
                 is_long = is_first and (page.get("metadata") or {}).get("continue")
                 if is_long and (changed := await self._last_change(resource, version_of(page))) is not None:
                     return changed

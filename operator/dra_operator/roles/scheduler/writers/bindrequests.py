@@ -25,7 +25,13 @@ from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue
-from dra_scheduling.model.metadata.revocations import may_come_again, pod_version, with_pod_version
+from dra_scheduling.model.metadata.revocations import (
+    TermStart,
+    may_come_again,
+    pod_version,
+    with_pod_version,
+    with_term,
+)
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import scheduler_of
 from dra_scheduling.queues.amounts import DeviceResource
@@ -63,6 +69,7 @@ class BindRequestWriter(QueuedWriter):
     backoff_limit: int
     may_write: Callable[[], bool]
     gpu: DeviceResource = DEFAULT_GPU
+    term: Callable[[], TermStart | None] = lambda: None
 
     def __post_init__(self) -> None:
         super().__init__()
@@ -131,7 +138,7 @@ class BindRequestWriter(QueuedWriter):
 
     async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
         pod, wanted = assignment.pod, bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
-        wanted = with_kept_queue(wanted, assignment.queue)
+        wanted = with_term(with_kept_queue(wanted, assignment.queue), self.term())
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
 
         def is_wanted() -> bool:

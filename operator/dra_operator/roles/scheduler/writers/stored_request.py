@@ -15,7 +15,7 @@ from dra_operator.logs import log
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
-from dra_scheduling.model.metadata.revocations import pod_version, with_pod_version
+from dra_scheduling.model.metadata.revocations import pod_version, term_of, with_pod_version, with_term
 from dra_scheduling.wire import write
 from dra_scheduling.wire.carried_fields import with_carried_decision
 
@@ -143,4 +143,4 @@ def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:
         owner_references=wanted.metadata.owner_references,
     )
     successor = with_kept_queue(BindRequest(metadata=metadata, spec=spec), kept_queue(wanted))
-    return with_pod_version(successor, pod_version(wanted))
+    return with_term(with_pod_version(successor, pod_version(wanted)), term_of(wanted))
