@@ -93,6 +93,15 @@ def stream(seconds, *before, **terms):
     return events
 
 
+def awaiting(seconds=1000, queue="a", priority=0, node="n"):
+    """The replacement in a broken gang waits on a full node, and `w` has a min-runtime."""
+    gang = [*running("v", 2, queue="a", priority=1), 10, ev.Acted("lose", "m"), ev.Gone("v1")]
+    young = [*pending("w", queue=queue, priority=priority), ev.Bound("w0", node)]
+    rest = running("x", gpus=2 if node == "n" else 3, queue="a", priority=100)
+    queues = [one._replace(quota=9, preempt_after=seconds, reclaim_after=seconds) for one in (A, B)]
+    return [*queues, ev.NodeSet("m", 1, is_cordoned=True), *gang, *young, *rest, ev.Created("v2", "v", "v", 1)]
+
+
 LATER = ev.Acted("restart")
 FULL = [*running("v", gpus=4), *pending("p", priority=1)]
 LOOPED = [*running("v", gpus=4), *preempted("v0"), ev.Gone("v0"), ev.Gone("p0"), ev.Braked(900)]
@@ -137,6 +146,16 @@ CASES = {
     "it goes before that": ("right", [*BROKEN, 60, *stale("v0")]),
     "it goes while its owner backs off": ("right", [*BROKEN, ev.BacksOff("v", 90), 70, *stale("v0")]),
     "it stays": ("part", [*BROKEN, 1000, ev.Stopped()]),
+    "it awaits the min-runtime of a victim": ("", [*awaiting(), 1000, LATER]),
+    "it stays after that": ("part", [*awaiting(), 1400, LATER]),
+    "it awaits one of two hours": ("part", [*awaiting(7200), 1000, LATER]),
+    "it awaits a job of its own priority": ("part", [*awaiting(priority=1), 1000, LATER]),
+    "it awaits a job within its quota": ("part", [*awaiting(queue="b"), 1000, LATER]),
+    "it awaits a victim on a node of no use": ("part", [*awaiting(node="m"), 1000, LATER]),
+    "it awaits a victim that has gone": ("part", [*awaiting(), 20, ev.Gone("w0"), 1000, LATER]),
+    "it awaits the back-off of a victim": ("", [*awaiting(0), ev.Braked(900, "pg-w"), 1000, LATER]),
+    "it stays during its own back-off": ("", [*BROKEN, ev.Braked(900, "pg-v"), 1000, LATER]),
+    "it stays during that of another job": ("part", [*BROKEN, *running("w"), ev.Braked(900, "pg-w"), 1000, LATER]),
     "it stays while its owner backs off": ("", [*BROKEN, ev.BacksOff("v", 610), 670, *stale("v0")]),
     "it stays while one of two Jobs backs off": (
         "",

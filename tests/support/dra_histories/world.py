@@ -56,7 +56,7 @@ class World:
         self.pods: dict[str, LivePod] = {}
         """Those that have not finished."""
         self.racks: dict[str, str] = {}
-        self.down_until = self._braked_until = 0.0
+        self.down_until, self._braked = 0.0, set[ev.Braked]()
         self._stored: dict[tuple[str, str], dict] = {}
         self._timers: list[tuple[float, int, Callable]] = []
         self._serial = count(1)
@@ -228,9 +228,9 @@ class World:
             self.note(self.machine._replace(name=value.name))
         elif isinstance(value, EvictionRecord) and value.spec.spared_until:
             until = seconds_of(value.spec.spared_until) - START
-            if until > self._braked_until:
-                self._braked_until = until
-                self.note(ev.Braked(until))
+            if (braked := ev.Braked(until, value.spec.job.name)) not in self._braked:
+                self._braked.add(braked)
+                self.note(braked)
 
     def removed(self, value) -> None:
         if isinstance(value, BindRequest):

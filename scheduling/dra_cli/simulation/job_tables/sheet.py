@@ -72,6 +72,9 @@ class JobSheet:
         below += islice(records, _SAMPLE_ROWS)
         self._doubt_queue([cells for _, cells in below], first + 1)
         self.is_sacct = JobField.TRES in self.columns or (self.separator == "|" and "JobID" in self._titles)
+        if not self.is_sacct:
+            # Elsewhere a column of this name need not be a time.
+            self.columns.pop(JobField.ELIGIBLE, None)
         days = (at for at, title in enumerate(self._titles) if letters_of(title) in _DAYS)
         self._day = next(days, self.columns[JobField.SUBMIT].position)
         self._read = {self._day, *(column.position for column in self.columns.values())}

@@ -129,3 +129,8 @@ def test_a_column_queue_of_numbers_is_a_wait_beside_a_start(tmp_path, other, que
     table = table_of(tmp_path, f"vc,gpus,submit_s,{other},duration_s,queue", "a,1,0,10,60,10")
     assert table.rows[0].queue == queue
     assert note in table.notes[0]
+
+
+def test_only_in_the_output_of_sacct_is_eligible_read_beside_an_arrival(tmp_path):
+    table = table_of(tmp_path, "submit,duration_s,gpus,eligible", f"{DAY}08:00:00,60,1,yes")
+    assert len(table.rows) == 1

@@ -103,6 +103,8 @@ class Books:
         self.known: dict[str, Member] = {}
         """Also the pods that are gone: victims may make room for their replacements."""
         self.down_until = self.braked_until = -inf
+        self.spared_until: dict[str, float] = {}
+        """By workload, when its eviction back-off ends."""
         self.held = ev.Held()
         self.pool: ev.PoolSet | None = None
         self.down_until = -inf
@@ -145,7 +147,7 @@ class Books:
             case ev.Down():
                 self.down_until = event.until
             case ev.Braked():
-                self.braked_until = max(self.braked_until, event.until)
+                self._brake(event)
             case ev.Held():
                 self.held = event
             case ev.PoolSet():
@@ -204,16 +206,22 @@ class Books:
     def is_faulty(self, pod: Member) -> bool:
         return bool(pod.node) and not {*map(card, pod.devices)}.isdisjoint(self.nodes[pod.node].tainted)
 
-    def free(self, node: ev.NodeSet) -> int:
-        """Return how many whole GPUs nobody has."""
+    def free(self, node: ev.NodeSet, pods=None) -> int:
+        """Return how many whole GPUs nobody has, or none of these pods."""
+        pods = self.pods.values() if pods is None else pods
         if node.has_dra:
-            return node.gpus - len({*node.tainted, *loads(self.pods.values(), node.name)})
-        return node.gpus - self.taken(node.name)
+            return node.gpus - len({*node.tainted, *loads(pods, node.name)})
+        return node.gpus - gpus(one for one in pods if one.node == node.name)
 
     def machines_left(self) -> int:
         """Return how many more nodes the NodePool may add."""
         pool = self.pool
         return pool.machines - sum(name.startswith(pool.like.name) for name in self.nodes) if pool else 0
+
+    def _brake(self, event: ev.Braked) -> None:
+        self.braked_until = max(self.braked_until, event.until)
+        for name in self.workloads.keys() & event.job.split("-"):
+            self.spared_until[name] = max(self.spared_until.get(name, 0), event.until)
 
     def _gang(self, name: str) -> Gang:
         return self.gangs.setdefault(name, Gang(name, ev.Needs(name, {"": 1})))

@@ -173,9 +173,10 @@ class Held(NamedTuple):
 
 
 class Braked(NamedTuple):
-    """The eviction back-off spares some job until then."""
+    """The eviction back-off spares a job until then. The job's name has that of its workload between hyphens."""
 
     until: float
+    job: str = ""
 
 
 class Down(NamedTuple):

@@ -52,6 +52,7 @@ class _Reader:
         self._waits, self._retries = Waits(self._books), LastRetries(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
+        self._awaits: dict[Gang, float] = {}
         self._returns = Counter[str]()
 
     def read(self, time: float, kind: type, events: list) -> Iterator[tuple[str, str]]:
@@ -59,6 +60,8 @@ class _Reader:
         books = self._books
         yield from self._waits.until(time)
         books.now = time
+        # Only the time that a gang has really awaited victims is excused.
+        self._in_part = {gang: max(since, min(time, self._awaits[gang])) for gang, since in self._in_part.items()}
         yield from self._overdue()
         if kind is ev.Evicted:
             yield from Evictions(books, events, self._disturbed_at).faults()
@@ -82,21 +85,16 @@ class _Reader:
         elif kind is ev.Stopped:
             yield from idle_faults(books, events[0].reserved) if events[0].is_at_rest else [UNREST]
         gangs = dict.fromkeys(one.gang for one in books.pods.values() if one.node)
-        self._in_part = {
-            gang: max(self._in_part.get(gang, time), awaits_victims_until(books, gang))
-            for gang in gangs
-            if gang.is_in_part
-        }
+        self._in_part = {gang: self._in_part.get(gang, time) for gang in gangs if gang.is_in_part}
+        self._awaits = {gang: awaits_victims_until(books, gang) for gang in self._in_part}
 
     def _overdue(self) -> Iterator[tuple[str, str]]:
         books = self._books
         for gang, since in self._in_part.items():
-            # A budget may forbid to evict the rest.
+            # A budget or its own back-off may forbid to evict the rest.
+            braked = books.spared_until.get(gang.workload.workload, 0)
             is_spared = gang.workload.budget or gang.lost_room
-            if (
-                not is_spared
-                and books.now > max(since, gang.waits_until, books.down_until, books.braked_until) + PART_SECONDS
-            ):
+            if not is_spared and books.now > max(since, gang.waits_until, books.down_until, braked) + PART_SECONDS:
                 yield "part", f"{gang.name} has run in part since {since:g}s"
 
     def _repeated(self, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:

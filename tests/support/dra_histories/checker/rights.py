@@ -6,8 +6,11 @@ from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+from dra_histories.checker.room import packs, serves
 
 GRACE_SECONDS = 60.0
+DELAY_SECONDS = 3600.0
+"""So long after its grace period a gang may await its victims."""
 ROUNDING = 1.0
 """Objects have their times in whole seconds."""
 
@@ -110,15 +113,60 @@ class Evictions:
 
 
 def awaits_victims_until(books: Books, gang: Gang) -> float:
-    """Return when the last min-runtime ends that keeps a victim from the replacements of a gang, if they all exist."""
+    """Return when the last min-runtime or back-off ends of victims who would give a gang's replacements room."""
     job, pending = gang.workload, [one for one in gang.members if not one.node and not one.is_leaving]
-    if not pending or not has([*gang.running, *pending], gang.floor):
+    if job.is_system or gang.lost_at == inf or not pending or not has([*gang.running, *pending], gang.floor):
         return -inf
-    others = (one for one in books.gangs.values() if one is not gang and one.running)
-    victims = (one for one in others if books.is_preemptible(one.workload))
-    allowed = (one for one in victims if one.workload.queue != job.queue or one.workload.priority <= job.priority)
-    ends = (_old_enough_at(books, one, job) for one in allowed)
-    return max((end for end in ends if end > books.now), default=-inf)
+    lacking = Counter(gang.floor) - Counter(one.made.part for one in gang.running)
+    sizes = [size for part, count in lacking.items() for size in _sizes(pending, part)[:count]]
+    sizes = sizes or [min(one.made.gpus for one in pending)]
+    racks = {books.nodes[one.node].rack for one in gang.running}
+    nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned and serves(one, gang, sizes)]
+    nodes = [one for one in nodes if one.rack in racks or not job.in_one_rack]
+    latest = max(gang.lost_at, gang.waits_until, books.down_until) + GRACE_SECONDS + DELAY_SECONDS
+    others = (one for one in books.gangs.values() if one is not gang and one.running and _may_take(books, job, one))
+    ends = {
+        one: max(_old_enough_at(books, one, job), books.spared_until.get(one.workload.workload, 0)) for one in others
+    }
+    ends = {one: end for one, end in ends.items() if end <= latest}
+    staying = [one for one in books.pods.values() if one.runs and one.gang not in ends]
+    if not _have_room(books, nodes, staying, sizes):
+        return -inf
+    names = {one.name for one in nodes}
+    full = [one for one in books.path(job.queue) if books.used(one) + sum(sizes) > one.limit]
+    if any(gpus(books.below(one, staying)) + sum(sizes) > one.limit for one in full):
+        return -inf
+    useful = (
+        end
+        for victim, end in ends.items()
+        if any(one.node in names for one in victim.running) or any(books.below(one, victim.running) for one in full)
+    )
+    return max((end for end in useful if end > books.now), default=-inf)
+
+
+def _have_room(books: Books, nodes: list[ev.NodeSet], staying: list[Member], sizes: list[float]) -> bool:
+    if 0 < min(sizes) < 1:
+        left = (one.gpus - len(one.tainted) - gpus(pod for pod in staying if pod.node == one.name) for one in nodes)
+        return packs(sizes, [*left])
+    return packs(sizes, [books.free(one, staying) for one in nodes])
+
+
+def _sizes(pods: list[Member], part: str) -> list[float]:
+    return sorted(one.made.gpus for one in pods if one.made.part == part)
+
+
+def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
+    """Whether the job may preempt, reclaim or move the gang once that is old enough."""
+    victim = gang.workload
+    if not books.is_preemptible(victim):
+        return False
+    side = _side(books, victim, job)[:1] if victim.queue != job.queue else ()
+    if books.outranks(job, victim) or any(books.charged(one) + books.held_for_later(one) > one.quota for one in side):
+        return True
+    running = [one for one in books.pods.values() if one.runs]
+    nodes = (one for one in books.nodes.values() if not one.is_cordoned)
+    has_room = any(gpus(pod for pod in running if pod.node == one.name) < one.gpus - len(one.tainted) for one in nodes)
+    return victim.priority <= job.priority and has_room
 
 
 def _side(books: Books, victim: ev.Submitted, job: ev.Submitted) -> list[ev.QueueSet]:

@@ -81,10 +81,10 @@ def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str]) 
     nodes = [one for one in nodes if one.rack not in closed]
     racks = {one.rack for one in nodes}
     domains = [[one for one in nodes if one.rack == rack] for rack in racks] if gang.workload.in_one_rack else [nodes]
-    return any(_packs([*map(ceil, sizes)], [books.free(one) for one in domain]) for domain in domains)
+    return any(packs([*map(ceil, sizes)], [books.free(one) for one in domain]) for domain in domains)
 
 
-def _packs(sizes: list[int], free: list[int]) -> bool:
+def packs(sizes: list[int], free: list[int]) -> bool:
     for size in sorted(sizes, reverse=True):
         if not free or max(free) < size:
             return False
