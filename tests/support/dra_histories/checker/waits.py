@@ -57,7 +57,9 @@ class Waits:
     def _states(self, waiting: list[Ask]) -> Faults:
         books = self._books
         running = [one for one in books.pods.values() if one.runs]
-        reserving = {node: books.known[pods[0]].gang for node, pods in books.held.reserved if pods}
+        reserving = {
+            node: books.known[one].gang for node, pods in books.held.reserved for one in pods if one in books.known
+        }
         by_gang = {one.gang: one for one in waiting}
         # Without an ask, as for a gang that runs in part, it is not known what the reservation is for.
         holders = {node: by_gang.get(gang) for node, gang in reserving.items()}
