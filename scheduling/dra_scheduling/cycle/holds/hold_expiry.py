@@ -7,7 +7,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.cycle.holds.held_moves import needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
-from dra_scheduling.model.crds.holds import Hold, upgraded
+from dra_scheduling.model.crds.holds import QUOTA, Hold, upgraded
 from dra_scheduling.model.pods import Node
 
 
@@ -38,6 +38,8 @@ class HoldEnds(LoopPart):
         if not self._stored.is_writing:
             self._stored.set_writing(is_writing=True)
             self._end_unusable(list(self._book))
+            # Releases before 0.8.0 keep these holds without their terms, so no review would end them.
+            self._book.end(*(one for one in self._book.of_kind(QUOTA) if one.quota is None))
 
     def advance(self, now: float) -> ClusterEvent:
         """End the holds whose time is up."""

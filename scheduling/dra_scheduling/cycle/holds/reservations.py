@@ -500,7 +500,9 @@ class Reservations(LoopPart):
         is_whole = sum(kept.room.pods.values()) >= preemptor.count
         has_failed = is_whole and kept.room.time == -inf and all(one.time == -inf for one in kept.awaited)
         lends = last is None or (last.lends and not has_failed)
-        terms = replace(terms, takes_back=lends and self._may_evict and ineligible(preemptor, now) is None)
+        # Victims are evicted only if the job then fits, and that takes its new nodes too.
+        may_evict = is_whole and self._may_evict and ineligible(preemptor, now) is None
+        terms = replace(terms, takes_back=lends and may_evict)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
         holds = holds_for(key, room, terms, before)
         self._book.put(*(one for one in holds if one != before.get(one.node)))

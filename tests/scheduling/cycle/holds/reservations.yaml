@@ -469,3 +469,16 @@ a reservation that another queue keeps passing is given up:
     - {add: {pods: {own: {gpus: 1, queue: q}, p1: {gpus: 1, queue: r}}}, started: {p1: a}}
     - {end: [x], add: {pods: {p2: {gpus: 1, queue: r}}}, started: {p2: a}, reserved: {a: big}}
     - {end: [p1], add: {pods: {p3: {gpus: 1, queue: r}}}, started: {p3: a, own: a}, reserved: {}}
+
+an executor passes the room that is reserved in its queue:
+  nodes: *wide
+  quotas: *limited
+  pods:
+    driver: {gpus: 1, runs: a, queue: q, metadata: {labels: {spark-app-selector: app, spark-role: driver}}}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 15}
+    - {add: {pods: {small: {gpus: 1, queue: q}}}, says: {small: "limit of queue q is reserved"}}
+    - add: {pods: {child: {gpus: 1, queue: q, metadata: {labels: {spark-app-selector: app, spark-role: executor}}}}}
+      started: {child: a}
+    - {end: [child, driver], started: {big: a}}

@@ -18,7 +18,7 @@ from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
-from dra_scheduling.model.crds.holds import RESERVATION
+from dra_scheduling.model.crds.holds import RESERVATION, HoldSetSpec
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
@@ -301,3 +301,29 @@ def test_a_gang_keeps_the_nodes_that_it_needs_until_its_new_one_is_there(restart
     world.replace_scheduler()
     world.take({"add": {"pods": {"late": {"cpu": 3}}}, "wait": 1})
     assert (world.reserved, world.started) == ({"a": "g"}, {})
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_a_gang_that_also_needs_a_new_node_lends_nothing_to_victims(restart):
+    x = {"cpu": 1, "runs": "a", "started": 0, "limit": 60, "priority": 5}
+    pods = {"x": x, "m": {"cpu": 6, "group": "g", "count": 2, "priority": 5}}
+    supply = {"pools": {"default": {"limits": {"nodes": 1}}}, "types": {"t": {}}}
+    nodes = {"a": {"cpu": 6, "gpus": 1}}
+    world = Waiting({"nodes": nodes, "pods": pods, "groups": {"g": {"min": 2, "priority": 5}}, **supply}, restart)
+    world.wait(960)
+    assert world.reserved == {"a": "g"}
+    world.replace_scheduler()
+    world.take({"add": {"pods": {"low": {"cpu": 1, "gpus": 1}}}})
+    assert world.started == {}
+    world.take({"end": ["x"], "wait": 1})
+    assert (len(world.scheduler.cluster.inventory.claims), world.victims) == (1, []), world.says
+
+
+def test_a_hold_of_a_queue_that_an_older_release_has_emptied_ends():
+    world = Waiting(CASES["room in a queue is free again when its job is deleted"])
+    world.wait(900)
+    (stored,) = world.hold_sets()
+    emptied = replace(stored, spec=HoldSetSpec(tuple(replace(one, quota=None) for one in stored.spec.holds)))
+    world.restart([emptied, *(one for one in world.objects if one.metadata.name != "big")])
+    world.wait(0)
+    assert world.scheduler.cluster.stored_holds.take_outdated() == {"a": None}
