@@ -28,21 +28,21 @@ from dra_scheduling.model.crds.holds import RESERVATION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, key_of
 
-# All that a call of `decide` can decide, in order. Once a step has returned decisions, only the last three follow.
+# All that a call of `decide` can decide, in order. After a step that has decided, only those follow that `adds` marks.
 STEPS = (
     steps.review_replacements,  # which places of lost members of gangs stay held
-    steps.take_over_holds,  # once, by a new leader
+    steps.take_over_holds,  # once, by a replica that has begun to lead
     steps.learn_mix,  # decides nothing: the pods that packing keeps devices usable for
     steps.evict_for_faults,  # pods on faulty devices; this ends no call
     steps.hold_for_replacements,  # places for the replacements of those that are members of gangs
-    steps.admit_leaders,  # room for the pods that a leader will create
+    steps.admit_leaders,  # stand-ins: placeholders for the pods that a leader pod will create
     steps.reserve,  # room for jobs that have waited long, before later jobs take it
     steps.tidy_up,  # decides nothing: caches, background searches, ended holds
     steps.evict_stale_gangs,  # below their minimum for too long
     steps.evict_unready_gangs,  # bound, but never ready; these go out together with the stale ones
     steps.repair_gangs,  # a free spare, else victims, else a move, before new work takes that room
     steps.withdraw_duplicates,  # NodeClaims for pods that have an older one
-    steps.await_nodes,  # the nodes of gangs whose other nodes are still coming
+    steps.await_nodes,  # wakes pods for a plan, and holds the nodes of gangs whose other nodes are still coming
     steps.provision,  # new nodes for the pods that no node takes; may go on in the next call
     steps.allocate,  # for each job a free place, else the promised one, else victims, which is timed as `preempt`
     steps.disrupt,  # nodes that are empty, underutilized, drifted or expired

@@ -105,7 +105,6 @@ class Books:
         self.down_until = self.braked_until = -inf
         self.spared_until: dict[str, float] = {}
         """By workload, when its eviction back-off ends."""
-        self.held = ev.Held()
         self.pool: ev.PoolSet | None = None
         self.down_until = -inf
         self.oldest_view = lambda _: -inf
