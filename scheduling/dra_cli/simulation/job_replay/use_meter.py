@@ -70,8 +70,9 @@ class UseMeter:
         self._is_changed, self._revision = False, jobs.revision
         if self._changed_nodes:
             self._count_nodes()
-        allocated, time = min(self._allocated, self._present), self._api.time - jobs.start
-        of_gpus = (allocated, self._present, jobs.waiting_gpus, self._stranded())
+        # Pods can hold more GPUs than are offered, such as one that has failed. Their time counts; use stays at most 1.
+        present, time = max(self._allocated, self._present), self._api.time - jobs.start
+        of_gpus = (self._allocated, present, jobs.waiting_gpus, self._stranded())
         self._numbers.extend((time, *of_gpus, len(jobs.waiting), *self._of_nodes))
 
     def figures(
