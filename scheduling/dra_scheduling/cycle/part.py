@@ -77,6 +77,8 @@ class LoopParts:
         self.observing = self._with("observe_event", "set_leading")
         self.advancing = self._with("advance")
         self.timed = self._with("next_time")
+        # For programs that drive parts as earlier releases did.
+        self.beginning, self.updating, self.settling = map(self._with, ("begin", "update", "settled"))
 
     def _with(self, *hooks: str) -> tuple[LoopPart, ...]:
         inherited = attrgetter(*hooks)(LoopPart)
