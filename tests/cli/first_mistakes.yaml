@@ -15,8 +15,11 @@ the label of Kueue:
   pods: {p: {labels: {kueue.x-k8s.io/queue-name: team}}}
   says: reads the label kai.scheduler/queue
 the label of Kueue beside ours, and other keys of KAI:
-  job: {metadata: {labels: {kueue.x-k8s.io/queue-name: team, kai.scheduler/node-pool: a}, annotations: {project: x}}}
+  job: {metadata: {labels: {kueue.x-k8s.io/queue-name: team, kai.scheduler/preemptibility: preemptible}, annotations: {project: x}}}
   says: ^0 errors, 0 warnings
+a shard that the queue is not in:
+  job: {metadata: {labels: {kueue.x-k8s.io/queue-name: team, kai.scheduler/node-pool: a}}}
+  says: queue team is in the shard default, but the pod is in the shard a.*\s+0 errors, 1 warning
 the keys of another scheduler's workload:
   job:
     metadata: {labels: {kueue.x-k8s.io/priority-class: high}}

@@ -17,7 +17,7 @@ from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.eviction_records import Beneficiary, EvictionRecordSpec
+from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecordSpec
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
@@ -114,7 +114,7 @@ def key_in(text: str) -> ObjectKey:
     return ObjectKey(namespace, name)
 
 
-def with_beneficiary(spec: EvictionRecordSpec, latest: Beneficiary) -> EvictionRecordSpec:
+def with_beneficiary(spec: EvictionRecordSpec, latest: EvictedFor) -> EvictionRecordSpec:
     """Return the record after an eviction for that job."""
     others = [one for one in spec.evicted_for if one.record != latest.record]
     return replace(spec, evicted_for=(*others, latest)[-KEPT_BENEFICIARIES:])

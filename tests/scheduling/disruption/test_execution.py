@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_cases import fleet as fleets
 from dra_cases.fleet import DRIVER, NOW, Fleet
-from dra_scheduling.cycle.allocate import schedule
+from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cycle.nodes.gang_batches import node_holds
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.disruption import (
@@ -232,7 +232,7 @@ def attempt(api: Api, name: str):
     """Return the outcome of a pending pod, with the nodes held as the loop holds them."""
     cluster = api.fleet.cluster
     cluster.gang_nodes.update(node_holds(cluster, (), {}, 0.0))
-    return schedule(cluster, [cluster.pod(ObjectKey("default", name))]).outcomes[0]
+    return decide_pods(cluster, [cluster.pod(ObjectKey("default", name))]).outcomes[0]
 
 
 def test_no_pod_is_placed_on_a_replacement_over_the_limit_so_that_it_can_go() -> None:

@@ -40,7 +40,7 @@ class LeadersApi:
         return await self._api.request(method, path, body, content_type=content_type, accept=accept)
 
 
-class KnownTerms:
+class SchedulerTerms:
     """The schedulers' terms, as their BindRequests name them. One watch shows these in order, so nothing is read."""
 
     def __init__(self) -> None:

@@ -23,7 +23,7 @@ from dra_operator.concurrency import Slot
 from dra_operator.host import monotonic
 from dra_operator.rate_limiting import CaughtUpGate, timestamp
 from dra_operator.roles.binder.binding import Binding
-from dra_operator.roles.binder.late_write_fences import FencedPods, KnownTerms, LeadersApi, OpenBindings
+from dra_operator.roles.binder.late_write_fences import FencedPods, LeadersApi, OpenBindings, SchedulerTerms
 from dra_operator.roles.binder.success_writer import LateSuccesses, SuccessWriter
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
@@ -137,7 +137,7 @@ class BinderRole:
         self._leadership = leadership
         changes, api = ChangeHub(), LeadersApi(api, leadership)
         self._open = OpenBindings(api, view.pod, leadership)
-        self._terms = KnownTerms()
+        self._terms = SchedulerTerms()
 
         def ports(slot: Slot) -> Ports:
             patient = RetryingApi(api, PATIENCE, slot.sleep)

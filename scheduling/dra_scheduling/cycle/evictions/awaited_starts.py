@@ -11,7 +11,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.model.crds.eviction_records import AwaitedStart, Beneficiary, EvictionRecordSpec
+from dra_scheduling.model.crds.eviction_records import AwaitedStart, EvictedFor, EvictionRecordSpec
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import (
@@ -95,7 +95,7 @@ class AwaitedStarts:
             return spec
         other = record_key(self._cluster, beneficiaries[0])
         is_in_turn = was_evicted_for(self._cluster, other, key, now)
-        job = Beneficiary(record=str(other), time=time_of(now), is_in_turn=is_in_turn)
+        job = EvictedFor(record=str(other), time=time_of(now), is_in_turn=is_in_turn)
         if is_in_turn:
             return replace(spec, awaited_start=AwaitedStart(beneficiary=job))
         if names := self.names_of(beneficiaries):

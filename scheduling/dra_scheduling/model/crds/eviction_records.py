@@ -14,7 +14,7 @@ class DecidedEviction(Value, frozen=True, kw_only=True):
     counts: bool = False
 
 
-class Beneficiary(Value, frozen=True, kw_only=True):
+class EvictedFor(Value, frozen=True, kw_only=True):
     """A job that this one was evicted for, by `NAMESPACE/NAME` of its `record`.
 
     It `is_in_turn` if it had been evicted for this one before.
@@ -28,7 +28,7 @@ class Beneficiary(Value, frozen=True, kw_only=True):
 class AwaitedStart(Value, frozen=True, kw_only=True):
     """An eviction that counts once it `has_begun`, unless one of the `pods` (`NAMESPACE/NAME`) starts."""
 
-    beneficiary: Beneficiary = Beneficiary()
+    beneficiary: EvictedFor = EvictedFor()
     pods: tuple[str, ...] = ()
     has_begun: bool = False
 
@@ -66,7 +66,7 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     under_way: DecidedEviction | None = None
     revision: int = 0
     readiness: GangReadiness | None = None
-    evicted_for: tuple[Beneficiary, ...] = ()
+    evicted_for: tuple[EvictedFor, ...] = ()
     awaited_start: AwaitedStart | None = None
     is_limited: bool = False
 
