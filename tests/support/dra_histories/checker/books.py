@@ -106,7 +106,7 @@ class Books:
         self.spared_until: dict[str, float] = {}
         """By workload, when its eviction back-off ends."""
         self.pool: ev.PoolSet | None = None
-        self.down_until = -inf
+        self.held = ev.Held()
         self.oldest_view = lambda _: -inf
         """Since when a scheduler that acts at this time may have missed an edit, while it is down or disturbed."""
 
