@@ -9,6 +9,7 @@ import pytest
 
 from dra_cases.command import dra
 from dra_cases.recount import assert_charges
+from dra_cases.restarted_simulations import restart
 from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_cli.simulation.cluster import SimulatedCluster
@@ -349,6 +350,18 @@ def test_the_members_of_a_gang_get_different_gpus(gpus, least):
     assert len(run.bound) == len(run.devices) == 3
 
 
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("gpus", [(3,), (1, 1, 1), (2, 8)])
+def test_a_later_member_gets_a_gpu_that_no_running_one_has(gpus, restarts):
+    nodes = [one for number, count in enumerate(gpus) for one in node(f"n{number}", count)]
+    *first, last = gang(3, least=2)
+    run = Run(*nodes, queue(), *first)
+    if restarts:
+        restart(run.played)
+    run.add(last)
+    assert len(run.bound) == len(run.devices) == 3
+
+
 def test_a_gang_still_joins_the_gpus_of_other_jobs():
     run = Run(*node("n", 4), queue(), pod("first", "0.5"), *gang(2))
     assert (len(run.bound), len(run.devices)) == (3, 2)
@@ -365,10 +378,22 @@ def test_under_a_limit_a_share_goes_to_the_card_of_which_it_is_the_least(small):
     assert list(run.bound.values()) == ["large"] * 4
 
 
-def test_a_share_loses_the_work_of_a_share():
+@pytest.mark.parametrize("small", ["a", "z"])
+def test_each_new_scheduler_chooses_that_card_too(small):
+    run = Run(*node(small, 2, {"memory": capacity("24Gi")}), *node("large", 2), queue(limit=1))
+    for number in range(4):
+        restart(run.played)
+        run.add(pod(f"p{number}", {"gpu-memory": "20000"}))
+    assert list(run.bound.values()) == ["large"] * 4
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_share_loses_the_work_of_a_share(restarts):
     quarters = [pod(f"q{one}", "0.25", of="other") for one in range(4)]
     run = Run(*node("n", 2), queue(quota=1), queue("other"), template("whole"), *quarters)
     run.add(pod("whole", of="other", claim="whole"))
+    if restarts:
+        restart(run.played)
     run.add(pod("urgent", "0.25"))
     assert {"whole", "urgent"} < set(run.bound)
     assert len(run.bound) == 5

@@ -303,7 +303,9 @@ class Reservations(LoopPart):
             for pod in pods:
                 self._overdue.drop(pod.metadata.uid)
                 self._overdue.refused(pod, now, is_due=True)
-            self._jobs[key], self._due = ReservingJob(job=key, pod="", progress=now), 0.0
+            rooms = filter(None, (one.reservation for one in self._reserved.holds_of(key)))
+            passers = tuple(dict.fromkeys(uid for room in rooms for uid in room.passers))
+            self._jobs[key], self._due = ReservingJob(job=key, pod="", progress=now, passers=passers), 0.0
 
     def _placed(self, placed: Assignment, now: float) -> None:
         """Follow a pod that gets a place on a reserved node."""
@@ -504,7 +506,8 @@ class Reservations(LoopPart):
         may_evict = is_whole and self._may_evict and ineligible(preemptor, now) is None
         terms = replace(terms, takes_back=lends and may_evict)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
-        holds = holds_for(key, room, terms, before)
+        passers = last.passers if last else ()
+        holds = holds_for(key, room, terms, before, passers)
         self._book.put(*(one for one in holds if one != before.get(one.node)))
         self._keep_quota(key, kept, terms)
         if former is not None and is_more_open(terms, former):
@@ -519,7 +522,7 @@ class Reservations(LoopPart):
             progress=progress,
             counted=counted,
             needs_new_nodes=is_short,
-            passers=last.passers if last else (),
+            passers=passers,
             lends=lends,
         )
         # A plan's refusal is kept however much room comes free.
@@ -575,12 +578,14 @@ class Reservations(LoopPart):
             self._book.end(*(one for one in self._book.held_for(key) if one.reservation or one.quota))
 
 
-def holds_for(key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold]) -> Iterator[Hold]:
+def holds_for(
+    key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold], passers: tuple[str, ...] = ()
+) -> Iterator[Hold]:
     """Yield a hold for each node. Without assignments, the job takes what it took `before`."""
     placed: dict[str, list[Assignment]] = {}
     for one in room.assignments:
         placed.setdefault(one.node, []).append(one)
-    job = Beneficiary(*key)
+    job, first = Beneficiary(*key), min(room.awaited, default="")
     for node, ends in room.awaited.items():
         awaited = tuple(sorted(one.occupant.uid for one in ends))
         old = before[node].reservation if node in before else None
@@ -588,7 +593,7 @@ def holds_for(key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapp
             # The end of a pod is not worth a write.
             awaited = old.awaited
         taken = _taken_by(placed[node], terms) if node in placed or old is None else old
-        reserved = replace(taken, terms=terms, awaited=awaited)
+        reserved = replace(taken, terms=terms, awaited=awaited, passers=passers if node == first else ())
         yield Hold(kind=RESERVATION, id=node, node=node, reason=f"for {key}", beneficiary=job, reservation=reserved)
 
 

@@ -75,6 +75,8 @@ class ReservedRoom(Value, frozen=True, kw_only=True):
     has_ports: bool = False
     devices: dict[str, StoredAmounts] = {}
     """By `driver/pool/device`, the capacity of its shares, or nothing for the whole device. If empty, all `pools`."""
+    passers: tuple[str, ...] = ()
+    """The UIDs of the pods of other queues that have delayed the job on any node. Only its first node lists them."""
 
 
 class ReservedCeiling(Value, frozen=True, kw_only=True):

@@ -221,11 +221,16 @@ def test_a_subgroup_with_a_spare_stays_when_another_has_to_move(restart, exist):
     ("limit", "failed", "is_gone", "evicted"),
     [(2, 1, True, ["m0"]), (1, 1, True, []), (2, 0, False, ["m0"]), (1, 0, False, [])],
 )
-def test_a_subgroup_moves_if_its_job_survives_that_though_not_the_loss_of_all_pods(limit, failed, is_gone, evicted):
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_a_subgroup_moves_if_its_job_survives_that_though_not_the_loss_of_all_pods(
+    restart, limit, failed, is_gone, evicted
+):
     owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "j"}
     job = {**owner, "metadata": {"name": "j", "namespace": "default", "uid": "j"}}
     job |= {"spec": {"parallelism": 4, "backoffLimit": limit}, "status": {"failed": failed}}
     member = {"metadata": {"ownerReferences": [owner | {"controller": True}]}}
-    gang, _ = two_parts(member=member, objects={"job": job})
+    gang, _ = two_parts(restart, member=member, objects={"job": job})
     gang.loses_member() if is_gone else gang.terminates("m1")
-    assert gang.step(2) == evicted
+    found = gang.step(2)
+    # Nobody has evicted the pod here, so a successor may ask again.
+    assert found == evicted or (restart, found) == ("stored", 2 * evicted)

@@ -472,10 +472,12 @@ def test_a_member_without_devices_is_not_replaced_first_by_one_with_devices():
         ({"backoffLimitPerIndex": 2}, ["x"]),
     ],
 )
-def test_a_job_is_not_moved_for_a_spare_if_that_takes_its_last_retry(spec, evicted):
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_a_job_is_not_moved_for_a_spare_if_that_takes_its_last_retry(restart, spec, evicted):
     owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "j"}
     job = {**owner, "metadata": {"name": "j", "namespace": "default", "uid": "j"}, "spec": spec}
     pod = OF_OTHERS | {"metadata": {"ownerReferences": [owner | {"controller": True}]}}
-    rack = Rack(world({"x": pod}, "1:a 1:a 1:a 1:b") | {"objects": {"job": job}})
+    rack = Rack(world({"x": pod}, "1:a 1:a 1:a 1:b") | {"objects": {"job": job}}, restart)
+    rack.step()
     fails(rack)
     assert rack.step(2) == evicted

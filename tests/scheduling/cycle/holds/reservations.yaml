@@ -463,7 +463,6 @@ a reservation that another queue keeps passing is given up:
   nodes: {a: {gpus: 4}}
   quotas: {q: 2, r: 2}
   pods: {x: {gpus: 1, runs: a, queue: r}, big: {gpus: 4, queue: q}}
-  restarts: [never, replayed]
   steps:
     - {wait: 15, reserved: {a: big}}
     - {add: {pods: {own: {gpus: 1, queue: q}, p1: {gpus: 1, queue: r}}}, started: {p1: a}}
