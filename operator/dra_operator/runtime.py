@@ -27,6 +27,7 @@ from dra_operator.probes import HttpServer
 from dra_operator.providers import MachineProvider
 from dra_operator.providers.launcher import Launcher
 from dra_operator.rate_limiting import CaughtUpGate, Clock
+from dra_operator.roles.binder.late_write_fences import SchedulerTerms
 from dra_operator.roles.binder.role import BinderRole, EventReport
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.cluster_api.role import ClusterApiRole, management_connection
@@ -48,6 +49,8 @@ from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.watches import Watches
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.metadata.revocations import TermStart
 
 FINISH_SECONDS = 4.0
 POLL_SECONDS = 2.0
@@ -285,13 +288,20 @@ class Runtime:
             )
         if role is Role.BINDER:
             report = EventReport(recorder)
-            return BinderRole(settings, api=api, view=self.view, report=report, leadership=leadership, gate=self._gate)
+            terms = SchedulerTerms(partial(progress, BindRequest), self._own_term)
+            return BinderRole(
+                settings, api=api, view=self.view, report=report, leadership=leadership, gate=self._gate, terms=terms
+            )
         if role is Role.NODECLAIMS:
             return NodeClaimsRole(settings, api=api, cache=cache, recorder=recorder, leadership=leadership)
         if role is Role.PODGROUPS:
             return PodGroupsRole(settings, api=api, cache=cache, report_event=recorder.report, leadership=leadership)
         launcher = partial(ClusterApiRole, management=self._management) if role is Role.CLUSTER_API else KwokRole
         return launcher(settings, api=api, cache=cache, recorder=recorder, leadership=leadership, progress=progress)
+
+    def _own_term(self) -> TermStart | None:
+        scheduler = self._roles.get(Role.SCHEDULER)
+        return scheduler.present_term() if isinstance(scheduler, SchedulerRole) else None
 
     def _new_bad_input(self, recorder: Recorder) -> BadInput:
         scheduler, supply = self._roles.get(Role.SCHEDULER), self._roles.get(Role.NODECLAIMS)

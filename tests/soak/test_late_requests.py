@@ -9,6 +9,7 @@ from dra_apiserver.statuses import StatusError
 from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import manifest, node_objects
 from dra_kube.api import MERGE_PATCH, Json
+from dra_operator.roles.scheduler.writers.bindrequests import WORKERS
 from dra_scheduling.model.metadata.revocations import POD_VERSION, TERM
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_soak.replica import Replica
@@ -220,38 +221,129 @@ def test_a_revocation_that_failed_at_the_takeover_is_made_up_for() -> None:
     plugin_site(DRA_EVICTION="off").run(story)
 
 
-@pytest.mark.parametrize("restarts_binder", [False, True])
+def refuse_status(site: SmallSite, code: int = 500) -> None:
+    """From now on the condition cannot be written to the pods whose names begin with p."""
+    handle = site.server.handle
+
+    def refuse(method: str, path: str, *rest: Json) -> tuple[int, Json]:
+        is_refused = path.startswith(f"{PODS}/p") and path.endswith("/status")
+        return (code, {"message": "failed calling webhook"}) if is_refused else handle(method, path, *rest)
+
+    site.server.handle = refuse  # type: ignore[method-assign]
+
+
+@pytest.mark.parametrize("binder_is", ["up", "away", "away for another term"])
 @pytest.mark.parametrize("why", ["no election", "a webhook", "another shard"])
-def test_that_for_a_pod_without_the_condition_fails_by_its_term(why: str, *, restarts_binder: bool) -> None:
+def test_that_for_a_pod_without_the_condition_fails_by_its_term(why: str, binder_is: str) -> None:
+    environment = {"no election": {"DRA_LEADER_ELECT": "false"}, "another shard": {"DRA_SHARD": "default"}}
+    settings = {"DRA_EVICTION": "off", **environment.get(why, {})}
+
     async def story(site: SmallSite) -> None:
         binder = start_binder(site)
         held = lose_a_request_with_its_leader(site)
         await asyncio.sleep(2)
         del site.server.handle
-        handle = site.server.handle
-
-        def refuse(method: str, path: str, *rest: Json) -> tuple[int, Json]:
-            is_refused = why == "a webhook" and path == f"{PODS}/p/status"
-            return (500, {"message": "failed calling webhook"}) if is_refused else handle(method, path, *rest)
-
-        site.server.handle = refuse  # type: ignore[method-assign]
+        if why == "a webhook":
+            refuse_status(site)
         if why == "another shard":
             site.server.call("PATCH", f"{PODS}/p", {"metadata": {"labels": {SHARD_LABEL: "east"}}}, MERGE_PATCH)
-        site.replicas[0].start()
+        # It binds q itself, so no request for a pod shows its term.
+        successor = site.new_replica("d", {"DRA_ROLES": "scheduler", **settings})
+        successor.start()
         await asyncio.sleep(30)
         assert site.bound() == {"q"}
-        if restarts_binder:
+        if binder_is != "up":
             binder.stop()
             await asyncio.sleep(5)
         site.server.call("POST", REQUESTS, held[0])
-        if restarts_binder:
+        if binder_is == "away for another term":
+            successor.kill()
+            successor.start()
+            await asyncio.sleep(30)
+        if binder_is != "up":
             binder.start()
         await asyncio.sleep(10)
         assert site.bound() == {"q"}
         assert "term" in outcome(site)["reason"]
 
-    environment = {"no election": {"DRA_LEADER_ELECT": "false"}, "another shard": {"DRA_SHARD": "default"}}
-    site = plugin_site("scheduler", DRA_EVICTION="off", **environment.get(why, {}))
+    site = plugin_site("scheduler", **settings)
+    del site.replicas[1]
+    site.run(story)
+
+
+def test_the_binder_of_a_paused_leader_waits_for_its_watch() -> None:
+    """The answer to the late creation shows the request to that process before the watch shows the next term."""
+
+    async def story(site: SmallSite) -> None:
+        (first,) = site.replicas
+
+        def pause_at_the_request(_: str, path: str) -> None:
+            if path == REQUESTS:
+                first.before_write = None
+                first.hold_back("bindrequests", 60)
+                first.pause(40)
+
+        site.new_replica("d", {"DRA_ROLES": "scheduler", "DRA_EVICTION": "off"}).start()
+        refuse_status(site)
+        first.before_write = pause_at_the_request
+        site.add_pod("p")
+        await asyncio.sleep(1)
+        site.add_pod("q", priorityClassName="high")
+        await asyncio.sleep(80)
+        assert site.server.call("GET", f"{REQUESTS}/p")
+        assert site.bound() == {"q"}
+
+    site = plugin_site()
+    del site.replicas[1]
+    site.run(story)
+
+
+@pytest.mark.parametrize("code", [403, 500])
+@pytest.mark.parametrize("end", ["it arrives", "requests can be written", "the condition can be written"])
+def test_a_request_that_cannot_be_revoked_keeps_its_room(end: str, code: int) -> None:
+    async def story(site: SmallSite) -> None:
+        held = hold_requests(site, lambda: None)
+        holding = site.server.handle
+        refuse_status(site, code)
+        site.add_pod("p")
+        await asyncio.sleep(2)
+        site.add_pod("q", priorityClassName="high")
+        await asyncio.sleep(200)
+        assert not site.bound()
+
+        if end == "the condition can be written":
+            site.server.handle = holding  # type: ignore[method-assign]
+            await asyncio.sleep(30)
+        del site.server.handle
+        refuse_status(site, code)
+        if end != "requests can be written":
+            site.server.call("POST", REQUESTS, held[0])
+        await asyncio.sleep(30)
+        assert site.bound() == ({"q"} if end == "the condition can be written" else {"p"})
+
+    site = plugin_site(DRA_EVICTION="off")
+    del site.replicas[1]
+    site.run(story)
+
+
+def test_requests_in_doubt_hold_up_no_other_pod() -> None:
+    async def story(site: SmallSite) -> None:
+        handle = site.server.handle
+
+        def lose(method: str, path: str, body: Json | None, *rest: str) -> tuple[int, Json]:
+            is_lost = body is not None and path == REQUESTS and body["metadata"]["name"].startswith("p")
+            return (500, {"message": "timed out"}) if is_lost else handle(method, path, body, *rest)
+
+        site.server.handle = lose  # type: ignore[method-assign]
+        refuse_status(site)
+        for number in range(WORKERS):
+            site.add_pod(f"p{number}", gpus=0)
+        await asyncio.sleep(10)
+        site.add_pod("q")
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+
+    site = plugin_site()
     del site.replicas[1]
     site.run(story)
 

@@ -166,7 +166,7 @@ def test_a_node_that_changes_its_shard_keeps_its_gang_with_room_and_devices(rest
             one.start()
         await sleep(200)
         assert site.places() == {**before, "gpu": "", "large": "", "small": "a"}
-        assert not [one for one in written if "bindrequests" in one[1]]
+        assert not [one for one in written if f"/{NAMESPACE}/bindrequests" in one[1]]
         for name in before.keys() - {"full"}:
             site.remove_pod(name)
         await sleep(5)
@@ -455,3 +455,20 @@ def test_each_shard_records_past_usage_in_its_own_object() -> None:
         assert records == {"shard-a": ["of-a"], "default": ["of-default"]}
 
     site.run(story)
+
+
+def test_pod_and_group_both_name_the_shard_of_their_queue() -> None:
+    async def story(site):
+        for shard in "ab":
+            add_queue(site, f"of-{shard}", shard, 1)
+        add_group(site, "g", "a", 1)
+        site.server.call("PATCH", f"{GROUPS}/g", {"spec": {"queue": "of-b"}}, MERGE_PATCH)
+        await sleep(1)
+        site.put_pod("p", 1, 0, member("g"), {})
+        await sleep(15)
+        conditions = site.server.call("GET", f"{GROUPS}/g")["status"]["conditions"]
+        (said,) = (one["message"] for one in conditions if one["type"] == "Scheduled")
+        assert "queue of-b is in the shard b" in said
+        assert said == condition_of(site, "p")["message"]
+
+    site_of().run(story)

@@ -20,7 +20,7 @@ class WriteResult(Enum):
     LOST = "Lost"
     """There was no answer: the write may have been applied."""
     UNSETTLED = "Unsettled"
-    """A Binding may still be applied. Its pod keeps its room and holds up no other decision; another result follows."""
+    """The write may still be applied. Its pod keeps its room and holds up no other decision; another result follows."""
     REFUSED = "Refused"
     """Any other error."""
     DROPPED = "Dropped"

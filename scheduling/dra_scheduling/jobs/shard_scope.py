@@ -75,8 +75,10 @@ class ShardScope:
 
     def with_shard_of_queue(self, message: str) -> str:
         """Return a message of the scheduling loop, corrected if it misses a queue that another shard has."""
-        for queue in self._other_queues:
-            message = message.replace(missing_queue_text(queue), self.queue_elsewhere(queue) or "")
+        # A copy, since the scheduling thread asks while the watch changes them.
+        for queue in tuple(self._other_queues):
+            missing = missing_queue_text(queue)
+            message = message.replace(missing, self.queue_elsewhere(queue) or missing)
         return message
 
     def named_by(self, speaker: str) -> str:

@@ -45,6 +45,27 @@ def test_a_scheduler_that_is_killed_while_it_writes_decides_once(
     assert len(uids) == 1
 
 
+def test_a_request_that_arrives_after_its_scheduler_was_restarted_fails(
+    world: World, proxy: Proxy, scheduler: RunningOperator
+) -> None:
+    """Twice, since the announcement of the terms is created first, and then replaced."""
+    world.gpu_node("n1", 2)
+    world.gpu_template(world.gpu_class())
+    for name in ("first", "second"):
+        hold, next_hold = Hold(), Hold()
+        proxy.disturb(DECISION, hold.before())
+        world.pod(name, from_template("gpu", "gpus"))
+        hold.reached()
+        scheduler.kill()
+        proxy.disturb(Match(method="POST", path=f"/{world.namespace}/bindrequests$"), next_hold.before())
+        scheduler.run()
+        next_hold.reached()
+        hold.release()
+        assert "term" in world.failed(name)["status"]["reason"]
+        next_hold.release()
+        world.bound(name)
+
+
 @pytest.mark.controlplane
 def test_a_crowd_is_bound_over_a_crash_of_everything(
     world: World, proxy: Proxy, scheduler: RunningOperator, binder: RunningOperator

@@ -17,6 +17,7 @@ from dra_controlplane.client import Json
 from dra_controlplane.commands import WITHOUT_KUBELETS, Profile
 from dra_controlplane.installation import BASE, OPERATOR_NAMESPACE, ROOT, documents, install
 from dra_controlplane.server import ControlPlane
+from dra_scheduling.model.crds.bindrequests import TERMS
 from dra_workloads.controllers import start_controllers
 from dra_workloads.dashboard import ray_dashboard
 from dra_workloads.ground import DRIVER, GPU
@@ -129,8 +130,9 @@ class Cluster:
 
 
 def _unanswered(requests: Iterable[Json]) -> set[tuple[str, int]]:
+    of_pods = (one for one in requests if TERMS not in one["metadata"].get("annotations", ()))
     unanswered = (
-        one for one in requests if one.get("status", {}).get("observedGeneration") != one["metadata"]["generation"]
+        one for one in of_pods if one.get("status", {}).get("observedGeneration") != one["metadata"]["generation"]
     )
     return {(one["metadata"]["uid"], one["metadata"]["generation"]) for one in unanswered}
 

@@ -4,6 +4,7 @@ A process may stand still past its Lease, and a request may outlive its time-out
 and a Binding names a version of the pod, which an undo outdates first.
 """
 
+import math
 from collections.abc import Callable
 from contextlib import suppress
 from http import HTTPStatus
@@ -13,9 +14,11 @@ from dra_kube.api import JSON, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError, ThrottledError, UnclearError
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.leader_election import Leadership
+from dra_operator.concurrency import wait_until
+from dra_operator.watch.cache import version as stored_version
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.revocations import TermStart, pod_version, revocation_of, term_of
+from dra_scheduling.model.metadata.revocations import TermStart, announced_terms, pod_version, revocation_of, term_of
 from dra_scheduling.model.pods import Pod
 
 
@@ -41,26 +44,41 @@ class LeadersApi:
 
 
 class SchedulerTerms:
-    """The schedulers' terms, as their BindRequests name them. One watch shows these in order, so nothing is read."""
+    """The schedulers' terms, as BindRequests name them. One watch shows these in order, so nothing is read.
 
-    def __init__(self) -> None:
+    `progress` returns how far that watch has got, `own_term` the term in which this very process schedules now.
+    """
+
+    def __init__(
+        self, progress: Callable[[], float] = lambda: math.inf, own_term: Callable[[], TermStart | None] = lambda: None
+    ) -> None:
         self._terms: set[TermStart] = set()
+        self._progress, self._own_term = progress, own_term
 
     def see(self, request: BindRequest) -> None:
-        """Take note of the request's term."""
-        if (term := term_of(request)) is not None:
-            self._terms.add(term)
+        """Take note of the terms that the request names."""
+        term = term_of(request)
+        self._terms.update(announced_terms(request) if term is None else (term,))
+
+    async def wait_for(self, request: BindRequest) -> None:
+        """Return when all terms before the request are known. A list, or the answer to a write, may show it first."""
+        if (term := _unjudged_term(request)) is not None:
+            stored = stored_version(request)
+            await wait_until(lambda: self._progress() >= stored or self._own_term() == term, math.inf)
 
     def is_late(self, request: BindRequest) -> bool:
         """Whether the request was decided before another takeover of its scheduler, and stored after it."""
-        own, meta = term_of(request), request.metadata
-        # A binder's status has raised the version, so it no longer tells when the request arrived.
-        if own is None or request.phase or request.status.observed_generation == meta.generation:
+        if (own := _unjudged_term(request)) is None:
             return False
         # With the pod's version, a term that a restored backup names cannot refuse a pod for ever.
-        earliest = max(own.version + 1, int(pod_version(request) or 0))
-        stored = int(meta.resource_version) if meta.resource_version.isdecimal() else 0
+        earliest, stored = max(own.version + 1, int(pod_version(request) or 0)), stored_version(request)
         return any(one.scheduler == own.scheduler and earliest <= one.version < stored for one in self._terms)
+
+
+def _unjudged_term(request: BindRequest) -> TermStart | None:
+    # A binder's status has raised the version, so it no longer tells when the request arrived.
+    is_judged = request.phase or request.status.observed_generation == request.metadata.generation
+    return None if is_judged else term_of(request)
 
 
 class OpenBindings:

@@ -94,7 +94,14 @@ class EventReport:
 class GatedBinder:
     """`Carrier`: binds that begin only when the watches of all kinds have caught up."""
 
-    def __init__(self, ports: Callable[[Slot], Ports], rules: BinderSettings, gate: CaughtUpGate) -> None:
+    def __init__(
+        self,
+        ports: Callable[[Slot], Ports],
+        rules: BinderSettings,
+        gate: CaughtUpGate,
+        terms: SchedulerTerms | None = None,
+    ) -> None:
+        self._terms = terms
         self._ports = ports
         self._rules = rules
         self._gate = gate
@@ -104,6 +111,8 @@ class GatedBinder:
     async def run(self, request: BindRequest, log: FilteringBoundLogger, slot: Slot) -> Ending:
         """Bind the pod of the BindRequest or undo everything."""
         await self._gate.wait()
+        if self._terms is not None:
+            await self._terms.wait_for(request)
         return await self._binder(slot).run(request, log)
 
     async def clean(self, leftover: Leftover, log: FilteringBoundLogger) -> None:
@@ -124,7 +133,7 @@ class GatedBinder:
 class BinderRole:
     """The role `binder`, with all its parts. It lives on the event loop."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913  it joins the parts
         self,
         settings: Settings,
         *,
@@ -133,11 +142,12 @@ class BinderRole:
         report: EventReport,
         leadership: Leadership,
         gate: CaughtUpGate,
+        terms: SchedulerTerms | None = None,
     ) -> None:
         self._leadership = leadership
         changes, api = ChangeHub(), LeadersApi(api, leadership)
         self._open = OpenBindings(api, view.pod, leadership)
-        self._terms = SchedulerTerms()
+        self._terms = terms or SchedulerTerms()
 
         def ports(slot: Slot) -> Ports:
             patient = RetryingApi(api, PATIENCE, slot.sleep)
@@ -162,7 +172,7 @@ class BinderRole:
             settle_seconds=settings.settle_seconds,
             binding_timeout_seconds=settings.binding_timeout_seconds,
         )
-        self._view, self._binder = view, GatedBinder(ports, rules, gate)
+        self._view, self._binder = view, GatedBinder(ports, rules, gate, self._terms)
         self._releases: WorkQueue[ObjectKey] = WorkQueue("binding")
         self._binding = Binding(
             self._binder,

@@ -43,7 +43,7 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
 from dra_operator.watch.writer import Writer
 from dra_scheduling.charges.gpu_setting import gpu_named
-from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
+from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
@@ -54,10 +54,12 @@ from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.queues import USAGE_NAME
+from dra_scheduling.model.metadata.revocations import TermStart
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import who_provisions
 from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, WAITING_FOR_NODE
 from dra_scheduling.queues.device_hours import DevicesInUse
+from dra_scheduling.queues.queue_tree import NO_QUEUE
 from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import KubernetesObject
 
@@ -90,7 +92,7 @@ class SchedulerRole:
         served: tuple[Resource, ...],
         scope: ShardScope | None = None,
     ) -> None:
-        self._gate = gate
+        self._gate, self._scope = gate, scope
         self._catch_up_wanted = asyncio.Event()
         self._scheduler_names = settings.scheduler_name
         self._leadership = leadership
@@ -106,8 +108,6 @@ class SchedulerRole:
         self._is_beside_karpenter = False
         self._autoscalers = AutoscalerDemand(loop.cluster)
         self._build_writers(settings, api, recorder, clock, served)
-        if scope is not None:
-            self._status.with_shard_of_queue = scope.with_shard_of_queue
         self._stored_holds = loop.cluster.stored_holds
         self._stores_holds = HOLD_SETS in served
         if not self._stores_holds:
@@ -199,6 +199,10 @@ class SchedulerRole:
         if pod.spec.scheduler_name in self._scheduler_names:
             self._status.refused(pod, reason, message)
 
+    def present_term(self) -> TermStart | None:
+        """Return the term in which this replica decides at this moment, if it does."""
+        return self._takeover.term() if self._term.has_taken_over() else None
+
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Start the thread, and return what is to run on the event loop."""
         HOST.get().start_thread(self._thread)
@@ -271,6 +275,9 @@ class SchedulerRole:
 
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
+        if self._scope is not None and decisions.conditions:
+            conditions = (_with_shard_of_queue(self._scope, one) for one in decisions.conditions)
+            decisions = replace(decisions, conditions=tuple(conditions))
         beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, monotonic())
         unmarked = self._group_sampler.unmarked(decisions) | beyond_limits
         self._call(self._decided, decisions, unmarked, self._reasons(decisions))
@@ -331,6 +338,13 @@ class SchedulerRole:
 
     def _not_written(self, pod: Pod, message: str) -> None:
         self._status.refused(pod, UNWRITTEN, message)
+
+
+def _with_shard_of_queue(scope: ShardScope, outcome: PodCondition) -> PodCondition:
+    """Correct the message for pods and groups alike: the loop sees no queues of other shards."""
+    if not outcome.reasons or outcome.reasons[0].reason != NO_QUEUE:
+        return outcome
+    return replace(outcome, message=scope.with_shard_of_queue(outcome.message))
 
 
 def _loop(

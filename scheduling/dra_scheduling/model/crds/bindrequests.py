@@ -18,6 +18,9 @@ PREPARED = "Prepared"
 SUCCEEDED = "Succeeded"
 FAILED = "Failed"
 
+TERMS = "dra-scheduler.dev/terms"
+"""`VERSION,VERSION,…/SCHEDULER`, on a BindRequest that is for no pod: it only announces that scheduler's terms."""
+
 PREEMPT = "Preempt"
 RECLAIM = "Reclaim"
 CONSOLIDATE = "Consolidate"
@@ -186,5 +189,5 @@ class BindRequest(Value, frozen=True):
 
     @property
     def has_ended(self) -> bool:
-        """Whether the decision was carried out or given up."""
-        return self.phase in {SUCCEEDED, FAILED}
+        """Whether the decision was carried out or given up, or there is none."""
+        return self.phase in {SUCCEEDED, FAILED} or TERMS in self.metadata.annotations

@@ -2,15 +2,18 @@
 
 A creation cannot be made conditional, but a Binding can. So a request names the version of its pod, the condition names
 the last version whose requests are revoked, and the binder binds only a version of the pod that allows the request.
-For pods that lack the condition, a request also names its scheduler's term, and a later term outdates it.
+For pods that lack the condition, a request also names its scheduler's term, and a later term outdates it. A term is
+announced by a BindRequest of its own, so that the binder's watch shows it before every request that it outdates.
 """
 
+import hashlib
 import re
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.bindrequests import TERMS, BindRequest, BindRequestSpec
 from dra_scheduling.model.pods import Pod
 
 REVOKED = "dra-scheduler.dev/BindRequestsRevoked"
@@ -19,6 +22,9 @@ POD_VERSION = "dra-scheduler.dev/pod-version"
 TERM = "dra-scheduler.dev/term"
 """`DECISION/VERSION/SCHEDULER`."""
 _TERM = re.compile(r"([0-9]{1,30})/([0-9]{1,30})/(.+)")
+_TERMS = re.compile(r"([0-9]{1,30}(?:,[0-9]{1,30})*)/(.+)")
+KEPT_TERMS = 100
+"""A binder that was away judges a request by the first term after the request's own, so the last is not enough."""
 _REVOCATION = re.compile(r"BindRequests up to pod version ([0-9]{1,30}) are revoked(?:, except (\S+))?")
 _STAMP = re.compile(r"([0-9]{1,30})/([0-9]{1,30})")
 
@@ -42,6 +48,24 @@ def term_of(request: BindRequest) -> TermStart | None:
     """Return the term in which the request was decided. None for other writers and releases before 0.8.0."""
     found = _TERM.fullmatch(request.metadata.annotations.get(TERM, ""))
     return TermStart(found[3], int(found[2])) if found and int(found[1]) == request.spec.decision else None
+
+
+def announcement(term: TermStart, namespace: str, before: BindRequest | None = None) -> BindRequest:
+    """Return the BindRequest that announces the term, and those which it has announced `before`."""
+    name = f"dra-terms-{hashlib.sha256(term.scheduler.encode()).hexdigest()[:10]}"
+    metadata = ObjectMeta(name=name, namespace=namespace) if before is None else before.metadata
+    earlier = {one.version for one in announced_terms(before)} if before is not None else set()
+    # Later ones are from a restored backup.
+    versions = [*sorted(one for one in earlier if one < term.version), term.version][-KEPT_TERMS:]
+    annotations = {**metadata.annotations, TERMS: f"{','.join(map(str, versions))}/{term.scheduler}"}
+    spec = BindRequestSpec(pod_name=name, selected_node="none")
+    return BindRequest(metadata=replace(metadata, annotations=annotations), spec=spec)
+
+
+def announced_terms(request: BindRequest) -> list[TermStart]:
+    """Return the terms that the request announces; none for that of a pod."""
+    found = _TERMS.fullmatch(request.metadata.annotations.get(TERMS, ""))
+    return [TermStart(found[2], int(one)) for one in found[1].split(",")] if found else []
 
 
 def with_pod_version(request: BindRequest, version: str) -> BindRequest:

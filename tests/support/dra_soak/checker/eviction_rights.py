@@ -72,6 +72,12 @@ class EvictionRights:
         return first or f"{pod.made.pod} is evicted for {promise.preemptor}, though it never ran beside that pod"
 
 
+def announces_terms(value: dict) -> bool:
+    """Whether it is the BindRequest for no pod that a scheduler keeps beside its Lease."""
+    meta = value["metadata"]
+    return "dra-scheduler.dev/terms" in meta.get("annotations", ()) and not meta.get("ownerReferences")
+
+
 def has_ended(request: dict) -> bool:
     status = request.get("status", {})
     is_current = status.get("observedGeneration", 0) in {0, request["metadata"]["generation"]}

@@ -7,7 +7,7 @@ from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 from dra_histories.checker.rights import awaits_victims_until
 from dra_histories.checker.room import idle_faults
-from dra_soak.checker.eviction_rights import has_ended
+from dra_soak.checker.eviction_rights import announces_terms, has_ended
 from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE_GPUS, MACHINE_RACK
 from dra_soak.stored import Stored, devices_of, live_machines, machine_limit
 
@@ -58,13 +58,14 @@ def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...]) -> Faults:
 def leftovers(stored: Stored) -> Faults:
     """Yield what is still there, though all workloads are deleted."""
     for kind in ("Pod", "ResourceClaim", "BindRequest", "PodGroup", "HoldSet", "NodeClaim"):
-        yield from (("leak", f"{kind} {name} is left when all workloads are gone") for _, name in stored.of(kind))
+        left = (name for (_, name), one in stored.of(kind).items() if not announces_terms(one))
+        yield from (("leak", f"{kind} {name} is left when all workloads are gone") for name in left)
 
 
 def _claims(stored: Stored) -> Iterator[str]:
     users = {one["metadata"]["uid"] for one in stored.running_pods()}
     for (_, name), request in stored.of("BindRequest").items():
-        if not has_ended(request):
+        if not has_ended(request) and not announces_terms(request):
             users.add(request["spec"]["podUID"])
             yield f"BindRequest {name} ({request['metadata']['uid']}/{request['metadata']['generation']}) stays open"
     for (_, name), claim in stored.of("ResourceClaim").items():

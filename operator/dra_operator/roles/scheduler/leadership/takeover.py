@@ -10,14 +10,14 @@ from functools import partial
 from msgspec.structs import replace
 
 from dra_kube.api import Json
-from dra_kube.errors import ApiError
+from dra_kube.errors import ApiError, ConflictError
 from dra_kube.resources import Kind, Resource
 from dra_kube.retry import UNTIL_DONE, Backoff, RetryPolicy, retry
 from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import BIND_REQUESTS, EVICTION_RECORDS, HOLD_SETS, NODE_CLAIMS, PODS
 from dra_operator.concurrency import wait_until
 from dra_operator.logs import log
-from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
+from dra_operator.roles.scheduler.leadership.late_writes import announce, revoke_late_writes
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import METADATA, WatchingApi
@@ -32,6 +32,9 @@ from dra_scheduling.model.shards import scheduler_of
 VERSIONS = replace(UNTIL_DONE, repeated=(ApiError,))
 REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
 """Bounded: a pod whose status cannot be written must not stop the scheduling of all others."""
+ANNOUNCEMENTS = replace(UNTIL_DONE, repeated=(*UNTIL_DONE.repeated, ConflictError))
+SYSTEM_NAMESPACE = "kube-system"
+"""Without an election the operator's own namespace need not exist."""
 BOOKMARK_SECONDS = 3
 """The shortest watch that gets a bookmark: the server sends one two seconds before the end."""
 RECORDS = (HOLD_SETS, EVICTION_RECORDS)
@@ -63,16 +66,40 @@ class Takeover:
         """Return when it is safe to decide, or this replica no longer leads. `left` gets the pods still to revoke."""
         if self.settings.nodeclaims.creates:
             await self._learn_node_claims()
-        if not self.settings.leader_elect:
-            # The process has only just listed everything.
+        if self.settings.leader_elect:
+            await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
+            if self.leadership.was_handed_over:
+                return
+            lacks_condition = await self._revoke_all(left)
+        else:
+            # The process has only just listed everything. Every start is like a crash, and not worth a write a pod.
             self._seen_up_to = self.progress(BindRequest)
-            return
-        await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
-        if not self.leadership.was_handed_over:
-            pods = filter(self._may_be_in_flight, self.cache.of_kind(Pod))
-            revocations = (self._revoke(pods, left) for _ in range(self.settings.bind_concurrency))
-            if any(await asyncio.gather(*revocations)):
-                await self._catch_up_with_pods()
+            lacks_condition = any(map(self._may_be_in_flight, self.cache.of_kind(Pod)))
+        # A shard does not see the pods that have left it before its start.
+        if lacks_condition or self.settings.shard:
+            await self._announce()
+
+    async def _revoke_all(self, left: Callable[[Pod], None]) -> bool:
+        """Revoke the late writes for all pending pods; return whether some are left."""
+        pods, failed = filter(self._may_be_in_flight, self.cache.of_kind(Pod)), list[Pod]()
+        revocations = (self._revoke(pods, failed.append) for _ in range(self.settings.bind_concurrency))
+        may_be_bound = any(await asyncio.gather(*revocations))
+        for pod in failed:
+            left(pod)
+        if may_be_bound:
+            await self._catch_up_with_pods()
+        return bool(failed)
+
+    async def _announce(self) -> None:
+        """Announce the term, and see the requests that came before that: the binder may have let them pass."""
+        namespace = self.settings.namespace if self.settings.leader_elect else SYSTEM_NAMESPACE
+        attempt = partial(announce, self.api, self.term(), namespace, lambda: self.leadership.is_leading)
+        try:
+            await retry(attempt, ANNOUNCEMENTS, asyncio.sleep, failed=_request_failed)
+        except ApiError as error:
+            _log.warning("could not announce the term, so a late BindRequest may pass", error=str(error))
+        else:
+            await self._catch_up(BIND_REQUESTS)
 
     def _may_be_in_flight(self, pod: Pod) -> bool:
         spec = pod.spec
@@ -104,7 +131,9 @@ class Takeover:
 
     async def _catch_up(self, resource: Resource, selector: str = "") -> None:
         """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
-        version = await retry(partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_list_failed)
+        version = await retry(
+            partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_request_failed
+        )
         await wait_until(lambda: not self.leadership.is_leading or self.progress(resource.kind) >= version, math.inf)
 
     async def _newest(self, resource: Resource, selector: str) -> int:
@@ -149,7 +178,7 @@ class Takeover:
             return await self.api.request("GET", NODE_CLAIMS.path) if self.leadership.is_leading else {}
 
         try:
-            answer = await retry(listed, UNTIL_DONE, asyncio.sleep, failed=_list_failed)
+            answer = await retry(listed, UNTIL_DONE, asyncio.sleep, failed=_request_failed)
         except ApiError as error:
             _log.debug("there are no NodeClaims to list", error=str(error))
             return
@@ -157,5 +186,5 @@ class Takeover:
             self.api.learn({"apiVersion": NODE_CLAIMS.api_version, "kind": NodeClaim.__name__, **item})
 
 
-def _list_failed(error: ApiError, _: int) -> None:
+def _request_failed(error: ApiError, _: int) -> None:
     _log.warning("cannot take over yet", error=str(error))

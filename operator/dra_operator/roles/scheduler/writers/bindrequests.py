@@ -1,8 +1,8 @@
 """Writes decisions down as BindRequests: one a pod, in the place of what is left of earlier ones."""
 
 import asyncio
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager, suppress
 from dataclasses import KW_ONLY, dataclass, field
 from functools import partial
 
@@ -10,7 +10,7 @@ from dra_binder.claim_locks import ClaimLocks
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.concurrency import run_all, wait_at_most
+from dra_operator.concurrency import Slot, Slots, run_all, wait_at_most
 from dra_operator.host import new_id
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
@@ -39,8 +39,8 @@ from dra_scheduling.state.assignments import Assignment
 
 WORKERS = 16
 WITHDRAW_AGAIN_SECONDS = 5.0
-DOUBTS = RetryPolicy(attempts=10, backoff=Backoff(0.5, 16.0))
-"""The pauses add up to more than the minute after which the API server gives a request up."""
+DOUBTS = RetryPolicy(backoff=Backoff(0.5, 16.0), repeated=(ApiError,))
+"""Without an end: nothing bounds the time for which a proxy holds a request back."""
 
 _log = log("bindrequests")
 
@@ -60,8 +60,6 @@ class _GroupWrites:
 class BindRequestWriter(QueuedWriter):
     """The writer of BindRequests, and of the revocations of those that may still arrive."""
 
-    workers = WORKERS
-
     api: Api
     cache: Cache
     reports: Reports[Pod]
@@ -76,6 +74,7 @@ class BindRequestWriter(QueuedWriter):
         self._crd = InstalledCrd()
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
         self._turns = ClaimLocks()
+        self._slots = Slots(WORKERS)
         self._unrevoked: dict[ObjectKey, Pod] = {}
         # Apart from the writers: pods whose status cannot be written must not hold them up.
         self._revocations: WorkQueue[ObjectKey] = WorkQueue("bindrequests")
@@ -108,7 +107,7 @@ class BindRequestWriter(QueuedWriter):
 
     async def run(self) -> None:
         """Write until cancelled."""
-        await run_all((self.run_revocations(), super().run()))
+        await run_all((self.run_revocations(), self._run_side_by_side()))
 
     async def drain(self, seconds: float) -> bool:
         """Write for so many seconds more; return whether no BindRequest can arrive afterwards."""
@@ -121,10 +120,16 @@ class BindRequestWriter(QueuedWriter):
         """Write one decision down and report how it ended."""
         await self._write_member(assignment, _GroupWrites(1))
 
+    @asynccontextmanager
+    async def _turn(self, pod: ObjectKey) -> AsyncIterator[Slot]:
+        """Wait for the pod's earlier writes, and only then for a slot: one in doubt must not hold up other pods."""
+        async with self._turns.at(pod), self._slots.taken() as slot:
+            yield slot
+
     async def _write_member(self, assignment: Assignment, writes: _GroupWrites) -> None:
         stored = StoredRequest(self.api, assignment.pod.key, self._crd)
         try:
-            result = WriteResult.DROPPED if writes.is_incomplete else await self._put(assignment, writes, stored)
+            result = await self._put(assignment, writes, stored)
         except BaseException:
             self.reports.ended(assignment.pod, WriteResult.LOST)
             raise
@@ -137,14 +142,21 @@ class BindRequestWriter(QueuedWriter):
                 self.reports.ended(member.pod, final)
 
     async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
-        pod, wanted = assignment.pod, bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
-        wanted = with_term(with_kept_queue(wanted, assignment.queue), self.term())
+        pod = assignment.pod
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
 
         def is_wanted() -> bool:
             return writes.is_in_term() and self._is_wanted(pod)
 
-        async with self._turns.at(pod.key):
+        def unsettled() -> None:
+            for one in (assignment, *(member for member, _ in writes.results)):
+                self.reports.ended(one.pod, WriteResult.UNSETTLED)
+
+        async with self._turn(pod.key) as slot:
+            if writes.is_incomplete:
+                return WriteResult.DROPPED
+            wanted = bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
+            wanted = with_term(with_kept_queue(wanted, assignment.queue), self.term())
             wanted = with_pod_version(wanted, (self.cache.get(Pod, pod.key) or pod).metadata.resource_version)
             try:
                 is_there = await stored.put(wanted, self.cache.get(BindRequest, pod.key), is_wanted)
@@ -153,7 +165,12 @@ class BindRequestWriter(QueuedWriter):
                 line.warning("could not write a BindRequest", error=str(error))
                 self.reports.refused(pod, str(error))
                 result = result_of(error)
-            if stored.is_in_doubt and await self._end_doubt(pod, wanted, stored, is_wanted):
+            if stored.is_in_doubt and await retry(
+                partial(self._end_doubt, pod, wanted, stored, is_wanted),
+                DOUBTS,
+                slot.sleep,
+                failed=lambda *_: unsettled(),
+            ):
                 result = WriteResult.DONE
         if result is WriteResult.DONE:
             line.info("decided", claims=[str(key) for key in assignment.claim_keys], extended=_devices(assignment))
@@ -162,23 +179,21 @@ class BindRequestWriter(QueuedWriter):
     async def _end_doubt(
         self, pod: Pod, wanted: BindRequest, stored: StoredRequest, is_wanted: Callable[[], bool]
     ) -> bool:
-        """Revoke the writes without an answer before the pod's room is freed; return whether one has arrived."""
-
-        async def attempt() -> bool:
-            if not is_wanted():
-                return False
-            found = await stored.read()
-            is_bound = await revoke_late_writes(self.api, self.cache.get(Pod, pod.key) or pod, found, is_wanted)
-            return is_bound or (found is not None and _is_same_decision(found, wanted))
-
-        try:
-            return await retry(
-                attempt, DOUBTS, asyncio.sleep, failed=lambda *_: self.reports.ended(pod, WriteResult.UNSETTLED)
-            )
-        except ApiError as error:
-            self.revoke(pod)
-            _log.warning("could not revoke a BindRequest without an answer", pod=str(pod.key), error=str(error))
+        """Revoke the writes without an answer; return whether one has arrived. After `ApiError` the doubt remains."""
+        if not is_wanted():
             return False
+        found = await stored.read()
+        has_arrived = found is not None and _is_same_decision(found, wanted)
+        try:
+            is_bound = await revoke_late_writes(self.api, self.cache.get(Pod, pod.key) or pod, found, is_wanted)
+        except ApiError as error:
+            _log.warning("could not revoke a BindRequest without an answer", pod=str(pod.key), error=str(error))
+            # What cannot be taken back may still be completed. Not a promise, which may be withdrawn by now.
+            if not has_arrived and (wanted.spec.promise is not None or not await stored.put(wanted, found, is_wanted)):
+                raise
+            self.revoke(pod)
+            return True
+        return is_bound or has_arrived
 
     async def _settle(self, member: Assignment, result: WriteResult, writes: _GroupWrites) -> WriteResult:
         """Delete a request of an incomplete gang. If that fails, the binder gives it up after a while."""
@@ -199,7 +214,7 @@ class BindRequestWriter(QueuedWriter):
     async def _delete(self, pod: Pod, is_meant: Callable[[BindRequest], bool]) -> bool:
         """Return whether this replica has nothing left to delete."""
         try:
-            async with self._turns.at(pod.key):
+            async with self._turn(pod.key):
                 if self.may_write():
                     stored = StoredRequest(self.api, pod.key)
                     await stored.delete_if(

@@ -1,6 +1,5 @@
 """Binds plain pods from the scheduler's own process, with the binder package's `DirectBind`."""
 
-import asyncio
 from collections.abc import Callable
 from functools import partial
 
@@ -55,9 +54,7 @@ class PlainPodBinder(QueuedWriter):
 
     async def run(self) -> None:
         """Bind what is submitted, until cancelled."""
-        async with asyncio.TaskGroup() as binds:
-            while True:
-                binds.create_task(self._complete(await self._waiting.get()))
+        await self._run_side_by_side()
 
     async def drain(self, seconds: float) -> bool:
         """Begin no more binds; return whether those under way ended within so many seconds."""

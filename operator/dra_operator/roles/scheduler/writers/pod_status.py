@@ -30,7 +30,6 @@ from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
-from dra_scheduling.queues.queue_tree import NO_QUEUE
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
 NOT_MARKED = NOT_SCHEDULED
@@ -87,8 +86,6 @@ class PodStatusWriter(Writer):
         self._cache = cache
         self._clock = clock
         self._may_write = may_write
-        self.with_shard_of_queue: Callable[[str], str] = str
-        """Corrects the message about a missing queue. The loop sees no queues of other shards."""
         self._reports: dict[str, _PodReport] = {}
         self._due: dict[_Tenant, list[tuple[float, str]]] = {}
         """Tenants take turns, the one that was served last at the end: one with many pods holds up no other."""
@@ -109,13 +106,12 @@ class PodStatusWriter(Writer):
             self._nominated(outcome, shown)
             return
         reason = outcome.reasons[0].reason if outcome.reasons else type(outcome).__name__
-        message = self.with_shard_of_queue(outcome.message) if reason == NO_QUEUE else outcome.message
         if isinstance(outcome, Waiting):
-            self.waits(outcome.pod, reason, message)
+            self.waits(outcome.pod, reason, outcome.message)
         else:
             if shown == UNSCHEDULABLE and outcome.pod.metadata.uid in unmarked:
                 shown = NOT_MARKED
-            report = self._report(outcome.pod, queue_reason(outcome) or shown, message, summary=reason)
+            report = self._report(outcome.pod, queue_reason(outcome) or shown, outcome.message, summary=reason)
             self._event(report)
 
     def waits(self, pod: Pod, reason: str, message: str) -> None:

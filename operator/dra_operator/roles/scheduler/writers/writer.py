@@ -26,6 +26,12 @@ class QueuedWriter(Writer):
         """Write until cancelled."""
         await run_all(self._work() for _ in range(self.workers))
 
+    async def _run_side_by_side(self) -> None:
+        """Begin each write at once, in a task of its own: for writes that limit themselves, and may wait for long."""
+        async with asyncio.TaskGroup() as writes:
+            while True:
+                writes.create_task(self._complete(await self._waiting.get()))
+
     async def _work(self) -> None:
         while True:
             await self._complete(await self._waiting.get())

@@ -111,7 +111,12 @@ async def test_a_gang_that_may_be_complete_is_left_to_the_binder(world: World) -
         Fault(verb="get", path="", error=ApiError("get", 401)),
     ]
 
-    assert await world.write(*GANG) == {"a": "Refused", "b": "Done", "c": "Done"}
+    world.writer.submit(BindGroup(GANG))
+    async with running(world.writer.run()):
+        results = [await world.results.get() for _ in GANG * 2]
+
+    assert dict(results[:3]) == dict.fromkeys("abc", "Unsettled")
+    assert dict(results[3:]) == dict.fromkeys("abc", "Done")
     assert len(world.requests()) == 3
 
 
