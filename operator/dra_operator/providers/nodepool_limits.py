@@ -18,19 +18,15 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.inventory.replacements import REPLACES, is_replacement, is_to_go
-from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL
-from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED
-from dra_scheduling.provisioning.nodepool_limits import Limits
+from dra_scheduling.provisioning.nodepool_limits import SUPPLY, Limits
 from dra_scheduling.wire import KubernetesObject, key_of
 
 OVER_POOL_LIMIT = "NodePoolLimitExceeded"
 WATCH_SECONDS = 0.05
 """After so long the watch has usually brought what this process knew from the answer to its own write."""
-SUPPLY = (NodePool, InstanceType, DeviceClass)
 
 _log = log("launcher")
 

@@ -10,12 +10,12 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import Key, add_count, exchange, plus
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import CORDON_TAINT, Node
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
 Tolerations = tuple[Toleration, ...]
 ANYWHERE: Tolerations = (Toleration(operator="Exists"),)
-CORDON = ("node.kubernetes.io/unschedulable", "", "NoSchedule")
+CORDON = (CORDON_TAINT, "", "NoSchedule")
 
 
 class NodeBarrier(NamedTuple):

@@ -39,6 +39,7 @@ from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory, nominees_of
+from dra_scheduling.inventory.replacements import without_our_cordon
 from dra_scheduling.jobs.broken_gangs import Repairs
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.job import JobKey
@@ -206,7 +207,9 @@ class Cluster:
             Pod: _Handlers(self._apply_pod, self._remove_pod),
             ResourceClaim: _set_by(self._set_claim),
             BindRequest: _Handlers(self.placements.apply_bind_request, self.placements.remove_bind_request),
-            Node: _Handlers(lambda node: self._apply_node(self._served.seen(node)), self._remove_node),
+            Node: _Handlers(
+                lambda node: self._apply_node(self._served.seen(without_our_cordon(node))), self._remove_node
+            ),
             Namespace: _set_by(self._set_namespace),
             ResourceSlice: _set_by(self._set_slice),
             DeviceTaintRule: _set_by(self._set_rule),

@@ -61,8 +61,11 @@ class Candidate(msgspec.Struct, frozen=True, kw_only=True):
     def is_quiet(self, now: float) -> bool:
         """Whether nothing has changed on it for as long as its pool demands before it is consolidated."""
         after = consolidate_after(self.pool)
-        is_watched = now >= self.watched_since + SETTLING_SECONDS
-        return is_watched and after is not None and now >= self.quiet_since + after
+        return self.is_settled(now) and after is not None and now >= self.quiet_since + after
+
+    def is_settled(self, now: float) -> bool:
+        """Whether no successor of a pod is on its way to it any more."""
+        return now >= max(self.watched_since, self.quiet_since) + SETTLING_SECONDS
 
     def is_consolidated(self, now: float) -> bool:
         """Whether its pool demands that it goes if it is not needed, and it was not used a moment ago."""

@@ -1,6 +1,7 @@
 """Keeps new pods off a replacement that takes its NodePool over its limits, until the old nodes are being deleted.
 
-If the disruption is given up, the replacement is thus unused, and can go without an eviction.
+If the disruption is given up, the replacement is thus unused, and can go without an eviction. A hold keeps out our
+pods, and a cordon those of other schedulers.
 """
 
 from collections.abc import Iterator
@@ -10,12 +11,19 @@ from dra_scheduling.disruption.candidates import still_replaced
 from dra_scheduling.disruption.do_not_disrupt import is_protected
 from dra_scheduling.disruption.view import is_moved
 from dra_scheduling.inventory import nominees_of
-from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.inventory.replacements import is_cordoned_by_us, is_to_go
 from dra_scheduling.jobs.gang_nodes import REPLACED, NodeHold
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Node
 from dra_scheduling.provisioning.nodepool_limits import is_in_exceeded_pool
 
 ABOVE_ALL_PRIORITIES = 2**31
+
+
+def is_kept(claim: NodeClaim, node: Node) -> bool:
+    """Whether the node is not to be disrupted. A replacement that never was in service has nothing to disrupt."""
+    return not is_cordoned_by_us(node) and (is_protected(claim.metadata) or is_protected(node.metadata))
 
 
 def excess_nodes(cluster: Cluster) -> Iterator[tuple[str, NodeHold]]:
@@ -25,7 +33,7 @@ def excess_nodes(cluster: Cluster) -> Iterator[tuple[str, NodeHold]]:
         if (state := cluster.node_of(claim)) is None or is_to_go(claim):
             continue
         old = sorted(name for name in still_replaced(cluster, claim) if not claims[name].metadata.is_deleting)
-        if not old or is_protected(claim.metadata) or is_protected(state.node.metadata):
+        if not old or is_kept(claim, state.node):
             continue
         if not any(map(is_moved, pods_on(state.node.name))) and is_in_exceeded_pool(cluster, claim):
             leaving = {one.status.node_name for one in claims.values() if is_to_go(one)} & cluster.nodes.keys()

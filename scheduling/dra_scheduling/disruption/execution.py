@@ -12,16 +12,18 @@ from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import awaited_use, cannot_be_moved, is_being_bound_to, still_replaced
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, as_replacement, record_of
-from dra_scheduling.disruption.do_not_disrupt import is_protected
+from dra_scheduling.disruption.do_not_disrupt import asks_to_stay
+from dra_scheduling.disruption.excess_nodes import excess_nodes, is_kept
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, Decision
 from dra_scheduling.disruption.next_decision import expired
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
 from dra_scheduling.disruption.view import DisruptionView
-from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go
+from dra_scheduling.inventory.replacements import DISRUPTION, OVER_LIMITS, REPLACES, is_cordoned_by_us, is_to_go
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INITIALIZED, has_taint, is_own
+from dra_scheduling.nodeclaims.termination import is_tied_to_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_failed
 
 EXPIRED = "Expired"
@@ -62,6 +64,13 @@ class Reopen(msgspec.Struct, frozen=True, kw_only=True):
     uid: str
 
 
+class Uncordon(msgspec.Struct, frozen=True, kw_only=True):
+    """The step that opens a replacement to other schedulers, once it no longer is too much for its NodePool."""
+
+    node: str
+    uid: str
+
+
 class AbandonDecision(msgspec.Struct, frozen=True, kw_only=True):
     """The step that keeps a NodeClaim after all. It is not tried again before `retry_after` (RFC 3339, UTC)."""
 
@@ -85,7 +94,7 @@ class Stay(msgspec.Struct, frozen=True, kw_only=True):
     notice: str
 
 
-Step = Create | MarkNodeClaim | Close | Reopen | AbandonDecision | Remove | Stay
+Step = Create | MarkNodeClaim | Close | Reopen | Uncordon | AbandonDecision | Remove | Stay
 
 
 def first_steps(decision: Decision, now: str) -> tuple[Step, ...]:
@@ -104,9 +113,16 @@ def first_steps(decision: Decision, now: str) -> tuple[Step, ...]:
 def is_under_way(cluster: Cluster) -> bool:
     """Whether any decision is to be carried on, so that `next_steps` may have steps before the next evaluation."""
     return any(
-        (DISRUPTION in claim.metadata.annotations and not claim.metadata.is_deleting) or still_replaced(cluster, claim)
+        (DISRUPTION in claim.metadata.annotations and not claim.metadata.is_deleting)
+        or still_replaced(cluster, claim)
+        or _is_cordoned(cluster, claim)
         for claim in cluster.inventory.claims.values()
     )
+
+
+def _is_cordoned(cluster: Cluster, claim: NodeClaim) -> bool:
+    state = cluster.node_of(claim) if OVER_LIMITS in claim.metadata.annotations and not is_to_go(claim) else None
+    return state is not None and is_cordoned_by_us(state.node)
 
 
 @old_arguments(outlook="view")
@@ -138,6 +154,8 @@ def _steps_of(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, no
         return
     if node is not None and has_taint(node, DISRUPTED_TAINT) and not _is_to_run_empty(view, claim, node, now):
         yield Reopen(node=node.name, uid=node.metadata.uid)
+    if node is not None and is_cordoned_by_us(node) and node.name not in dict(excess_nodes(view.cluster)):
+        yield Uncordon(node=node.name, uid=node.metadata.uid)
     if REPLACES in claim.metadata.annotations:
         yield from _left_over(view, claim, now)
 
@@ -250,7 +268,9 @@ def _is_surplus(view: DisruptionView, claim: NodeClaim) -> bool:
 
 def _is_unused(view: DisruptionView, claim: NodeClaim, node: Node, options: WhatIfOptions) -> bool:
     now = seconds_of(options.now)
-    if view.moving_from(node.name) or cannot_be_moved(view, node.name, now) or _is_wanted(view, claim, node, now):
+    # The pods of DaemonSets come to every node, so they do not show that this one is used.
+    is_asked_for = any(asks_to_stay(pod, now) and not is_tied_to_node(pod) for pod in view.pods_on(node.name))
+    if view.moving_from(node.name) or is_asked_for or _is_wanted(view, claim, node, now):
         return False
     return node.name not in needed_nodes(view, options)
 
@@ -264,7 +284,7 @@ def _is_to_run_empty(view: DisruptionView, claim: NodeClaim, node: Node, now: fl
 
 
 def _is_wanted(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -> bool:
-    return is_protected(claim.metadata) or is_protected(node.metadata) or bool(awaited_use(view, claim, node, now))
+    return is_kept(claim, node) or bool(awaited_use(view, claim, node, now))
 
 
 def _pool_of(claim: NodeClaim) -> str:

@@ -15,6 +15,7 @@ from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
 from dra_scheduling.disruption.drift import Drift
 from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
+from dra_scheduling.disruption.pool_excess import PoolExcess
 from dra_scheduling.disruption.prices import keep_cheaper, price_of
 from dra_scheduling.disruption.simulate_scheduling import SchedulingSimulation, WhatIfOptions, simulation
 from dra_scheduling.disruption.view import DisruptionView
@@ -96,10 +97,13 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def empty_nodes(search: Search) -> Decision | None:
-    """Return the nodes without pods, all that budgets allow."""
-    allowance = search.allowance(EMPTY)
-    empty = (one for one in search.candidates if not one.moved and not one.protection)
-    found = [one for one in empty if one.is_quiet(search.now) and allowance.take(one)]
+    """Return the nodes without pods, all that budgets allow. A pool's excess goes first, and does not wait."""
+    allowance, excess, found = search.allowance(EMPTY), PoolExcess(search.view), []
+    empty = [one for one in search.candidates if not one.moved and not one.protection and one.is_settled(search.now)]
+    for one in sorted(empty, key=lambda one: (not excess.includes(one.claim), not one.is_quiet(search.now))):
+        if (one.is_quiet(search.now) or excess.includes(one.claim)) and allowance.take(one):
+            excess.take_off(one.claim)
+            found.append(one)
     return _decision(EMPTY, "no pod needs it", found) if found else None
 
 
@@ -217,7 +221,8 @@ def _total(group: Sequence[Candidate]) -> float | None:
 
 def _underutilized(search: Search) -> tuple[Candidate, ...]:
     found = [one for one in search.candidates if one.moved and not one.protection and one.is_consolidated(search.now)]
-    return tuple(sorted(found, key=lambda one: (one.cost, one.claim.name)))
+    excess = PoolExcess(search.view)
+    return tuple(sorted(found, key=lambda one: (not excess.includes(one.claim), one.cost, one.claim.name)))
 
 
 def _next_slice(search: Search, candidates: Sequence[T]) -> tuple[T, ...]:

@@ -2,10 +2,13 @@
 
 from collections.abc import Callable
 
+from msgspec.structs import replace
+
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, survey
+from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.disruption.methods import (
     Decision,
     Search,
@@ -18,8 +21,10 @@ from dra_scheduling.disruption.methods import (
 from dra_scheduling.disruption.nodepool_budgets import tallies
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes
 from dra_scheduling.disruption.view import DisruptionView
+from dra_scheduling.inventory.replacements import OVER_LIMITS
 from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.nodeclaims.conditions import is_own
+from dra_scheduling.provisioning.nodepool_limits import is_in_exceeded_pool
 
 CALM = NodeActivity()
 METHODS = (
@@ -88,4 +93,10 @@ def next_decision(
     if decision is None:
         for one in (*kept, *blocked_candidates(search)):
             tell(one)
-    return decision
+        return None
+    return replace(decision, created=tuple(_noted(cluster, one, decision.created) for one in decision.created))
+
+
+def _noted(cluster: Cluster, claim: NodeClaim, created: tuple[NodeClaim, ...]) -> NodeClaim:
+    """Have a replacement cordoned that would have to go again if its nodes stay."""
+    return annotated(claim, {OVER_LIMITS: "true"}) if is_in_exceeded_pool(cluster, claim, created) else claim

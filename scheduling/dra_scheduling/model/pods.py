@@ -12,6 +12,7 @@ from dra_scheduling.model.volume_sources import Volume
 from kube_cel.quantity import Quantity
 
 Rank = tuple[int, str, str, str]
+CORDON_TAINT = "node.kubernetes.io/unschedulable"
 NODE_POOL_LABEL = "karpenter.sh/nodepool"
 INITIALIZED_LABEL = "karpenter.sh/initialized"
 REGISTERED_LABEL = "karpenter.sh/registered"

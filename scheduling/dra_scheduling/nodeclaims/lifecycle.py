@@ -14,6 +14,7 @@ from dra_scheduling.basics.requirements import REGION_LABEL, ZONE_LABEL
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory.nodepool_validation import requirement_faults
+from dra_scheduling.inventory.replacements import CORDONED, OVER_LIMITS
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
@@ -197,7 +198,10 @@ def _registration(claim: NodeClaim, node: Node) -> ChangeNode | None:
     if has_owner and not is_tainted and node.metadata.labels.get(REGISTERED_LABEL) == "true":
         return None
     # Start-up taints once only: others take them off again.
-    wanted = () if REGISTERED_LABEL in node.metadata.labels else (*claim.spec.taints, *claim.spec.startup_taints)
+    is_first = REGISTERED_LABEL not in node.metadata.labels
+    wanted = (*claim.spec.taints, *claim.spec.startup_taints) if is_first else ()
+    # Not a taint of ours: every DaemonSet tolerates a cordon, and drivers have to start.
+    cordons = is_first and OVER_LIMITS in claim.metadata.annotations and not node.spec.unschedulable
     return ChangeNode(
         name=node.name,
         uid=node.metadata.uid,
@@ -206,6 +210,8 @@ def _registration(claim: NodeClaim, node: Node) -> ChangeNode | None:
         owner=owner,
         added=tuple(one for one in wanted if not has_taint(node, one)),
         removed=(UNREGISTERED_TAINT,) if is_tainted else (),
+        annotations={OVER_LIMITS: CORDONED} if cordons else {},
+        cordons=cordons,
     )
 
 

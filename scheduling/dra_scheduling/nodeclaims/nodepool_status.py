@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.instancetypes import InstanceTypeFault
 from dra_scheduling.inventory.nodepool_validation import pool_faults
-from dra_scheduling.model.conditions import Condition, with_condition
+from dra_scheduling.model.conditions import Condition, with_condition, without_condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
@@ -16,22 +16,30 @@ from kube_cel.quantity import Quantity
 
 VALID = "ValidationSucceeded"
 CLASS_READY = "NodeClassReady"
+OVER_LIMITS = "OverLimits"
 NODES = "nodes"
 MOST_SHOWN = 5
 
 
 def pool_status(
-    pool: NodePool, claims: Iterable[NodeClaim], nodes: Mapping[str, Node], *, has_types: bool, now: str
+    pool: NodePool,
+    claims: Iterable[NodeClaim],
+    nodes: Mapping[str, Node],
+    *,
+    has_types: bool,
+    now: str,
+    over_limits: Condition | None = None,
 ) -> NodePoolStatus:
     """Return the status that the pool is to have; where nothing has changed it equals the present one.
 
     `nodes` are those there are, by name. `has_types` says whether any usable InstanceType belongs to its node class.
-    `now` is RFC 3339 text.
+    `now` is RFC 3339 text. `over_limits` is that condition, if it holds.
     """
     own = [claim for claim in claims if claim.metadata.labels.get(NODE_POOL_LABEL) == pool.name]
     faults = pool_faults(pool)
-    conditions = pool.status.conditions
-    for one in (validation(faults), _class_ready(pool, has_types=has_types), _ready(faults, has_types=has_types)):
+    conditions = pool.status.conditions if over_limits else without_condition(pool.status.conditions, OVER_LIMITS)
+    always = (validation(faults), _class_ready(pool, has_types=has_types), _ready(faults, has_types=has_types))
+    for one in (*always, over_limits) if over_limits else always:
         written = replace(one, last_transition_time=now, observed_generation=pool.metadata.generation)
         conditions = with_condition(conditions, written)
     present = [nodes[claim.status.node_name] for claim in own if claim.status.node_name in nodes]

@@ -43,6 +43,7 @@ class ChangeNode(msgspec.Struct, frozen=True, kw_only=True):
     owner: OwnerReference | None = None
     added: tuple[Taint, ...] = ()
     removed: tuple[Taint, ...] = ()
+    cordons: bool = False
     notices: tuple[Notice, ...] = ()
 
 

@@ -1,5 +1,6 @@
 """The limits of NodePools: what their nodes may have in all, devices included."""
 
+from collections import Counter
 from collections.abc import Iterable
 
 from dra_scheduling.basics.journal import Journal
@@ -9,13 +10,18 @@ from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL
+from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_no_machine
 from dra_scheduling.provisioning.planned_node import PlannedNode
 from kube_cel import CompileError
 
 NODES = "nodes"
+SUPPLY = (NodePool, InstanceType, DeviceClass)
+"""All that a cluster has to hold for `Limits.exceeded_by`."""
 
 
 class Limits:
@@ -99,12 +105,19 @@ class Limits:
 
     def exceeded_by(self, template: PoolTemplate, claims: Iterable[NodeClaim]) -> list[str]:
         """Return the limited resources of which these NodeClaims have too much in the pool, sorted."""
-        table, left = self._cluster.inventory.table(template), dict(template.limits)
-        for claim in claims:
+        return sorted(self.excess_of(template, claims))
+
+    def excess_of(self, template: PoolTemplate, claims: Iterable[NodeClaim]) -> Counter[str]:
+        """Return by how much these NodeClaims exceed the pool's limits, in base units."""
+        return self.total_of(template, claims) - Counter(template.limits)
+
+    def total_of(self, template: PoolTemplate, claims: Iterable[NodeClaim]) -> Counter[str]:
+        """Return how much of each limited resource these NodeClaims have in the pool, in base units."""
+        table, total = self._cluster.inventory.table(template), Counter[str]()
+        for claim in claims if template.limits else ():
             if self._is_to_count(template, claim):
-                for name, amount in self._amounts_of(template, claim, table).items():
-                    left[name] -= amount
-        return sorted(name for name, amount in left.items() if amount < 0)
+                total.update(self._amounts_of(template, claim, table))
+        return total
 
     def _is_to_count(self, template: PoolTemplate, claim: NodeClaim) -> bool:
         if self._without is not None and claim.status.node_name not in self._without_nodes:
@@ -158,8 +171,8 @@ class Limits:
         return sum(pool.verdict(wanted).matching.bit_count() for pool in pools)
 
 
-def is_in_exceeded_pool(cluster: Cluster, claim: NodeClaim) -> bool:
-    """Whether the NodeClaim's pool is over its limits, without those that are being deleted."""
+def is_in_exceeded_pool(cluster: Cluster, claim: NodeClaim, planned: Iterable[NodeClaim] = ()) -> bool:
+    """Whether the NodeClaim's pool is over its limits, with the `planned` and without those that are being deleted."""
     template = cluster.inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
-    lasting = (one for one in cluster.inventory.claims.values() if not one.metadata.is_deleting)
+    lasting = (one for one in (*cluster.inventory.claims.values(), *planned) if not one.metadata.is_deleting)
     return template is not None and bool(template.limits and Limits(cluster).exceeded_by(template, lasting))

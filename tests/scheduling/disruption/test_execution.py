@@ -20,6 +20,7 @@ from dra_scheduling.disruption import (
     Reopen,
     Stay,
     Step,
+    Uncordon,
     WhatIfOptions,
     first_steps,
     is_under_way,
@@ -27,7 +28,9 @@ from dra_scheduling.disruption import (
     next_steps,
 )
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, annotated
-from dra_scheduling.inventory.replacements import DISRUPTION
+from dra_scheduling.disruption.pool_excess import over_limits
+from dra_scheduling.fit.plugins.node_unschedulable import UNSCHEDULABLE
+from dra_scheduling.inventory.replacements import CORDONED, DISRUPTION, OVER_LIMITS
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -274,6 +277,48 @@ def test_a_replacement_over_the_limit_that_gets_a_pod_stays_and_the_old_node_tak
     api.fleet.pool("pool", spec={"limits": {"nodes": "2"}})
     api.settle()
     assert api.taken[6:] == ["reopen a"]
+
+
+def cordon(api: Api, name: str) -> None:
+    """As after the registration, with the taint that Kubernetes adds."""
+    node = api.fleet.cluster.nodes[name].node
+    metadata = replace(node.metadata, annotations={OVER_LIMITS: CORDONED})
+    spec = replace(node.spec, unschedulable=True, taints=(UNSCHEDULABLE,))
+    api.fleet.cluster.apply(replace(node, metadata=metadata, spec=spec))
+
+
+def test_our_cordon_does_not_keep_the_moving_pods_out_and_ends_with_the_old_node() -> None:
+    api = oversized()
+    api.fleet.pool("pool", spec={"limits": {"nodes": "1"}})
+    api.take(api.begin())
+    api.settle()
+    bring_up(api)
+    (new,) = api.fleet.cluster.nodes.keys() - {"a"}
+    cordon(api, new)
+
+    api.take(api.steps())
+
+    assert api.taken[3:] == ["remove pool/a"]
+    assert is_under_way(api.fleet.cluster)
+    assert [(type(step), step.node) for step in api.steps()] == [(Uncordon, new)]
+
+
+def test_the_status_names_a_replacement_that_is_left() -> None:
+    api, _ = replaced_at_the_limit()
+    api.take(api.steps())
+
+    cluster = api.fleet.cluster
+    assert over_limits(cluster, "pool", cluster.inventory.claims.values()).reason == "ReplacementLeft"
+
+
+def test_consolidation_begins_with_a_pool_that_is_over_its_limits() -> None:
+    fleet = Fleet()
+    fleet.pool("tight", spec={"limits": {"nodes": "0"}})
+    for name, pool in (("a", "pool"), ("b", "tight")):
+        fleet.node(name, "gpu-4", pool)
+        fleet.pod(f"on-{name}", name, gpus=2)
+
+    assert [step.claim.status.node_name for step in Api(fleet).begin()] == ["b"]
 
 
 def test_an_empty_node_that_got_a_pod_meanwhile_stays() -> None:

@@ -22,17 +22,20 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling import nodeclaims
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import ConditionInputs, Drift, deletion_reason_step, with_conditions_step
 from dra_scheduling.disruption.conditions import EVENT_SECONDS
+from dra_scheduling.disruption.pool_excess import over_limits
 from dra_scheduling.instancetypes import Expanded, expand, namesake_fault, status_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
-from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.nodeclaims import ChangeType, Step, is_own
 from dra_scheduling.nodeclaims.conditions import CONSOLIDATABLE, OWN_GROUP
+from dra_scheduling.provisioning.nodepool_limits import SUPPLY
 from dra_scheduling.settings.table import NodeClaimsMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -83,6 +86,8 @@ class NodeClaimsRole:
         self._leadership = leadership
         self._writer = StepWriter(api, monotonic)
         self._index = ClaimIndex(cache, settings.feature_gates)
+        self._supply = Cluster(features=settings.feature_gates)
+        """For counting against limits."""
         self._foreign = ForeignClaims(cache, self._index, settings.nodeclaims)
         self._gone: dict[str, tuple[NodeClaim, set[str]]] = {}
         """By uid, each with the types on which its failure has been written."""
@@ -97,6 +102,8 @@ class NodeClaimsRole:
         if (subject := SUBJECTS.get(type(value))) is not None:
             self._unusable.pop(Task(subject, value.metadata.name), None)
         self._concern(value, (*self._index.changed(value), *self._foreign.concerned(value, is_gone=False)))
+        if isinstance(value, SUPPLY):
+            self._supply.apply(value)
         match value:
             case NodeClaim() | Node():
                 self._pool_concerned(value)
@@ -107,12 +114,16 @@ class NodeClaimsRole:
             case InstanceType():
                 self._queue.add(Task(Subject.TYPE, value.name))
                 self._type_concerned(value)
+            case DeviceClass():
+                self._all_pools_concerned()
             case _:
                 pass
 
     def removed(self, value: KubernetesObject) -> None:
         """Enqueue everything that the object concerned."""
         self._concern(value, (*self._index.removed(value), *self._foreign.concerned(value, is_gone=True)))
+        if isinstance(value, SUPPLY):
+            self._supply.remove(type(value), key_of(value))
         match value:
             case NodeClaim():
                 if Task(Subject.CLAIM, value.name) not in self._unusable:
@@ -123,6 +134,8 @@ class NodeClaimsRole:
                 self._pods_moved(self._pod_events.removed(key_of(value)))
             case InstanceType():
                 self._type_concerned(value)
+            case DeviceClass():
+                self._all_pools_concerned()
             case Node():
                 self._pod_events.forget(value.name)
                 self._pool_concerned(value)
@@ -263,7 +276,8 @@ class NodeClaimsRole:
             one.belongs_to(reference.name) and isinstance(expand(one, self._features), Expanded)
             for one in self._cache.of_kind(InstanceType)
         )
-        status = nodeclaims.pool_status(pool, claims, nodes, has_types=has_types, now=timestamp())
+        excess = over_limits(self._supply, name, claims)
+        status = nodeclaims.pool_status(pool, claims, nodes, has_types=has_types, now=timestamp(), over_limits=excess)
         if status != pool.status:
             await self._writer.show_pool(pool, status)
 
@@ -309,5 +323,8 @@ class NodeClaimsRole:
         """Enqueue the other types of its name, and every pool."""
         for one in self._index.namesakes(value):
             self._queue.add(Task(Subject.TYPE, one.name))
+        self._all_pools_concerned()
+
+    def _all_pools_concerned(self) -> None:
         for pool in self._cache.of_kind(NodePool):
             self._queue.add_in(Task(Subject.POOL, pool.name), POOL_PAUSE)

@@ -231,6 +231,8 @@ def _node_patch(node: Mapping[str, Any], step: ChangeNode) -> Json | None:
     body: Json = {"metadata": {**guard, **patch}}
     if taints != before:
         body["spec"] = {"taints": taints}
+    if step.cordons:
+        body.setdefault("spec", {})["unschedulable"] = True
     return body
 
 

@@ -6,10 +6,10 @@ from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.plugins.taint_toleration import is_tolerated
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import CORDON_TAINT, Pod
 from dra_scheduling.state.node_state import DAEMON_SET
 
-UNSCHEDULABLE = Taint(key="node.kubernetes.io/unschedulable", effect="NoSchedule")
+UNSCHEDULABLE = Taint(key=CORDON_TAINT, effect="NoSchedule")
 
 
 def starts_with_node(pod: Pod) -> bool:

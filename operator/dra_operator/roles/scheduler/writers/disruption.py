@@ -17,9 +17,19 @@ from dra_operator.roles.scheduler.writers.writer import QueuedWriter, result_of
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness, on_node
 from dra_scheduling.cycle.events import DisruptionWrites, WriteResult
-from dra_scheduling.disruption import AbandonDecision, Close, Create, MarkNodeClaim, Remove, Reopen, Stay, Step
+from dra_scheduling.disruption import (
+    AbandonDecision,
+    Close,
+    Create,
+    MarkNodeClaim,
+    Remove,
+    Reopen,
+    Stay,
+    Step,
+    Uncordon,
+)
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
-from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
+from dra_scheduling.inventory.replacements import DISRUPTION, OVER_LIMITS, REPLACES
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT
@@ -93,6 +103,8 @@ class DisruptionWriter(QueuedWriter):
                 await self._taint(node, uid, is_closed=True)
             case Reopen(node=node, uid=uid):
                 await self._taint(node, uid, is_closed=False)
+            case Uncordon(node=node, uid=uid):
+                await self._uncordon(node, uid)
         _log.debug("step", step=type(step).__name__)
 
     async def _create(self, claim: NodeClaim) -> None:
@@ -117,6 +129,15 @@ class DisruptionWriter(QueuedWriter):
             raise ConflictError("delete nodeclaim", 409, message="pods on its node have not been seen yet")
         # Whatever was written since the decision may speak against it.
         await delete_if_there(self.api, path_of(claim), as_seen(claim))
+
+    async def _uncordon(self, node: str, uid: str) -> None:
+        path = NODES.object_path(ObjectKey("", node))
+        meta = (await get_or_none(self.api, path) or {}).get("metadata") or {}
+        # Without the annotation, a cordon is somebody else's.
+        if meta.get("uid") == uid and OVER_LIMITS in (meta.get("annotations") or {}):
+            changes = {"uid": uid, "resourceVersion": meta["resourceVersion"], "annotations": {OVER_LIMITS: None}}
+            body: Json = {"metadata": changes, "spec": {"unschedulable": None}}
+            self.api.learn(await self.api.request("PATCH", path, body, content_type=MERGE_PATCH))
 
     async def _taint(self, node: str, uid: str, *, is_closed: bool) -> None:
         path = NODES.object_path(ObjectKey("", node))

@@ -1,0 +1,102 @@
+"""A NodePool is over its limits, by a replacement or because they were lowered."""
+
+from asyncio import sleep
+
+import pytest
+
+from dra_histories.manifests import GPU
+from dra_kube.api import MERGE_PATCH, Json
+from dra_scheduling.inventory.replacements import OVER_LIMITS
+from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
+from dra_soak.small_site import SmallSite
+
+PODS = "/api/v1/namespaces/default/pods"
+PROTECTED = {"metadata": {"annotations": {"karpenter.sh/do-not-disrupt": "true"}}}
+DRIFT = {"metadata": {"labels": {"example.com/edition": "1"}}}
+
+
+def pool_site(machines: int) -> SmallSite:
+    site, pool = SmallSite(gpus=0, DRA_LEASE_SECONDS="60"), node_pool(machines)
+    del site.replicas[1]
+    pool["spec"]["disruption"]["consolidateAfter"] = "Never"
+    site.server.put(instance_type())
+    site.server.put(pool)
+    return site
+
+
+def edit_pool(site: SmallSite, spec: Json) -> None:
+    site.server.call("PATCH", site.server.path_of(node_pool(1)), {"spec": spec}, MERGE_PATCH)
+
+
+def machines(site: SmallSite) -> dict[str, Json]:
+    return {name: one for (_, name), one in site.server.objects("nodes").items() if name != "node"}
+
+
+def excess(pool: Json) -> str:
+    return next((one["reason"] for one in pool["status"]["conditions"] if one["type"] == "OverLimits"), "")
+
+
+def excess_now(site: SmallSite) -> str:
+    return excess(*site.server.objects("nodepools").values())
+
+
+@pytest.mark.parametrize("is_protected", [False, True])
+def test_no_other_scheduler_can_use_a_replacement_over_the_limit_so_that_it_can_go(*, is_protected: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("p")
+        await sleep(30)
+        (old,) = machines(site)
+        seen: list[Json] = []
+
+        def note(change) -> None:
+            if change.kind.kind == "Node" and change.after and change.after["metadata"]["name"] != old:
+                if not seen:
+                    site.loop.call_soon(site.server.call, "PATCH", f"{PODS}/p", PROTECTED, MERGE_PATCH)
+                seen.append(change.after["spec"])
+
+        site.server.store.listeners.append(note)
+        edit_pool(site, {"template": {"metadata": DRIFT["metadata"] | (PROTECTED["metadata"] if is_protected else {})}})
+        await sleep(90)
+        assert seen
+        assert all(one.get("unschedulable") or "unregistered" in str(one.get("taints")) for one in seen)
+        assert list(machines(site)) == [old]
+        assert not machines(site)[old]["spec"].get("taints")
+        assert not excess_now(site)
+
+    pool_site(1).run(story)
+
+
+def test_a_replacement_is_opened_once_the_old_node_goes() -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("p")
+        await sleep(30)
+        (old,) = machines(site)
+        reasons: set[str] = set()
+        site.server.store.listeners.append(lambda one: one.kind.kind == "NodePool" and reasons.add(excess(one.after)))
+        edit_pool(site, {"template": DRIFT})
+        await sleep(90)
+        ((name, new),) = machines(site).items()
+        assert name != old
+        assert not new["spec"].get("unschedulable")
+        assert OVER_LIMITS not in new["metadata"].get("annotations", {})
+        assert reasons == {"", "NodesLeaving"}
+
+    pool_site(1).run(story)
+
+
+def test_under_a_lowered_limit_only_empty_nodes_go_and_only_as_many_as_needed() -> None:
+    async def story(site: SmallSite) -> None:
+        for name in "abc":
+            site.add_pod(name, MACHINE_GPUS)
+        await sleep(30)
+        edit_pool(site, {"limits": {"nodes": None, GPU: str(2 * MACHINE_GPUS)}})
+        site.add_pod("d", MACHINE_GPUS)
+        await sleep(60)
+        assert (site.bound(), len(machines(site)), excess_now(site)) == (set("abc"), 3, "NodesInUse")
+
+        for name in "dcb":
+            site.remove_pod(name)
+        await sleep(90)
+        assert (site.bound(), len(machines(site)), excess_now(site)) == ({"a"}, 2, "")
+
+    pool_site(3).run(story)
