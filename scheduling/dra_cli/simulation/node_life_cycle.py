@@ -11,7 +11,17 @@ from dra_cli.simulation.provider import Provider
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import DisruptionWrites
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.disruption import AbandonDecision, Close, Create, MarkNodeClaim, Remove, Reopen, Stay, Step
+from dra_scheduling.disruption import (
+    AbandonDecision,
+    Close,
+    Create,
+    MarkNodeClaim,
+    Remove,
+    Reopen,
+    Stay,
+    Step,
+    Uncordon,
+)
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -118,7 +128,7 @@ class SimulatedNodes:
                     self._delete(claim)
                 case Close(node=node) | Reopen(node=node):
                     self._close(node, is_closed=isinstance(step, Close))
-                case Stay():
+                case Stay() | Uncordon():
                     pass
         created = frozenset(step.claim.name for step in steps if isinstance(step, Create))
         self._scheduler.observe(DisruptionWrites(created), self._api.time)

@@ -45,6 +45,7 @@ def test_a_scheduler_that_is_killed_while_it_writes_decides_once(
     assert len(uids) == 1
 
 
+@pytest.mark.controlplane
 def test_a_request_that_arrives_after_its_scheduler_was_restarted_fails(
     world: World, proxy: Proxy, scheduler: RunningOperator
 ) -> None:
