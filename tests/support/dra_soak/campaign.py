@@ -86,7 +86,7 @@ class Campaign:
         print(f"\n{_counted(self._counts)}\n")
         for name, seeds in self._failed.items():
             listed = f": seeds {' '.join(map(str, seeds[:20]))}{' ...' * bool(seeds[20:])}" if seeds else ""
-            print(f"{len(seeds):6} {name:7} {INVARIANTS[name]}{listed}")
+            print(f"{len(seeds):6} {name:8} {INVARIANTS[name]}{listed}")
         print(f"\n{self._progress()}, in {(time.monotonic() - began) / 60:.1f} minutes")
         print(f"at rest at most {self._longest_to_rest:.0f} s after the last fault", end="; ")
         print(f"FIRST={self._limits.first + self._seeds} goes on from here")

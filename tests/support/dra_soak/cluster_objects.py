@@ -1,9 +1,11 @@
 """The objects that a soak has beyond those of a history: a NodePool, its machines, and devices that all nodes reach."""
 
+from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import DRIVER, RACK, RESOURCES, manifest
 
 FABRIC, FABRIC_DEVICES = "fabric.example.com", 2
 POOL, MACHINE_GPUS, MACHINE_RACK = "pool", 4, 9
+MACHINE = NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK)
 
 
 def fabric() -> list[dict]:

@@ -1,7 +1,9 @@
 """What users and hardware do in a soak: the steps of a history, and those that concern drivers and machines."""
 
 from dra_histories.checker import events as ev
+from dra_histories.checker.books import card
 from dra_histories.controllers.pods import LonePod
+from dra_histories.manifests import mig_classes
 from dra_histories.plans import Step, Wish
 from dra_histories.play import Outside
 from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
@@ -14,8 +16,11 @@ RUSH_PRIORITY = "high"
 
 class SoakOutside(Outside):
     def __init__(self, world: SoakWorld, plan: SoakPlan) -> None:
+        for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
+            world.save(raw)
         super().__init__(world, plan)
         self._machines, self._edition, self._duds_until = plan.machines, 0, 0.0
+        self._planned = [one.name for one in plan.wishes]
         if plan.machines:
             world.save(instance_type())
             world.save(node_pool(plan.machines))
@@ -41,6 +46,18 @@ class SoakOutside(Outside):
                 world.after(1, world.drop_workload, step.target)
             case _:
                 super().act(step)
+
+    def clear(self) -> None:
+        """Delete all workloads, also the jobs of streams, and let the dead nodes come back to end their pods."""
+        world = self._world
+        for name in self._planned:
+            self.act(Step(0, "cancel", name))
+        for name in [one for one in world.books.workloads if one not in self._wishes]:
+            for pod in [one for one in world.pods.values() if one.made.workload == name]:
+                pod.owner.end()
+            world.after(1, world.drop_workload, name)
+        for node in [one for one in world.books.nodes.values() if one.is_dead]:
+            self.act(Step(0, "uncordon", node.name))
 
     def rush(self, seconds: float) -> None:
         """For so long, ask for all GPUs ahead of a pod that waits: the next leader then gives its room to another."""
@@ -71,7 +88,7 @@ class SoakOutside(Outside):
             if faulty := [one for one in pods if one.runs and one.devices]:
                 pod = faulty[step.number % len(faulty)]
                 now = self._world.books.nodes[pod.node]
-                tainted = tuple(sorted({*now.tainted, pod.devices[0]}))
+                tainted = tuple(sorted({*now.tainted, card(pod.devices[0])}))
                 self._nodes[pod.node] = self._nodes[pod.node]._replace(tainted=tainted)
                 if pod.node not in self._lost:
                     self._world.note(ev.Acted(step.verb, pod.made.pod))

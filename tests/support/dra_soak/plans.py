@@ -4,7 +4,8 @@ from random import Random
 from typing import NamedTuple
 
 from dra_histories.checker.events import NodeSet, QueueSet
-from dra_histories.mixed_plans import resident
+from dra_histories.manifests import DRIVER, GPU, MIG
+from dra_histories.mixed_plans import MONTH, mixed_plan, resident
 from dra_histories.plans import Step, Wish, random_queues, random_steps, random_wish
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 
@@ -17,12 +18,14 @@ BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "hold_back": 2, "skew":
 AIMS = ("", "", "", "/bindrequests", "/resourceclaims", "/binding", "/eviction", "/nodeclaims")
 LONE_KINDS = {"Pod", "Deployment", "Job"}
 AMBUSH_CHANCE, ECHO_CHANCE, ECHO_SECONDS = 0.6, 0.5, 120.0
+FIRST_STEP = 20
+"""By then the replicas lead."""
 LONGEST_SKEW = 4.0
 """Seconds by which a replica's clock is wrong, in either direction."""
 FIRST_SHARDED = 1_000_000
 """From this seed on, the cluster has two shards."""
 FIRST_MIXED = 2_000_000
-"""From this one on it has one again, and the kinds and run times of the mixed histories."""
+"""From this one on it has one again, and the invariants about waiting. Two seeds in three play a mixed history."""
 
 
 class Blow(NamedTuple):
@@ -78,8 +81,43 @@ class SoakPlan(NamedTuple):
     def is_sharded(self) -> bool:
         return FIRST_SHARDED <= self.seed < FIRST_MIXED
 
+    @property
+    def is_mixed(self) -> bool:
+        return self.seed >= FIRST_MIXED
+
 
 def soak_plan(seed: int) -> SoakPlan:
+    return _history(seed) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
+
+
+def _history(seed: int) -> SoakPlan:
+    """Return the mixed history of this seed, with faults around a few of its steps, and calm times between them."""
+    dice, plan = Random(f"soak {seed}"), mixed_plan(seed)
+    # No pod grows a month old here, and blows take the place of restarts.
+    steps = [one._replace(time=one.time % MONTH + FIRST_STEP) for one in plan.steps if one.verb != "restart"]
+    times = sorted({one.time for one in steps})
+    # The large job reserves between two steps.
+    times.append(next(one.time for one in steps if one.target == "large") + plan.reservation_seconds)
+    lease, storms, blows = dice.choice([60, 90]), [], []
+    verbs = {"driver": USER_VERBS["driver"]} | (MACHINE_VERBS if plan.machines else {})
+    for time in sorted({*dice.choices(times, k=3)}):
+        if dice.random() < 0.3:
+            (verb,) = dice.choices([*verbs], [*verbs.values()])
+            steps += _steps(dice, Step(time + 5, verb), [*plan.nodes], [], [])
+        # Two storms at once would end together.
+        if dice.random() < 0.75 and all(one.time + one.seconds < time - 1 for one in storms):
+            storms.append(_storm(dice, time - 1, dice.choice([30, 60, 200])))
+        blows += (_blow(dice, time, lease) for _ in range(dice.choice([0, 1, 2])))
+    settings = dict(_settings(dice, lease))
+    settings["DRA_RESERVATION_SECONDS"] = str(plan.reservation_seconds)
+    settings["DRA_EVICTION_BRAKE"] = str(plan.has_brake).lower()
+    if any(one.has_mig for one in plan.nodes):
+        settings["DRA_GPU"] = f"{DRIVER},{MIG},{GPU},counter=memory"
+    parts = plan.nodes, plan.queues, plan.wishes, sorted(steps, key=lambda one: one.time), storms, blows
+    return _with_late_creations(dice, SoakPlan(seed, *map(tuple, parts), (), plan.machines), settings)
+
+
+def _waves(seed: int) -> SoakPlan:
     """Return a cluster of 4 to 24 GPUs, and three to five waves of workloads that want more than that."""
     dice = Random(f"soak {seed}")
     dra = dice.choice([0.5, 1, 1])
@@ -92,7 +130,7 @@ def soak_plan(seed: int) -> SoakPlan:
     # Renewals are most of what an idle replica does, so few seeds have the default.
     lease = dice.choice([15, 60, 60, 60, 90, 90])
     verbs = USER_VERBS | (MACHINE_VERBS if machines else {})
-    wishes, steps, storms, blows, time = [], [], [], [], 20
+    wishes, steps, storms, blows, time = [], [], [], [], FIRST_STEP
     for _ in range(dice.randint(3, 5)):
         wave = []
         for _ in range(dice.randint(2, 4)):
@@ -106,31 +144,37 @@ def soak_plan(seed: int) -> SoakPlan:
             wave += _steps(dice, Step(time, verb), nodes, leaves, wishes[-5:])
         steps += wave
         if dice.random() < 0.75:
-            faults = tuple(dice.sample(NETWORK_FAULTS, dice.choice([1, 2, 3, len(NETWORK_FAULTS)])))
-            storms.append(
-                Storm(wave[0].time - 1, time - wave[0].time + 30, faults, dice.choice([0.05, 0.15, 0.3, 0.5]))
-            )
+            storms.append(_storm(dice, wave[0].time - 1, time - wave[0].time + 30))
         blows += (_blow(dice, dice.choice(wave).time, lease) for _ in range(dice.choice([0, 1, 2, 3])))
         time += dice.choice([60, 200, 400, 700])
     sharing = tuple(one.name for one in wishes if one.kind in MAY_SHARE and dice.random() < 0.25)
     steps = sorted(
         (one for one in steps if one.time < time or one.verb not in {"finish", "cancel"}), key=lambda s: s[0]
     )
-    settings = dict(_settings(dice, lease))
-    kinds = {one.name: one.kind for one in wishes}
-    submits = {one.target: one.time for one in steps if one.verb == "submit"}
+    parts = nodes, queues, wishes, steps, storms, blows, () if seed >= FIRST_MIXED else sharing
+    return _with_late_creations(dice, SoakPlan(seed, *map(tuple, parts), machines), dict(_settings(dice, lease)))
+
+
+def _with_late_creations(dice: Random, plan: SoakPlan, settings: dict[str, str]) -> SoakPlan:
+    lease, blows = int(settings["DRA_LEASE_SECONDS"]), [*plan.blows]
+    kinds = {one.name: one.kind for one in plan.wishes}
+    submits = {one.target: one.time for one in plan.steps if one.verb == "submit"}
     # Of a gang only the first request would be late, and the binder waits for the others in vain.
     lone = [time for name, time in submits.items() if kinds[name] in LONE_KINDS]
     ambushes = _ambush(dice, "/bindrequests", lone, [lease + more for more in (5, 10, 20, 40)])
-    if ambushes and not all(one.has_dra for one in nodes):
+    if ambushes and not all(one.has_dra for one in plan.nodes):
         settings["DRA_BIND_REQUESTS"] = "all"
     ambushes += _ambush(
-        dice, "/nodeclaims", [*submits.values()] if machines else [], [lease + more for more in (15, 40, 100, 200)]
+        dice, "/nodeclaims", [*submits.values()] if plan.machines else [], [lease + more for more in (15, 40, 100, 200)]
     )
     if dice.random() < ECHO_CHANCE:
         blows.append(Blow(dice.choice([*submits.values()]), "echo", "/bindrequests", 0, ECHO_SECONDS))
-    parts = nodes, queues, wishes, steps, storms, sorted(blows)
-    return SoakPlan(seed, *map(tuple, parts), sharing, machines, tuple(settings.items()), ambushes)
+    return plan._replace(blows=tuple(sorted(blows)), settings=tuple(settings.items()), ambushes=ambushes)
+
+
+def _storm(dice: Random, time: float, seconds: float) -> Storm:
+    faults = tuple(dice.sample(NETWORK_FAULTS, dice.choice([1, 2, 3, len(NETWORK_FAULTS)])))
+    return Storm(time, seconds, faults, dice.choice([0.05, 0.15, 0.3, 0.5]))
 
 
 def _ambush(dice: Random, collection: str, times: list[int], seconds: list[int]) -> tuple[Ambush, ...]:

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from dra_apiserver.server import MemoryServer
 from dra_histories.checker import events as ev
+from dra_histories.checker.waits import PATIENCE
 from dra_histories.failures import told
 from dra_histories.plans import Step
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
@@ -28,6 +29,8 @@ QUIET_SECONDS = 120.0
 """A cluster is at rest after so long without an event, if no loose end is left."""
 BOUND_SECONDS = 1800.0
 """So long after the last fault or step it must be: a Job backs off for 10 minutes, an InstanceType for 5, then 10."""
+OUTAGES = {"driver": 0.0, "dud": 600.0}
+"""The steps that keep GPUs away, with the seconds that they may do so after their own: an InstanceType's back-off."""
 
 
 class Outcome(NamedTuple):
@@ -63,6 +66,8 @@ class _Game:
         stored = Stored(server, self._loop.wall_time)
         self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing)
         self._checker = SoakChecker(self._world, self._counts)
+        if plan.is_mixed:
+            self._checker.judge_waits(plan.machines)
         if on_change:
             server.store.listeners.append(lambda change: on_change(self._loop.now, change))
         self._network = Network(server, self._loop)
@@ -81,22 +86,42 @@ class _Game:
     async def _all_phases(self) -> None:
         plan, world, checker = self._plan, self._world, self._checker
         for step in plan.steps:
-            world.after(step.time, self._outside.act, step)
+            world.after(step.time, self._act, step)
         last = max((one.time + one.number for one in plan.steps), default=0)
         while world.now <= max(last, self._storms.ends_at) and not checker.violation:
             await self._look()
         self._storms.end_ambushes()
+        while (
+            checker.waiting
+            and checker.waiting.has_waiters
+            and world.now < self._watched_until
+            and not checker.violation
+        ):
+            await self._look()
+        for stream in (one for one in plan.wishes if one.every):
+            self._outside.act(Step(0, "cancel", stream.name))
         if self._division is not None:
             self._division.join()
             world.note(ev.Acted("join", "the shards"))
         self._seconds_to_rest = await self._until_none(self._unsettled)
-        for wish in () if checker.violation else plan.wishes:
-            self._outside.act(Step(0, "cancel", wish.name))
+        if not checker.violation:
+            self._outside.clear()
         await self._look()
         await self._until_none(lambda: [*checker.loose, *leftovers(world.stored)])
         if not checker.violation:
             self._outside.fill()
             await self._until_none(lambda: idle_jobs(world.stored, world.books, ()))
+
+    def _act(self, step: Step) -> None:
+        if self._checker.waiting and step.verb in OUTAGES:
+            self._checker.waiting.outages.add(self._world.now, step.number + OUTAGES[step.verb])
+        self._outside.act(step)
+
+    @property
+    def _watched_until(self) -> float:
+        """Until then a job that waits is watched: for as long as a stream flows, and a wrong wait needs to show."""
+        streams = (one.size * one.every for one in self._plan.wishes)
+        return max(*streams, self._checker.trouble.ends_at + PATIENCE["waste"] + LOOK_SECONDS)
 
     async def _look(self) -> None:
         await asyncio.sleep(LOOK_SECONDS)
@@ -115,7 +140,8 @@ class _Game:
 
     def _unsettled(self) -> Iterable[tuple[str, str]]:
         world = self._world
-        if world.now < world.history[-1][0] + QUIET_SECONDS:
+        changed_at = next(time for time, one in reversed(world.history) if not isinstance(one, ev.Braked))
+        if world.now < changed_at + QUIET_SECONDS:
             yield "rest", "the cluster is still changing"
         yield from self._checker.loose
         yield from idle_jobs(world.stored, world.books, self._plan.sharing)

@@ -12,7 +12,7 @@ from dra_histories.checker.books import Books
 from dra_histories.manifests import DRIVER, RACK, classes, node_objects
 from dra_histories.world import LivePod
 from dra_soak.claim_controller import ClaimController
-from dra_soak.cluster_objects import MACHINE_GPUS, MACHINE_RACK, fabric, shared_claim
+from dra_soak.cluster_objects import MACHINE, fabric, shared_claim
 from dra_soak.kubelet import ended, is_finished, started
 from dra_soak.stored import Stored, devices_of
 from dra_soak.virtual_loop import VirtualLoop
@@ -87,10 +87,16 @@ class SoakWorld:
                 self.stored.delete(raw, grace=0)
 
     def set_node(self, node: ev.NodeSet) -> None:
+        was_dead = self._is_dead(node.name)
         self.note(node)
         self._nodes[node.name], self.racks[node.name] = node, f"r{node.rack}"
         self.save(node_objects(node)[0])
         self._publish(node.name)
+        for pod in [one for one in self.pods.values() if one.node == node.name]:
+            if node.is_dead:
+                self._drive_off(pod)
+            elif was_dead:
+                self.end(pod, "Failed")
 
     def lose_node(self, node: ev.NodeSet) -> None:
         self.note(node._replace(gpus=0))
@@ -141,14 +147,24 @@ class SoakWorld:
         raw = self.stored.get("Pod", *pod.key)
         return raw if raw and raw["metadata"]["uid"] == self._uids[pod] else None
 
+    def _is_dead(self, node: str) -> bool:
+        return node in self._nodes and self._nodes[node].is_dead
+
+    def _drive_off(self, pod: LivePod) -> None:
+        """Delete a pod of a dead node, as the taint manager does."""
+        if pod.is_active and self._is_dead(pod.node):
+            pod.is_disrupted = True
+            self.delete(pod)
+
     def _driver_is_back(self, name: str) -> None:
         self._without_driver.discard(name)
         self._publish(name)
 
     def _publish(self, name: str) -> None:
         if name in self._nodes and name not in self._without_driver:
+            self._generations[name] = self._generations.get(name, 0) + 1
             for raw in node_objects(self._nodes[name])[1:]:
-                raw["spec"]["pool"]["generation"] = self._generations[name] = self._generations.get(name, 0) + 1
+                raw["spec"]["pool"]["generation"] = self._generations[name]
                 self.save(raw)
 
     def _node_changed(self, old: dict | None, new: dict | None) -> None:
@@ -158,7 +174,7 @@ class SoakWorld:
             return
         name, labels = meta["name"], meta["labels"]
         is_closed = "karpenter.sh/initialized" not in labels or bool(spec.get("taints"))
-        node = ev.NodeSet(name, MACHINE_GPUS if new else 0, has_dra=True, is_cordoned=is_closed, rack=MACHINE_RACK)
+        node = MACHINE._replace(name=name, gpus=MACHINE.gpus if new else 0, is_cordoned=is_closed)
         self.racks[name] = labels.get(RACK, "")
         if self.books.nodes.get(name) != node:
             self.note(node)
@@ -194,6 +210,8 @@ class SoakWorld:
             self.after(max(LAGS) + pod.owner.wish.warm_up, self._run, pod, True)  # noqa: FBT003  a timer's argument
         if not self.stored.get("Node", "", pod.node):
             self.after(ORPHAN_SECONDS, self._orphan_is_due, pod)
+        elif self._is_dead(pod.node):
+            self.after(0, self._drive_off, pod)
         pod.owner.wake()
 
     def _orphan_is_due(self, pod: LivePod) -> None:
@@ -206,7 +224,7 @@ class SoakWorld:
         pod.left_at, pod.is_ready = self.now, False
         # On a machine of the NodePool, the role `kwok` is the kubelet.
         if pod.node in self._nodes:
-            self.after(pod.owner.wish.linger, self.end, pod, "Failed")
+            self.after(pod.owner.wish.linger, lambda: self._is_dead(pod.node) or self.end(pod, "Failed"))
         pod.owner.wake()
 
     def _gone(self, pod: LivePod, phase: str) -> None:

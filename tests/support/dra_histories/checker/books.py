@@ -214,8 +214,8 @@ class Books:
 
     def machines_left(self) -> int:
         """Return how many more nodes the NodePool may add."""
-        pool = self.pool
-        return pool.machines - sum(name.startswith(pool.like.name) for name in self.nodes) if pool else 0
+        pool, names = self.pool, (one.name for one in self.nodes.values() if one.gpus)
+        return pool.machines - sum(name.startswith(pool.like.name) for name in names) if pool else 0
 
     def _brake(self, event: ev.Braked) -> None:
         self.braked_until = max(self.braked_until, event.until)

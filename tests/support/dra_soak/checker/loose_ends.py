@@ -1,18 +1,17 @@
 """What may be so for a while, and must not last: leaks, gangs in part, and jobs that wait beside room."""
 
 from collections.abc import Iterator
-from datetime import datetime
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
 from dra_histories.checker.rights import awaits_victims_until
 from dra_histories.checker.room import idle_faults
 from dra_soak.checker.eviction_rights import announces_terms, has_ended
-from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE_GPUS, MACHINE_RACK
+from dra_soak.checker.records import RESERVATIONS, all_holds, workload_of
+from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE
 from dra_soak.stored import Stored, devices_of, live_machines, machine_limit
 
 SPECIAL = "resource.kubernetes.io/extended-resource-claim"
-RESERVATIONS = frozenset({"reservation", "quota"})
 Faults = Iterator[tuple[str, str]]
 
 
@@ -23,14 +22,10 @@ def loose_ends(stored: Stored, books: Books) -> Faults:
     if len(live_machines(stored)) > machine_limit(stored):
         yield "limit", "the NodePool stays over its limit"
     for gang in books.gangs.values():
-        # A budget or the brake may forbid to evict the rest.
-        is_spared = gang.workload.budget or gang.lost_room or books.now < gang.waits_until
-        if (
-            gang.is_in_part
-            and not is_spared
-            and not _is_braking(stored)
-            and awaits_victims_until(books, gang) < books.now
-        ):
+        # A budget or its own back-off may forbid to evict the rest.
+        braked = books.spared_until.get(gang.workload.workload, 0)
+        is_spared = gang.workload.budget or gang.lost_room or books.now < max(gang.waits_until, braked)
+        if gang.is_in_part and not is_spared and awaits_victims_until(books, gang) < books.now:
             yield "part", f"{gang.name} runs in part: {', '.join(one.made.pod for one in gang.running)}"
 
 
@@ -39,13 +34,13 @@ def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...]) -> Faults:
     reserved = [
         (
             hold["node"] if hold["kind"] == "reservation" else ev.IN_QUEUES,
-            [name for name, one in books.pods.items() if one.made.workload == _beneficiary(hold, books)],
+            [name for name, one in books.pods.items() if one.made.workload == workload_of(hold, books)],
         )
-        for hold in _all_holds(stored)
+        for hold in all_holds(stored)
         if hold["kind"] in RESERVATIONS
     ]
     names = [f"unlaunched-{index}" for index in range(machine_limit(stored) - len(stored.of("NodeClaim")))]
-    books.nodes |= {name: ev.NodeSet(name, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK) for name in names}
+    books.nodes |= {name: MACHINE._replace(name=name) for name in names}
     found = list(idle_faults(books, reserved))
     for name in names:
         del books.nodes[name]
@@ -77,8 +72,8 @@ def _claims(stored: Stored) -> Iterator[str]:
 
 
 def _holds(stored: Stored, books: Books) -> Iterator[str]:
-    for hold in _all_holds(stored):
-        pods = [one for one in books.pods.values() if one.made.workload == _beneficiary(hold, books)]
+    for hold in all_holds(stored):
+        pods = [one for one in books.pods.values() if one.made.workload == workload_of(hold, books)]
         if hold["kind"] in RESERVATIONS:
             is_needed = any(not one.node for one in pods)
         elif hold.get("until") is None:
@@ -91,7 +86,7 @@ def _holds(stored: Stored, books: Books) -> Iterator[str]:
 
 def _machines(stored: Stored, books: Books) -> Iterator[str]:
     claims, nodes = stored.of("NodeClaim"), stored.of("Node")
-    held = {one["node"] for one in _all_holds(stored)}
+    held = {one["node"] for one in all_holds(stored)}
     for (_, name), claim in claims.items():
         pods = [one for one in books.pods.values() if one.node == name]
         if "deletionTimestamp" in claim["metadata"]:
@@ -112,18 +107,3 @@ def _terminating(stored: Stored) -> Iterator[str]:
         name = pod["metadata"]["name"]
         if "deletionTimestamp" in pod["metadata"] and stored.get("NodeClaim", "", pod["spec"]["nodeName"]):
             yield f"pod {name} ({pod['metadata']['uid']}) stays terminating on its machine"
-
-
-def _all_holds(stored: Stored) -> list[dict]:
-    return [hold for one in stored.of("HoldSet").values() for hold in one.get("spec", {}).get("holds", ())]
-
-
-def _beneficiary(hold: dict, books: Books) -> str:
-    """Return the workload: the names of its groups and pods contain its own."""
-    _, name, *_ = hold.get("beneficiary") or ("", "")
-    return next((word for word in name.split("-") if word in books.workloads), "")
-
-
-def _is_braking(stored: Stored) -> bool:
-    ends = (one["spec"].get("sparedUntil") for one in stored.of("EvictionRecord").values())
-    return any(end and datetime.fromisoformat(end).timestamp() > stored.clock() for end in ends)

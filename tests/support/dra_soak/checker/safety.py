@@ -4,9 +4,10 @@ import json
 from collections import Counter
 from collections.abc import Callable, Iterator
 from http import HTTPStatus
+from math import ceil
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Member, has
+from dra_histories.checker.books import Books, Member, card, has, loads
 from dra_histories.manifests import DRIVER
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
 from dra_soak.checker.trouble import Trouble, moments
@@ -113,19 +114,21 @@ class Safety:
         if pod.node in self._plugin_gpus:
             if self._books.taken(pod.node) > self._plugin_gpus[pod.node]:
                 yield "device", f"{name} gets a GPU of {pod.node} that another pod has"
-        elif len(pod.devices) != pod.made.gpus:
+        elif len(pod.devices) != ceil(pod.made.gpus):
             yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
         yield from self._in_reach_and_free(pod, [device for claim in claims for device in devices_of(claim)])
-        if pod.devices and all({*pod.devices} & {*_tainted(books, pod.node)} for books in self._views()):
+        if pod.devices and all({*map(card, pod.devices)} & {*_tainted(books, pod.node)} for books in self._views()):
             yield "device", f"{name} gets a tainted GPU of {pod.node}"
 
     def _in_reach_and_free(self, pod: Member, devices: list[tuple[str, str, str]]) -> Faults:
-        holders = self._holders()
+        holders, is_share = self._holders(), pod.made.gpus < 1 and not pod.gang.workload.needs_mig
         for device in devices:
             if device[0] == DRIVER and device[1] != pod.node:
                 yield "device", f"{pod.made.pod} is bound to {pod.node} with a GPU of {device[1]}"
-            if len(holders[device]) > 1:
+            if len(holders[device]) > 1 and not (is_share and device[0] == DRIVER):
                 yield "device", f"{'/'.join(device[1:])} is in use by {' and '.join(holders[device].values())}"
+        if max(loads(self._books.pods.values(), pod.node).values(), default=0) > 1:
+            yield "device", f"{pod.made.pod} gets a part of a GPU of {pod.node} that another pod has"
 
     def _holders(self) -> dict[tuple, dict[str, str]]:
         """Return for each device in use a pod of each claim that has it."""

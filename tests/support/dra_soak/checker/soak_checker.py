@@ -3,9 +3,13 @@
 from collections import Counter
 
 from dra_histories.checker import events as ev
+from dra_histories.checker import invariants
 from dra_soak.checker.loose_ends import loose_ends
+from dra_soak.checker.records import braked, held
 from dra_soak.checker.safety import Safety
 from dra_soak.checker.trouble import Trouble
+from dra_soak.checker.waiting import Waiting
+from dra_soak.virtual_loop import EPOCH
 
 INVARIANTS = {
     "device": "no device is in use twice, and a bound pod has and keeps what it asked for",
@@ -15,6 +19,7 @@ INVARIANTS = {
     "leak": "no claim, BindRequest, hold or machine is left over",
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
+    **{name: invariants.INVARIANTS[name] for name in ("deadlock", "starve", "waste", "invert", "failure")},
     "crash": "nothing raises an exception",
 }
 LOOSE_SECONDS = 300.0
@@ -30,6 +35,13 @@ class SoakChecker:
         self.loose: dict[tuple[str, str], float] = {}
         """The loose ends of the last look, each with the time since which it is there."""
         self.safety = Safety(world, self.trouble, self.broken, counts)
+        self.waiting: Waiting | None = None
+        world.stored.listen("EvictionRecord", self._record_changed)
+
+    def judge_waits(self, machines: int) -> None:
+        """Add the invariants about waiting. They know one shard, and no claim that pods share."""
+        self.waiting = Waiting(self._world.history, self.trouble, machines)
+        self._world.stored.listen("HoldSet", self._holds_changed)
 
     def broken(self, invariant: str, text: str) -> None:
         self.violation = self.violation or ev.Violation(invariant, self._world.now, text)
@@ -42,3 +54,14 @@ class SoakChecker:
         for (invariant, text), since in self.loose.items():
             if now > max(since, self.trouble.ends_at) + LOOSE_SECONDS:
                 self.broken(invariant, f"{text}, since {since:.0f}s")
+        for invariant, text in self.waiting.faults(now) if self.waiting else ():
+            self.broken(invariant, text)
+
+    def _record_changed(self, old: dict | None, new: dict | None) -> None:
+        if (event := braked(new, EPOCH)) not in {None, braked(old, EPOCH)}:
+            self._world.note(event)
+
+    def _holds_changed(self, *_: dict | None) -> None:
+        world = self._world
+        if (event := held(world.stored, world.books)) != world.books.held:
+            world.note(event)

@@ -28,6 +28,10 @@ class Trouble:
     def ends_at(self) -> float:
         return self._spans[-1][1] if self._spans else 0.0
 
+    def end_of(self, time: float) -> float:
+        """Return when the last span ends that has begun by this time."""
+        return max((end for begin, end in self._spans if begin <= time), default=0.0)
+
     def oldest_view(self, time: float) -> float:
         """Return the time of the oldest view that a write of this time may rest on."""
         begin = next((begin for begin, end in self._spans if begin <= time <= end), time)

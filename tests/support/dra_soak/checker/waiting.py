@@ -1,0 +1,44 @@
+"""The histories' invariants about waiting and last retries, for the times without faults."""
+
+from collections.abc import Iterator
+from math import floor
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.asks import asks
+from dra_histories.checker.books import Books
+from dra_histories.checker.last_retries import LastRetries
+from dra_histories.checker.waits import Waits
+from dra_soak.checker.trouble import Trouble
+from dra_soak.cluster_objects import MACHINE
+
+
+class Waiting:
+    """Follows the history with books of its own, in which a fault and its aftermath are a time without a scheduler.
+
+    `outages` are the times in which a driver or the cloud fails. They excuse waits, and no old view.
+    """
+
+    def __init__(self, history: ev.History, trouble: Trouble, machines: int) -> None:
+        self._history, self._trouble, self._read = history, trouble, 0
+        self._books, self.outages = Books(), Trouble()
+        self._books.pool = ev.PoolSet(machines, MACHINE) if machines else None
+        self._waits, self._retries = Waits(self._books), LastRetries(self._books)
+
+    @property
+    def has_waiters(self) -> bool:
+        """Whether a job waits that is not one of a stream."""
+        return any(not one.job.is_small for one in asks(self._books))
+
+    def faults(self, now: float) -> Iterator[tuple[str, str]]:
+        """Read on until now."""
+        books = self._books
+        unread, self._read = self._history[self._read :], len(self._history)
+        for time, event in unread:
+            # In whole seconds, the evictions of one decision are of one moment, as in a history.
+            yield from self._waits.until(floor(time))
+            books.down_until = max(self._trouble.end_of(time), self.outages.end_of(time))
+            if time > books.down_until:
+                yield from self._retries.see(event)
+            self._waits.see(event)
+            books.add(event)
+        yield from self._waits.until(floor(now))
