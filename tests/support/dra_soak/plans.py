@@ -20,6 +20,7 @@ LONE_KINDS = {"Pod", "Deployment", "Job"}
 AMBUSH_CHANCE, ECHO_CHANCE, ECHO_SECONDS = 0.6, 0.5, 120.0
 FIRST_STEP = 20
 """By then the replicas lead."""
+LATE_SECONDS = 700
 LONGEST_SKEW = 4.0
 """Seconds by which a replica's clock is wrong, in either direction."""
 FIRST_SHARDED = 1_000_000
@@ -93,8 +94,8 @@ def soak_plan(seed: int) -> SoakPlan:
 def _history(seed: int) -> SoakPlan:
     """Return the mixed history of this seed, with faults around a few of its steps, and calm times between them."""
     dice, plan = Random(f"soak {seed}"), mixed_plan(seed)
-    # No pod grows a month old here, and blows take the place of restarts.
-    steps = [one._replace(time=one.time % MONTH + FIRST_STEP) for one in plan.steps if one.verb != "restart"]
+    # Blows take the place of restarts.
+    steps = [one._replace(time=_sooner(one.time)) for one in plan.steps if one.verb != "restart"]
     times = sorted({one.time for one in steps})
     # The large job reserves between two steps.
     times.append(next(one.time for one in steps if one.target == "large") + plan.reservation_seconds)
@@ -115,6 +116,12 @@ def _history(seed: int) -> SoakPlan:
         settings["DRA_GPU"] = f"{DRIVER},{MIG},{GPU},counter=memory"
     parts = plan.nodes, plan.queues, plan.wishes, sorted(steps, key=lambda one: one.time), storms, blows
     return _with_late_creations(dice, SoakPlan(seed, *map(tuple, parts), (), plan.machines), settings)
+
+
+def _sooner(time: int) -> int:
+    """Return when a step of a history comes. Idle replicas cost time, so late steps move up and no month passes."""
+    time %= MONTH
+    return FIRST_STEP + min(time, LATE_SECONDS + (time - LATE_SECONDS) // 4)
 
 
 def _waves(seed: int) -> SoakPlan:

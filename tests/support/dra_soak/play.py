@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 from dra_apiserver.server import MemoryServer
 from dra_histories.checker import events as ev
-from dra_histories.checker.waits import PATIENCE
 from dra_histories.failures import told
 from dra_histories.plans import Step
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
@@ -91,12 +90,7 @@ class _Game:
         while world.now <= max(last, self._storms.ends_at) and not checker.violation:
             await self._look()
         self._storms.end_ambushes()
-        while (
-            checker.waiting
-            and checker.waiting.has_waiters
-            and world.now < self._watched_until
-            and not checker.violation
-        ):
+        while checker.waiting and checker.waiting.is_undecided and not checker.violation:
             await self._look()
         for stream in (one for one in plan.wishes if one.every):
             self._outside.act(Step(0, "cancel", stream.name))
@@ -116,12 +110,6 @@ class _Game:
         if self._checker.waiting and step.verb in OUTAGES:
             self._checker.waiting.outages.add(self._world.now, step.number + OUTAGES[step.verb])
         self._outside.act(step)
-
-    @property
-    def _watched_until(self) -> float:
-        """Until then a job that waits is watched: for as long as a stream flows, and a wrong wait needs to show."""
-        streams = (one.size * one.every for one in self._plan.wishes)
-        return max(*streams, self._checker.trouble.ends_at + PATIENCE["waste"] + LOOK_SECONDS)
 
     async def _look(self) -> None:
         await asyncio.sleep(LOOK_SECONDS)

@@ -29,6 +29,11 @@ class Waits:
         """Each victim with the pod that it made room for."""
         self._shrunk_at = -inf
 
+    @property
+    def has_suspects(self) -> bool:
+        """Whether there is a state that must not last."""
+        return bool(self._since)
+
     def see(self, event: ev.Event) -> None:
         books = self._books
         match event:

@@ -11,6 +11,9 @@ from dra_histories.checker.waits import Waits
 from dra_soak.checker.trouble import Trouble
 from dra_soak.cluster_objects import MACHINE
 
+FIRST_LOOK_SECONDS = 20.0
+"""So long after a fault's aftermath the waiting jobs have surely been looked at."""
+
 
 class Waiting:
     """Follows the history with books of its own, in which a fault and its aftermath are a time without a scheduler.
@@ -25,9 +28,10 @@ class Waiting:
         self._waits, self._retries = Waits(self._books), LastRetries(self._books)
 
     @property
-    def has_waiters(self) -> bool:
-        """Whether a job waits that is not one of a stream."""
-        return any(not one.job.is_small for one in asks(self._books))
+    def is_undecided(self) -> bool:
+        """Whether a job waits, and only more time can show if it does so rightly."""
+        books = self._books
+        return self._waits.has_suspects or (books.now <= books.down_until + FIRST_LOOK_SECONDS and bool(asks(books)))
 
     def faults(self, now: float) -> Iterator[tuple[str, str]]:
         """Read on until now."""
