@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from dra_soak.__main__ import main
-from dra_soak.plans import FIRST_SHARDED
+from dra_soak.plans import FIRST_MIXED, FIRST_SHARDED
 from dra_soak.planted import PLANTED
 
 COMMAND = [sys.executable, "-m", "dra_soak", "--workers", "1"]
@@ -33,8 +33,9 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
         assert re.search(rf"\b[1-9][\d,]* {name}", done.stdout), name
 
 
-def test_the_invariants_hold_with_shards() -> None:
-    done = soak("--first", FIRST_SHARDED, "--seeds", 1)
+@pytest.mark.parametrize("seed", [FIRST_SHARDED, FIRST_MIXED], ids=["shards", "mixed history"])
+def test_the_invariants_hold_in_other_kinds_of_seeds(seed: int) -> None:
+    done = soak("--first", seed, "--seeds", 1)
 
     assert done.returncode == 0, done.stdout + done.stderr
     assert "0 of 1 seeds fail" in done.stdout

@@ -7,15 +7,19 @@ from random import Random
 import pytest
 
 from dra_apiserver.server import MemoryServer
-from dra_histories.checker.events import Bound, Created, Needs, NodeSet
+from dra_histories.checker.books import Books
+from dra_histories.checker.events import Bound, Created, Deleted, Needs, NodeSet, QueueSet, Submitted
 from dra_histories.controllers.pods import LonePod
 from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest
 from dra_histories.plans import Wish
-from dra_soak.checker.loose_ends import idle_jobs
+from dra_scheduling.basics.times import time_of
+from dra_soak.checker.eviction_rights import EvictionRights
+from dra_soak.checker.loose_ends import idle_jobs, loose_ends
 from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.checker.trouble import Trouble
 from dra_soak.cluster_objects import node_pool
 from dra_soak.stored import Stored
-from dra_soak.virtual_loop import VirtualLoop
+from dra_soak.virtual_loop import EPOCH, VirtualLoop
 from dra_soak.world import SoakWorld
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -140,3 +144,39 @@ def test_an_earlier_minimum_counts_only_if_the_fault_can_have_hidden_the_edit(fa
     books.add(Bound("member", "node"))
 
     assert books.gangs["g"].is_whole == is_whole
+
+
+@pytest.mark.parametrize(
+    ("fault_at", "why"), [(95, ""), (150, "g-1 is evicted (Preempt) within the min-runtime of its queue")]
+)
+def test_a_new_member_is_surplus_only_if_a_fault_can_have_hidden_the_new_minimum(fault_at: int, why: str) -> None:
+    first = [QueueSet("a", 2, preempt_after=600), NodeSet("n", 2), Submitted("g", "a"), Submitted("high", "a", 75)]
+    first += [Needs("g", {"": 1}), Created("g-0", "g", "g", 1), Bound("g-0", "n")]
+    scaled = [Needs("g", {"": 2}), Created("g-1", "g", "g", 1), Bound("g-1", "n"), Created("high", "high", "high", 1)]
+    history, books, trouble = [*((0, one) for one in first), *((100, one) for one in scaled)], Books(), Trouble()
+    for _, one in history:
+        books.add(one)
+    books.now = 160
+    trouble.add(fault_at, 100)
+    rights = EvictionRights(history, books, trouble)
+    promise = {"reason": "Preempt", "victims": [{"name": "g-1", "uid": "1"}]}
+    rights.see(160, None, {"metadata": {"uid": "r", "generation": 1}, "spec": {"podName": "high", "promise": promise}})
+
+    assert rights.judge(books.pods["g-1"], "1")[1] == why
+
+
+@pytest.mark.parametrize(("spared", "is_excused"), [("pg-gang-1", True), ("victim", True), ("other", False)])
+def test_a_back_off_excuses_a_gang_in_part_only_if_it_spares_the_gang_or_its_victims(spared, is_excused) -> None:
+    site = Site()
+    events = [Needs("gang", {"": 2}), NodeSet("far", 1, is_cordoned=True)]
+    events += (Submitted(name, priority=priority) for name, priority in (("gang", 50), ("victim", 10), ("other", 90)))
+    events += (Created(f"gang-{index}", "gang", "gang", 1) for index in range(3))
+    events += (Created(name, name, name, 1) for name in ("victim", "other"))
+    events += Bound("gang-0", "node"), Bound("gang-1", "node"), Bound("other", "far")
+    for one in (*events, Deleted("gang-1"), Bound("victim", "node")):
+        site.world.note(one)
+    spec = {"job": {"name": spared}, "sparedUntil": time_of(EPOCH + 600)}
+    meta = {"namespace": "default"}
+    site.stored.create(manifest("dra-scheduler.dev/v1alpha1", "EvictionRecord", "record", meta, spec=spec))
+
+    assert list(loose_ends(site.stored, site.world.books)) == [("part", "gang runs in part: gang-0")] * (not is_excused)

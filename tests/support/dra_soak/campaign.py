@@ -119,7 +119,8 @@ def find_planted(names: list[str], limits: Limits, workers: int) -> int:
     _note_signals()
     for name in names:
         counts, found = Counter(), "not found | -"
-        with closing(_outcomes(limits, workers, name)) as outcomes:
+        first = max(limits.first, PLANTED[name].first_seed)
+        with closing(_outcomes(limits._replace(first=first), workers, name)) as outcomes:
             for outcome in filter(None, outcomes):
                 counts.update(outcome.counts)
                 if outcome.violation and _passes(outcome.seed):

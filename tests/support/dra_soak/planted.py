@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from math import inf
 from typing import NamedTuple
 from unittest.mock import patch
 
@@ -12,6 +13,7 @@ from dra_binder.plan import Bound
 from dra_binder.steps import read_pod
 from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
+from dra_soak.plans import FIRST_MIXED
 
 _WRITE_HOLDS = HoldWriter._replace
 
@@ -20,6 +22,8 @@ class Plant(NamedTuple):
     text: str
     patches: dict[str, object]
     """What takes the place of each name."""
+    first_seed: int = 0
+    """Earlier seeds lack the invariant that it breaks."""
 
     @contextmanager
     def patched(self) -> Iterator[None]:
@@ -129,5 +133,30 @@ PLANTED = {
             "dra_operator.roles.kwok.writer.KwokWriter.delete_node": _nothing_later,
             "dra_operator.providers.writer.LaunchWriter.delete_node": _nothing_later,
         },
+    ),
+    "closed-to-children": Plant(
+        "a reservation awaits a driver, and keeps its children out",
+        {"dra_scheduling.jobs.job_index.JobIndex.is_needed_by_running_job": _nothing},
+        FIRST_MIXED,
+    ),
+    "no-reservation": Plant(
+        "no job reserves",
+        {"dra_scheduling.cycle.holds.reservations.Reservations.note": _nothing},
+        FIRST_MIXED,
+    ),
+    "no-lending": Plant(
+        "reserved room is not lent to possible victims",
+        {"dra_scheduling.fit.backfill.ReservedNodes.is_borrower": _nothing},
+        FIRST_MIXED,
+    ),
+    "no-victims": Plant(
+        "a job that finds no room does not search for victims",
+        {"dra_scheduling.cycle.attempts.job_attempts.JobAttempts._may_evict": _nothing},
+        FIRST_MIXED,
+    ),
+    "last-retry": Plant(
+        "a Job is taken to survive every eviction",
+        {"dra_scheduling.jobs.families.built_in._backoff_limit": lambda _: inf},
+        FIRST_MIXED,
     ),
 }

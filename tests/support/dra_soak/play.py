@@ -131,6 +131,8 @@ class _Game:
         changed_at = next(time for time, one in reversed(world.history) if not isinstance(one, ev.Braked))
         if world.now < changed_at + QUIET_SECONDS:
             yield "rest", "the cluster is still changing"
+        if self._checker.waiting and self._checker.waiting.is_undecided:
+            yield "rest", "a job still waits, perhaps without a good reason"
         yield from self._checker.loose
         yield from idle_jobs(world.stored, world.books, self._plan.sharing)
         if any(world.now < one.waits_until for one in world.books.gangs.values()):

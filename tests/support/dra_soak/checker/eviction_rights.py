@@ -1,6 +1,7 @@
 """Finds the right for an eviction. The rules are those of `dra_histories`; it is enough that they held in a view."""
 
 from collections.abc import Iterator
+from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
@@ -57,8 +58,9 @@ class EvictionRights:
     def _fault_of(self, pod: Member, promise: Promise) -> str:
         parts = [one for one in self._promises.values() if one.decision == promise.decision]
         victims = {name: one for one in (*parts, promise) for name in one.victims.values()}
-        first = ""
-        for books in moments(self._history, self._books, self._trouble.oldest_view(promise.time)):
+        first, since = "", self._trouble.oldest_view(promise.time)
+        earlier = self._earlier_needs(pod.gang.name, since)
+        for books in moments(self._history, self._books, since):
             if _runs(books, pod.made):
                 evicted = [
                     ev.Evicted(name, one.reason, one.preemptor)
@@ -66,10 +68,16 @@ class EvictionRights:
                     if name in books.pods and books.pods[name].runs and one.preemptor in books.known
                 ]
                 if any(one.pod == pod.made.pod for one in evicted):
-                    if not (fault := _fault(books, evicted, pod.made.pod)):
+                    fault = _fault(books, evicted, pod.made.pod)
+                    if not fault or any(_had_right(books, evicted, pod.made.pod, one) for one in earlier):
                         return ""
                     first = first or fault
         return first or f"{pod.made.pod} is evicted for {promise.preemptor}, though it never ran beside that pod"
+
+    def _earlier_needs(self, gang: str, since: float) -> list[ev.Needs]:
+        """Return the minimums that were replaced since then. A scheduler may see new pods before their PodGroup."""
+        edits = [(time, one) for time, one in self._history if isinstance(one, ev.Needs) and one.gang == gang]
+        return [needs for (_, needs), (until, _) in pairwise(edits) if until >= since]
 
 
 def announces_terms(value: dict) -> bool:
@@ -108,3 +116,13 @@ def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:
         return next((text for _, text in Evictions(books, evicted, now).faults() if text.startswith(f"{name} is")), "")
     finally:
         books.now = now
+
+
+def _had_right(books: Books, evicted: list[ev.Evicted], name: str, needs: ev.Needs) -> bool:
+    """Whether this one of the victims may be evicted if its gang has these needs."""
+    gang = books.pods[name].gang
+    actual, gang.needs = gang.needs, needs
+    try:
+        return not _fault(books, evicted, name)
+    finally:
+        gang.needs = actual
