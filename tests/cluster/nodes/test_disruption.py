@@ -5,13 +5,13 @@ import pytest
 from dra_builders import manifests
 from dra_cluster.faults import Hold, Match, answer
 from dra_cluster.kwok import PREFIX
-from dra_cluster.machines import NODE_CLAIMS
+from dra_cluster.machines import NODE_CLAIMS, POOLS
 from dra_cluster.mirror import PODS
 from dra_cluster.planning import types_of
 from dra_cluster.proxy import Proxy
 from dra_cluster.stage import BUDGETS, DELETE, EVERY_NODE, REFUSED, STANDS_IN, Course, Stage, looks_twice
 from dra_cluster.whole import Whole
-from dra_controlplane.client import Json
+from dra_controlplane.client import Json, path_of
 from dra_controlplane.waiting import wait_until
 
 SETTINGS = {"disruption_interval_seconds": "0.5"}
@@ -209,6 +209,25 @@ def test_nodes_become_one_cheaper_node_once_budgets_let_all_of_them_go(stage: St
     assert (claim["metadata"]["name"], types_of(claim)) == (after, [large])
     assert course.methods() == ["POST", *["DELETE"] * len(pods)]
     assert all(stage.has_devices(name, 1) for name in pods)
+
+
+@pytest.mark.controlplane
+def test_a_replacement_over_the_limit_is_cordoned_until_the_old_node_goes(stage: Stage, proxy: Proxy) -> None:
+    scene, hold = stage.scene, Hold()
+    scene.machine("large", scene.group("gpu", 4))
+    before = stage.pod("train")
+    scene.api.patch(path_of(POOLS, scene.pool), {"spec": {"limits": {"nodes": "1"}}})
+    proxy.disturb(DELETE, hold.before())
+    stage.change(**DRIFT)
+
+    hold.reached()
+    (new,) = {one["metadata"]["name"] for one in scene.claims()} - {before}
+    assert scene.api.get("v1/nodes", new)["spec"]["unschedulable"]
+    wait_until(lambda: "NodesLeaving" in str(scene.api.get(POOLS, scene.pool)["status"]), "the condition")
+    hold.release()
+
+    assert stage.leaves("train", before) == new
+    wait_until(lambda: not scene.api.get("v1/nodes", new)["spec"].get("unschedulable"), "the cordon to end")
 
 
 @pytest.mark.controlplane
