@@ -16,6 +16,31 @@ def plan(gpus, wishes, *steps, queues=()):
 
 
 CASES = {
+    "a Job keeps the place of its failed pod for its last retry": (
+        plan(
+            [4, 4],
+            [Wish("gang", "Gang", gpus=4, size=2, retries=1), Wish("rival", "Pod")],
+            Step(100, "crash", "gang"),
+        ),
+        [],
+    ),
+    "a Job that awaits the end of a pod on a dead node is not backing off": (
+        plan([4, 4], [Wish("gang", "Gang", gpus=4, size=2, ignores_disruptions=True)], Step(100, "die", "n0")),
+        ["gang-1-1"],
+    ),
+    "the Job of a launcher does not excuse a worker on a dead node": (
+        plan([4, 4], [Wish("mpi", "MPI", gpus=4, size=2)], Step(100, "die", "n1")),
+        ["mpi-launcher-0-0", "mpi-worker-0"],
+    ),
+    "a Job that replaces terminating pods has its back-off beside one on a dead node": (
+        plan(
+            [4, 4, 4],
+            [Wish("gang", "Gang", gpus=4, size=2, retries=20)],
+            *(Step(200 * number, "crash", "gang") for number in range(1, 5)),
+            Step(1000, "die", "n0"),
+        ),
+        [],
+    ),
     "the pod of a scale-up makes no other worker a surplus": (
         plan(
             [4, 4],

@@ -32,7 +32,12 @@ from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import is_vital, lifetime_by_kind, owner_kind
-from dra_scheduling.jobs.pod_replacements import evictions_survived, replacement_of, seconds_until_replaced
+from dra_scheduling.jobs.pod_replacements import (
+    evictions_survived,
+    may_back_off,
+    replacement_of,
+    seconds_until_replaced,
+)
 from dra_scheduling.jobs.priority_classes import with_priority
 from dra_scheduling.jobs.run_time_annotations import TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import job_of_group
@@ -219,6 +224,10 @@ class JobIndex:
     def replacement_seconds(self, pod: Pod) -> float:
         """Return how long the pod's owner may wait before it creates a replacement."""
         return seconds_until_replaced(pod, self._lifecycles.batch_jobs)
+
+    def may_back_off(self, pod: Pod, unfinished: int) -> bool:
+        """Whether the pod's owner may be delaying a new pod, while so many of its pods have not finished."""
+        return may_back_off(pod, self._lifecycles.batch_jobs, unfinished)
 
     def retries_left(self, pod: Pod) -> float:
         """Return how many of its pods the pod's owner can lose to evictions before it fails."""
@@ -435,7 +444,8 @@ class JobIndex:
         if member is None or member.source is not GroupSource.OWNER:
             member = self._former_membership(pod)
         stages, place = (self._lifecycles.described(member.job), member.place) if member else (None, MemberPlace())
-        is_lost = is_gone or pod.metadata.is_deleting or pod.is_finished
+        # The copy in a hold does not show that the pod has ended.
+        is_lost = is_gone or any(one.metadata.is_deleting or one.is_finished for one in (pod, known) if one)
         return replacement_of(pod, self._lifecycles.batch_jobs, stages, place, is_lost=is_lost, spare=spare)
 
     def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Mapping
 
-from dra_scheduling.jobs.families.built_in import JOB, backoff_seconds, replacement_by, retries_left
+from dra_scheduling.jobs.families.built_in import JOB, backoff_seconds, may_lack_pods, replacement_by, retries_left
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
 from dra_scheduling.jobs.owners.owner_kinds import labelled_family, owner_kind
 from dra_scheduling.jobs.stages import Stages
@@ -36,6 +36,12 @@ def seconds_until_replaced(pod: Pod, jobs: BatchJobs) -> float:
     """Return how long the pod's controller may wait before it creates a replacement."""
     job = _job_of(pod, jobs)
     return 0.0 if job is None else backoff_seconds(job, pod)
+
+
+def may_back_off(pod: Pod, jobs: BatchJobs, unfinished: int) -> bool:
+    """Whether the pod's controller may be delaying a new pod, while so many of its pods have not finished."""
+    job = _job_of(pod, jobs)
+    return job is not None and may_lack_pods(job, unfinished)
 
 
 def evictions_survived(pod: Pod, jobs: BatchJobs) -> float:

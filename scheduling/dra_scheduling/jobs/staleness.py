@@ -77,13 +77,29 @@ class Losses:
         in_update = {one.name for one in groups if any(leaf.name in updated for leaf in one.leaves())}
         return in_update | self.completed_by(leaving)
 
-    def held_back(self) -> set[str]:
+    def held_back(self, now: float) -> set[str]:
         """Return the parts whose replacements are gated, or are not created yet because their owner backs off."""
         alive = (pod for pod in self._members if not pod.is_finished and not pod.metadata.is_deleting)
         pending = [pod for pod in alive if not pod.spec.node_name]
         short = self.parts.keys() - self.completed_by(pod for pod in pending if not pod.spec.scheduling_gates)
         backs_off = any(map(self._jobs.replacement_seconds, self._members))
-        return short if backs_off or not short else short & self.completed_by(pending)
+        return short - self._stuck(now) if backs_off or not short else short & self.completed_by(pending)
+
+    def _stuck(self, now: float) -> set[str]:
+        """Return the parts that need a member which outlasts its grace period, and is replaced only once it ends."""
+        jobs, job = self._jobs, self._job
+        unfinished = [pod for pod in self._members if not pod.is_finished]
+        late = {pod.key for pod in unfinished if pod.metadata.is_deleting} - {pod.key for pod in self.terminating(now)}
+        leaves = {jobs.leaf_of(job, pod) for pod in unfinished if pod.spec.node_name and pod.key in late}
+        if not leaves:
+            return set()
+        owned = Counter(pod.metadata.controller for pod in unfinished)
+        awaiting = (pod for pod in self._members if jobs.may_back_off(pod, owned[pod.metadata.controller]))
+        leaves -= {jobs.leaf_of(job, pod) for pod in awaiting}
+        root = self._reached.applied_to(job.root, job.replicated)
+        left = Counter(jobs.leaf_of(job, pod) for pod in unfinished if pod.key not in late)
+        best = {one.name: left[one.name] if one.name in leaves else one.minimum for one in root.leaves()}
+        return {one.name for one in root.walk() if not one.is_satisfied(best)}
 
 
 def stale_condition(jobs: JobIndex, job: Job, reached: ReachedMinimums) -> Condition | None:
@@ -91,7 +107,7 @@ def stale_condition(jobs: JobIndex, job: Job, reached: ReachedMinimums) -> Condi
     losses = Losses(jobs, job, reached)
     if not losses.parts or jobs.tally(job).victims:
         return None
-    awaited = losses.being_replaced(-math.inf, noted_since(jobs, job)) | losses.held_back()
+    awaited = losses.being_replaced(-math.inf, noted_since(jobs, job)) | losses.held_back(-math.inf)
     awaited |= losses.completed_by(pod for pod in jobs.placed(job) if not pod.spec.node_name)
     for part, pods in losses.parts.items():
         if part not in awaited:

@@ -123,6 +123,7 @@ class BatchJobSpec(Value, frozen=True):
     backoff_limit_per_index: int | None = None
     pod_failure_policy: PodFailurePolicy = PodFailurePolicy()
     active_deadline_seconds: int | None = None
+    pod_replacement_policy: str = ""
 
 
 class UncountedPods(Value, frozen=True):

@@ -178,7 +178,7 @@ class StaleGangs(GangTimers):
         placed = cluster.jobs.placed(job) if losses.parts else []
         if not placed or any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in placed):
             return
-        held_back = {part: held_back.get(part, changed) for part in losses.held_back()}
+        held_back = {part: held_back.get(part, changed) for part in losses.held_back(self.now)}
         awaited = self._awaited(key, losses, before, held_back)
         since = {part: before.get(part, changed) for part in losses.parts if part not in awaited}
         if not since:

@@ -109,6 +109,12 @@ def backoff_seconds(job: BatchJob, pod: Pod) -> float:
     return min(FIRST_BACKOFF_SECONDS * (1 << min(max(earlier, 0), _MOST_DOUBLINGS)), LONGEST_BACKOFF_SECONDS)
 
 
+def may_lack_pods(job: BatchJob, unfinished: int) -> bool:
+    """Whether the Job may have a pod to create while so many of its pods have not finished, terminating or not."""
+    awaits_ends = job.spec.pod_replacement_policy == "Failed" or bool(job.spec.pod_failure_policy.rules)
+    return _creates_pods(job) and not (awaits_ends and unfinished >= job.spec.parallelism)
+
+
 def _is_complete(job: BatchJob) -> bool:
     wanted = job.spec.completions
     return job.status.holds("Complete", "SuccessCriteriaMet") or 0 < (wanted or 0) <= job.status.succeeded
