@@ -105,6 +105,11 @@ class NextStep:
         self._levels: dict[str, Levels] = {}
 
     @property
+    def subgroup(self) -> str:
+        """The name of the group whose minimum the step meets; none for the whole job, or for a pod alone."""
+        return "" if self._unit is None else self._unit.name
+
+    @property
     def size(self) -> int:
         """How many pods the step places at least."""
         return 1 if self._unit is None else self._unit.lacking(self._counts)

@@ -194,9 +194,13 @@ class JobAttempts:
         self._reporter.allocating(pod)
         budget = attempt_budget(self._deadlines)
         try:
-            pods = (pod, *filter(self._pods.queue.may_try, other_members(self.cluster, pod)))
+            members = (pod, *filter(self._pods.queue.may_try, other_members(self.cluster, pod)))
+            pods = next_step(self.cluster, members)
             if (cluster := self.cluster).holds:
-                with lent_to(cluster, pods) as self._lent, passing_reservations(cluster, pods, self._lent.values()):
+                with (
+                    lent_to(cluster, members) as self._lent,
+                    passing_reservations(cluster, members, self._lent.values()),
+                ):
                     found, steps = self._background.decide(pods, budget, now, may_defer=may_defer)
             else:
                 self._lent = NOTHING_LENT
@@ -229,8 +233,7 @@ class JobAttempts:
 
     def tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
         """Return the pods for which places are sought: of a job with promises, those that may use them."""
-        has_promises = self._promises.held_by(pods)
-        return self._promises.in_promised_subgroups(next_step(self.cluster, pods)) if has_promises else pods
+        return self._promises.in_promised_subgroups(pods) if self._promises.held_by(pods) else pods
 
     def victims_ahead(
         self, pods: Sequence[Pod], budget: SearchBudget, now: float, refused: Sequence[Refused]
@@ -247,10 +250,9 @@ class JobAttempts:
         """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
         promises = self._promises
         if held := promises.held_by(pods):
-            pods = next_step(self.cluster, pods)
             if waiting := promises.while_under_way(pods, now):
                 return waiting, 0
-            held = promises.valid(promises.held_by(pods), now)
+            held = promises.valid(held, now)
         tried = promises.in_promised_subgroups(pods) if held else pods
         found, steps = allocate_job(self.cluster, tried, budget, self.hints, search or TO_THE_END)
         if held:

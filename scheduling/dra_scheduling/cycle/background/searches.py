@@ -21,6 +21,7 @@ from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import MOST_ATTEMPTS, TWINS, foreground_part, is_hard_gang
 from dra_scheduling.fit.backfill import ShareRank
+from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
 
@@ -86,8 +87,12 @@ class BackgroundState(Value, frozen=True, kw_only=True):
 
 
 def search_key(cluster: Cluster, pods: Sequence[Pod]) -> str:
-    """Return what tells the search for the pods of one attempt from others."""
-    return "/".join(cluster.jobs.job_of(pods[0]).key) if pods[1:] else pods[0].metadata.uid
+    """Return what tells the search for the pods of one attempt from others. Each step of a gang has its own."""
+    if not pods[1:]:
+        return pods[0].metadata.uid
+    job = cluster.jobs.job_of(pods[0])
+    subgroup = NextStep(cluster, job, pods[:1]).subgroup
+    return "/".join((*job.key, subgroup) if subgroup else job.key)
 
 
 class BackgroundSearches(LoopPart):

@@ -193,8 +193,7 @@ class PromisedJobs(LoopPart):
         jobs = self._cluster.jobs
         job = jobs.job_of(pods[0])
         leaves = {jobs.leaf_of(job, pod) for pod in pods if self.held_by((pod,))}
-        # The job's next step may be of other pods than the promised ones.
-        return [pod for pod in pods if jobs.leaf_of(job, pod) in leaves or not leaves]
+        return [pod for pod in pods if jobs.leaf_of(job, pod) in leaves]
 
     def after_attempt(
         self, held: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome], now: float

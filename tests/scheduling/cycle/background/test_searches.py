@@ -462,3 +462,37 @@ def test_a_repeated_search_does_not_wait_for_all_those_of_a_flood() -> None:
         world.finish()
 
     assert "own" in world.says
+
+
+def with_siblings(readings: int) -> BackgroundWorld:
+    """Return a running gang whose optional subgroup `y` needs a victim."""
+    group = {"minGroups": 1, "subgroups": {"first": {"min": 1}, "x": {"min": 2}, "y": {"min": 2}}}
+    pods = {"f": {"runs": "a", "group": "g/first"}, "l": {"runs": "a", "gpus": 2}, **subgroup("y", 1)}
+    return BackgroundWorld({"nodes": {"a": {"gpus": 2}}, "groups": {"g": group}, "pods": pods}, readings=readings)
+
+
+def subgroup(name: str, gpus: int) -> Json:
+    return {f"{name}{number}": {"priority": 9, "gpus": gpus, "group": f"g/{name}"} for number in range(2)}
+
+
+def test_a_subgroup_keeps_its_promise_while_a_sibling_is_searched_for() -> None:
+    world = with_siblings(readings=10**4)
+    world.run()
+    assert sorted(world.requests) == ["y0", "y1"]
+
+    world.ports["deadlines"].readings = 0
+    world.add(**subgroup("x", 1))
+    finish_all(world)
+    world.finish_evictions()
+    finish_all(world)
+
+    assert (sorted(world.placed), world.victims, world.searches.started) == (["y0", "y1"], ["l"], [])
+
+
+def test_a_subgroup_that_fits_nowhere_does_not_take_the_results_of_its_sibling() -> None:
+    world = with_siblings(readings=0)
+    world.add(**subgroup("x", 2))
+
+    finish_all(world)
+
+    assert (sorted(world.requests), world.searches.started) == (["y0", "y1"], [])
