@@ -4,7 +4,7 @@ Most pods are settled before any node is asked: their least charge is too much, 
 get a `Headroom`, which the rule QueueLimits holds against the devices that each host finds.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from itertools import chain
@@ -43,12 +43,21 @@ class Ceiling(NamedTuple):
     resource: str
     bound: int
     used: int
+    is_quota: bool = False
+    """As in `ReservedCeiling`."""
     reserved: Hold | None = None
     """With this reservation, `used` is what will be used once its job has started."""
 
     def is_same_as(self, kept: ReservedCeiling) -> bool:
         """Whether a reservation means this ceiling."""
-        return (kept.queue, kept.resource, kept.is_limit) == (self.queue, self.resource, self.reason == OVER_LIMIT)
+        return kept == self.reserving(kept.amount)
+
+    def reserving(self, amount: float) -> ReservedCeiling:
+        """Return the reservation of an amount below it."""
+        is_limit = self.reason == OVER_LIMIT
+        return ReservedCeiling(
+            queue=self.queue, resource=self.resource, is_limit=is_limit, is_quota=self.is_quota, amount=amount
+        )
 
     def is_exceeded_by(self, amounts: Amounts) -> bool:
         """Whether these amounts are too much. Nothing is never too much, even in a queue that is over its limit."""
@@ -58,7 +67,7 @@ class Ceiling(NamedTuple):
         """Return the refusal of amounts that exceed it."""
         name = self.resource
         total, bound = figure(name, self.used + amounts.get(name, 0)), figure(name, self.bound)
-        noun = "limit" if self.reason == OVER_LIMIT else "quota for non-preemptible pods"
+        noun = "quota" if self.is_quota else "limit" if self.reason == OVER_LIMIT else "quota for non-preemptible pods"
         figures = f"{total} > {bound}" if total != bound else f"{figure(name, self.used)} of {bound} in use"
         message = f"queue {self.queue} would exceed its {name} {noun}: {figures}{remark}"
         if self.reserved is None or self.reserved.quota is None:
@@ -89,11 +98,18 @@ class QueueLimits:
     """The limits in a cluster. While a plan is being made, the pods on its hosts count as if they were placed."""
 
     def __init__(
-        self, charges: ClusterCharges, journal: Journal, reserved: Callable[[Pod], Sequence[Hold]] = lambda _: ()
+        self,
+        charges: ClusterCharges,
+        journal: Journal,
+        reserved: Callable[[Pod], Sequence[Hold]] = lambda _: (),
+        kept_quotas: Container[str] = (),
     ) -> None:
-        """`reserved` returns the holds of room in queues that a pod may not use."""
+        """`reserved` returns the holds of room in queues that a pod may not use.
+
+        `kept_quotas` are the queues whose quota is a limit for such pods.
+        """
         self._charges, self._sources, self._journal = charges, charges.sources, journal
-        self._reserved, self._is_waived = reserved, False
+        self._reserved, self._kept_quotas, self._is_waived = reserved, kept_quotas, False
         self._planned_sums = QueueSums()
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
         self._limited: dict[str, bool] = {}
@@ -140,12 +156,13 @@ class QueueLimits:
                 return False
         return True
 
-    def ceilings(self, pod: Pod, amounts: Amounts) -> list[Ceiling]:
-        """Return the ceilings that apply to these amounts of the pod's job."""
-        book = self._charges.book() if self.has_ceiling(pod) else None
-        entry = None if book is None else book.pods.get(pod.key)
-        names = sorted(name for name, amount in amounts.items() if amount > 0)
-        return list(self._ceilings(book, entry.own.payer, names)) if book and entry else []
+    def ceilings(self, pod: Pod, amounts: Amounts, *, with_quota: bool = False) -> list[Ceiling]:
+        """Return the ceilings that apply to these amounts of the pod's job, `with_quota` as if it could not borrow."""
+        book = self._charges.book() if with_quota or self.has_ceiling(pod) else None
+        if book is None or (entry := book.pods.get(pod.key)) is None:
+            return []
+        payer, names = entry.own.payer, sorted(name for name, amount in amounts.items() if amount > 0)
+        return [*self._ceilings(book, payer, names), *(self._quotas(book, payer.queue, names) if with_quota else ())]
 
     def without(self, ceiling: Ceiling, pods: Iterable[Pod]) -> Ceiling:
         """Return the ceiling as it will be once these pods, and those that are leaving anyway, have ended."""
@@ -223,7 +240,8 @@ class QueueLimits:
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = []
         ceilings = list(self._ceilings(book, payer, names))
-        for ceiling in chain(ceilings, self._as_reserved(ceilings, asking) if payer.stage is Stage.PENDING else ()):
+        kept = [*ceilings, *self._quotas(book, payer.queue, names)] if payer.queue in self._kept_quotas else ceilings
+        for ceiling in chain(ceilings, self._as_reserved(kept, asking) if payer.stage is Stage.PENDING else ()):
             if payer.stage is not Stage.PENDING:
                 if ceiling.used > ceiling.bound:
                     return ceiling.refusal({})
@@ -263,7 +281,7 @@ class QueueLimits:
             # Labels can name any number of queues that do not exist.
             if leaf in tree.objects:
                 self._limited[leaf] = found
-        return found
+        return found or leaf in self._kept_quotas
 
     def _has_devices(self, key: ObjectKey) -> bool:
         return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None
@@ -278,6 +296,13 @@ class QueueLimits:
                     yield Ceiling(OVER_LIMIT, queue, name, limit, self._used(book, queue, Figure.CHARGED, name))
                 if quota < INFINITE and not payer.is_preemptible:
                     yield Ceiling(OVER_QUOTA, queue, name, quota, self._used(book, queue, Figure.NON_PREEMPTIBLE, name))
+
+    def _quotas(self, book: ChargeBook, leaf: str, resources: list[str]) -> Iterator[Ceiling]:
+        tree = self._sources.tree
+        for name in resources if tree.refusal(leaf) is None else ():
+            if (quota := tree.terms(leaf).allowance(name)[0]) < INFINITE:
+                used = self._used(book, leaf, Figure.CHARGED, name)
+                yield Ceiling(OVER_LIMIT, leaf, name, quota, used, is_quota=True)
 
     def _used(self, book: ChargeBook, queue: str, kind: Figure, name: str) -> int:
         return book.sums.get(queue, kind).get(name, 0) + self._planned_sums.get(queue, kind).get(name, 0)

@@ -169,7 +169,8 @@ class Cluster:
         self.gpu_sharing = GpuSharing(self.pools, self.classes, self.inventory.instance_types, gpu)
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
         self.reservations = ReservedNodes(self.holds, self.charges, self.shares, self.ledger)
-        self.limits = QueueLimits(self.charges, self.journal, self.reservations.quotas_closed_to)
+        reserved = self.reservations
+        self.limits = QueueLimits(self.charges, self.journal, reserved.quotas_closed_to, reserved.kept_quotas)
         self.driver_admission = DriverAdmission(self.charges, self.reservations, self.changes)
         self.waste = DeviceWaste(self.pools, self.ledger)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)

@@ -4,13 +4,14 @@
 and so does the forecast. Jobs that are owed a place are not asked at all (`cycle/holds/lent_holds.py`).
 """
 
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator, Mapping
 from contextlib import contextmanager
 from enum import IntEnum
 from functools import partial
 from math import inf
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.jobs.job import Job
@@ -23,6 +24,7 @@ from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
 
+_Key = tuple[str, str, str]
 BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 
@@ -93,10 +95,12 @@ class ReservedNodes:
         self._book, self._charges, self._shares = book, charges, shares
         self.sources, self.ledger = charges.sources, ledger or Ledger()
         self.now = inf
-        self.terms: dict[tuple[str, str, str], ReservationTerms] = {}
+        self.terms: dict[_Key, ReservationTerms] = {}
         """By the key of each job that has a reservation."""
-        self.quotas: dict[tuple[str, str, str], Hold] = {}
+        self.quotas: dict[_Key, Hold] = {}
         """By the key of each job that keeps room in the limits of its queues."""
+        self.kept_quotas: set[str] = set()
+        """The queues in which such a job keeps room in the quota from all pods."""
         self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
         """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
         self._is_waived = False
@@ -105,11 +109,11 @@ class ReservedNodes:
         self._revisions: object = None
         book.watchers.append(self._changed)
 
-    def holds_of(self, job: tuple[str, str, str]) -> list[Hold]:
+    def holds_of(self, job: _Key) -> list[Hold]:
         """Return the holds of a job's reservation, by node."""
         return [one for one in self._book.held_for(job) if one.kind == RESERVATION]
 
-    def of(self, job: tuple[str, str, str]) -> JobReservation | None:
+    def of(self, job: _Key) -> JobReservation | None:
         """Return the reservation of the job with this key."""
         terms = self.terms.get(job)
         return None if terms is None else JobReservation(tuple(one.node for one in self.holds_of(job)), terms)
@@ -131,14 +135,27 @@ class ReservedNodes:
 
     def closed_to(self, pod: Pod) -> list[int]:
         """Return the numbers of the reservations that keep the pod out, sorted."""
+        return sorted({self.terms[key].number for key in self._closed_to(pod, self.terms)})
+
+    def quotas_closed_to(self, pod: Pod) -> list[Hold]:
+        """Return the holds of room in queues that the pod may not use."""
+        terms = {key: one.quota.terms for key, one in self.quotas.items() if one.quota}
+        return [self.quotas[key] for key in sorted(self._closed_to(pod, terms))] if terms else []
+
+    def keeps_quota(self, job: _Key) -> bool:
+        """Whether the job keeps room in its queue's quota from all pods."""
+        hold = self.quotas.get(job)
+        return bool(hold and hold.quota and any(one.is_quota for one in hold.quota.ceilings))
+
+    def _closed_to(self, pod: Pod, reservations: Mapping[_Key, ReservationTerms]) -> list[_Key]:
         if self._is_waived:
             return []
         job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
         ends, is_ahead = end.time if end else inf, self._is_ahead
         is_needed = self.sources.jobs.is_needed_by_running_job(pod)
-        closed = {
-            terms.number
-            for key, terms in self.terms.items()
+        return [
+            key
+            for key, terms in reservations.items()
             if key != job.key
             and not passes_reservation(
                 pod,
@@ -150,13 +167,7 @@ class ReservedNodes:
                 is_needed=is_needed,
                 is_borrower=partial(self.is_borrower, pod, terms),
             )
-        }
-        return sorted(closed)
-
-    def quotas_closed_to(self, pod: Pod) -> list[Hold]:
-        """Return the holds of room in queues that the pod may not use."""
-        closed = self.closed_to(pod) if self.quotas else ()
-        return [one for key, one in sorted(self.quotas.items()) if self.terms[key].number in closed]
+        ]
 
     def is_borrower(self, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod can delay the reserving job by minutes at most, although it may not end in time."""
@@ -234,13 +245,16 @@ class ReservedNodes:
         return self._charges.demand([one for one in alive if not placements.is_committed(one.key)][:missing])
 
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
-        if before and (before.reservation or before.quota):
-            job = before.beneficiary
-            if before.quota:
-                self.quotas.pop(job, None)
-            if job not in self.quotas and not self._book.has_kind_for(job, RESERVATION):
-                self.terms.pop(job, None)
-        if now and (kept := now.reservation or now.quota):
-            self.terms[now.beneficiary] = kept.terms
-            if now.quota:
-                self.quotas[now.beneficiary] = now
+        for hold in (one for one in (before, now) if one and (one.reservation or one.quota)):
+            job = hold.beneficiary
+            if hold.quota:
+                exchange(self.quotas, job, hold if hold is now else None)
+            if hold is now and hold.reservation:
+                self.terms[job] = hold.reservation.terms
+            elif not self._book.has_kind_for(job, RESERVATION):
+                kept = self.quotas.get(job)
+                exchange(self.terms, job, kept.quota.terms if kept and kept.quota else None)
+            if hold.quota:
+                self.kept_quotas.clear()
+                quotas = filter(None, (one.quota for one in self.quotas.values()))
+                self.kept_quotas.update(one.queue for each in quotas for one in each.ceilings if one.is_quota)

@@ -19,14 +19,17 @@ MOST_COUNTED = 200
 class QuotaTimes:
     """The answers for one job at one time. The work counts among the steps of `times`."""
 
-    def __init__(self, occupants: Occupants, preemptor: Preemptor, times: RoomTimes) -> None:
+    def __init__(
+        self, occupants: Occupants, preemptor: Preemptor, times: RoomTimes, *, with_quota: bool = False
+    ) -> None:
+        """`with_quota` asks when the job would be within its queue's quota, although it may borrow."""
         cluster, job, pod = occupants.cluster, preemptor.job, preemptor.pods[0]
         self._cluster, self._occupants, self._times = cluster, occupants, times
-        self._demand = cluster.reservations.demand_of(job, pod) if cluster.limits.has_ceiling(pod) else {}
+        self._demand = cluster.reservations.demand_of(job, pod) if with_quota or cluster.limits.has_ceiling(pod) else {}
         for charge in filter(None, (one.charge for one in cluster.holds.held_for(job.key))):
             # Its held places are charged already.
             self._demand = plus(self._demand, whole_amounts(charge.amounts), -1)
-        self._ceilings = cluster.limits.ceilings(pod, self._demand)
+        self._ceilings = cluster.limits.ceilings(pod, self._demand, with_quota=with_quota)
         self.is_free = not any(one.is_exceeded_by(self._demand) for one in self._ceilings)
         """Whether there is room now."""
 
@@ -40,10 +43,8 @@ class QuotaTimes:
 
     def reserved(self, earlier: Sequence[ReservedCeiling]) -> tuple[ReservedCeiling, ...]:
         """Return what the job keeps. A ceiling has one reservation, so that no two jobs keep each other out."""
-        return tuple(
-            ReservedCeiling(queue=queue, resource=name, is_limit=reason == OVER_LIMIT, amount=self._demand[name])
-            for reason, queue, name, *_ in (one for one in self._ceilings if not any(map(one.is_same_as, earlier)))
-        )
+        left = (one for one in self._ceilings if not any(map(one.is_same_as, earlier)))
+        return tuple(one.reserving(self._demand[one.resource]) for one in left)
 
     def along_with(self, room: FreeRoom) -> list[PodEnd] | None:
         """Return the pods of the queues that end before this room is free, None if the job has to wait for more."""

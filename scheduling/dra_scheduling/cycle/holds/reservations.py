@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from contextlib import nullcontext
 from enum import Enum, auto
 from functools import partial
-from itertools import count
+from itertools import chain, count
 from math import inf
 from typing import NamedTuple
 
@@ -126,6 +126,8 @@ class _Kept(NamedTuple):
     awaited: Sequence[PodEnd]
     has_nodes: bool = True
     """Otherwise the `room` only shows that the job can fit."""
+    is_in_quota: bool = False
+    """Whether it keeps its queue's quota, which is then lent until that has room, not until the nodes have."""
 
 
 class Reservations(LoopPart):
@@ -422,7 +424,20 @@ class Reservations(LoopPart):
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if is_coming else _Review.CANNOT
         along = quota.along_with(found)
         kept = _Kept(found, quota.reserved(current.ceilings), needed if along is None else along, along is not None)
-        return self._reserve(first, preemptor, kept, current)
+        return self._reserve(first, preemptor, self._with_quota(kept, preemptor, times, current), current)
+
+    def _with_quota(self, kept: _Kept, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Kept:
+        """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
+        key = preemptor.job.key
+        is_kept, known = self._reserved.keeps_quota(key), self._jobs.get(key)
+        if not is_kept and not (known and known.passers):
+            return kept
+        quota = QuotaTimes(self._occupants(), preemptor, times, with_quota=True)
+        ceilings = quota.reserved(current.ceilings)
+        if (quota.is_free and not is_kept) or not any(one.is_quota for one in ceilings):
+            return kept
+        awaited = quota.soonest()
+        return kept if awaited is None else kept._replace(ceilings=ceilings, awaited=awaited, is_in_quota=True)
 
     def _room(
         self,
@@ -468,7 +483,7 @@ class Reservations(LoopPart):
     def _give_up_on_pods(self, job: ReservingJob, first: RefusedPod, now: float) -> _Review | None:
         """Count the awaited pods as staying once they have stalled for too long, or all have passed the job."""
         is_stalled = now >= self._lapses_at(job, first)
-        if not is_stalled and len(job.passers) < MOST_PASSES:
+        if not is_stalled and (len(job.passers) < MOST_PASSES or self._reserved.keeps_quota(job.job)):
             return None
         rooms = (one.reservation or one.quota for one in self._book.held_for(job.job))
         awaited = {uid for room in rooms if room for uid in room.awaited if self._cluster.placements.takes_room(uid)}
@@ -540,6 +555,7 @@ class Reservations(LoopPart):
             self._book.end(*filter(None, (before,)))
             return
         awaited = tuple(sorted(one.occupant.uid for one in kept.awaited))
+        terms = _lent_until(terms, kept.awaited) if kept.is_in_quota else terms
         old = before.quota.awaited if before and before.quota else ()
         # The end of a pod is not worth a write.
         awaited = old if tuple(filter(self._cluster.placements.takes_room, old)) == awaited else awaited
@@ -562,20 +578,24 @@ class Reservations(LoopPart):
         own = self._reserved.terms.get(job.key)
         # Without a trial, the job is as it was.
         demand = own.demand if own and not room.assignments else self._reserved.demand_of(job, preemptor.pods[0])
-        ends = [one.time for some in (room.awaited.values() if kept.has_nodes else (kept.awaited,)) for one in some]
-        return ReservationTerms(
+        terms = ReservationTerms(
             number=own.number if own and own.number not in used else next(n for n in count() if n not in used),
             queue=job.queue,
             priority=job.priority,
             demand=dict(demand),
-            lent_until=max((time for time in ends if abs(time) < inf), default=None),
-            is_end_known=inf not in ends,
         )
+        return _lent_until(terms, chain(*room.awaited.values()) if kept.has_nodes else kept.awaited)
 
     def _end(self, keys: Iterable[JobKey]) -> None:
         for key in sorted(keys):
             self._jobs.pop(key, None)
             self._book.end(*(one for one in self._book.held_for(key) if one.reservation or one.quota))
+
+
+def _lent_until(terms: ReservationTerms, awaited: Iterable[PodEnd]) -> ReservationTerms:
+    ends = [one.time for one in awaited]
+    last = max((time for time in ends if abs(time) < inf), default=None)
+    return replace(terms, lent_until=last, is_end_known=inf not in ends)
 
 
 def holds_for(

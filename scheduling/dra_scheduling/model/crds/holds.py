@@ -85,6 +85,8 @@ class ReservedCeiling(Value, frozen=True, kw_only=True):
     queue: str
     resource: str
     is_limit: bool = True
+    is_quota: bool = False
+    """Whether the limit is the queue's quota, which other pods may exceed but for this reservation."""
     amount: int | float = 0
     """As in `StoredAmounts`."""
 

@@ -8,7 +8,7 @@ from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, asks, can_start, fits, is_allowed, is_in_quota, min_runtime, victims_of
-from dra_histories.checker.books import Books, Member
+from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.places import HARMLESS
 
 LOOK_SECONDS = 100.0
@@ -28,6 +28,8 @@ class Waits:
         self._evictions: list[tuple[Member, Member | None]] = []
         """Each victim with the pod that it made room for."""
         self._shrunk_at = -inf
+        self._passed: set[Gang] = set()
+        """The gangs on whose reserved nodes a pod of another queue was bound."""
 
     @property
     def has_suspects(self) -> bool:
@@ -36,6 +38,10 @@ class Waits:
 
     def see(self, event: ev.Event) -> None:
         books = self._books
+        if isinstance(event, ev.Bound):
+            queue, pods = books.pods[event.pod].gang.workload.queue, dict(books.held.reserved).get(event.node, ())
+            holders = (books.known[one].gang for one in pods if one in books.known)
+            self._passed |= {one for one in holders if one.workload.queue != queue}
         match event:
             case ev.Evicted(pod, _, preemptor):
                 self._evictions.append((books.pods[pod], books.known.get(preemptor)))
@@ -125,11 +131,21 @@ class Waits:
         has_quota = all(
             is_allowed(books, ask, running, one)
             and (not self._share_a_queue(ask, one) or is_allowed(books, one, running, ask))
+            and not self._takes_quota(ask, one, running)
             for one in rightful.values()
         )
         if has_quota and fits(books, ask, running, kept):
             whom = ", ".join(sorted({one.gang.name for one in holders.values()})) or "nobody"
             yield "waste", f"{ask.gang.name} waits beside room that is kept for {whom} in vain"
+
+    def _takes_quota(self, ask: Ask, holder: Ask, running: list[Member]) -> bool:
+        """Whether the job would keep the holder out of their queue's quota, for lack of which others have passed it."""
+        books, queue = self._books, self._books.queues.get(holder.job.queue)
+        if queue is None or ask.job.queue != queue.name or holder.gang not in self._passed:
+            return False
+        endless = books.below(queue, filter(self._is_endless, running))
+        room = queue.quota - sum(holder.sizes)
+        return gpus(endless) <= room < gpus(books.below(queue, running)) + sum(ask.sizes)
 
     def _could_delay(self, ask: Ask, holder: Ask, running: list[Member]) -> bool:
         """Whether the holder can be expected to start, and might start later if the job ran."""
