@@ -35,6 +35,14 @@ CASES = {
         LARGE._replace(queue="a"),
         queues=(ev.QueueSet("a", 8), ev.QueueSet("b", 0, reclaim_after=600)),
     ),
+    "nor while its own queue fills its quota and another one passes it": plan(
+        SMALL._replace(queue="a", declared=600),
+        SMALL._replace(name="other", queue="b", declared=600),
+        Wish("notebook", "Notebook", "b", gpus=3),
+        LARGE._replace(queue="a", size=1),
+        nodes=(NODES[0], ev.NodeSet("n1", 4)),
+        queues=(ev.QueueSet("a", 4), ev.QueueSet("b", 5)),
+    ),
     "the back-off does not count evictions that were of use": plan(
         Wish("low", "Deployment", priority="low", gpus=4, size=2),
         SMALL._replace(size=9, run_time=100),
