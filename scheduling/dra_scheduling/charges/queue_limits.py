@@ -156,6 +156,13 @@ class QueueLimits:
                 return False
         return True
 
+    def would_exceed(self, pods: Sequence[Pod]) -> bool:
+        """Whether these pending pods of one job are expected to exceed a ceiling. A lack of nodes can hide that."""
+        if not (self._sources.tree and self.has_ceiling(pods[0])):
+            return False
+        demand = self._charges.demand(pods)
+        return any(one.is_exceeded_by(demand) for one in self.ceilings(pods[0], demand))
+
     def ceilings(self, pod: Pod, amounts: Amounts, *, with_quota: bool = False) -> list[Ceiling]:
         """Return the ceilings that apply to these amounts of the pod's job, `with_quota` as if it could not borrow."""
         book = self._charges.book() if with_quota or self.has_ceiling(pod) else None

@@ -36,7 +36,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     domains: Sequence[Collection[str]] | None
     """The sets of nodes of which one has to take it; None for a single pod, which has one for every node."""
     is_over_limit: bool
-    """Whether a queue's limit refused it, so that victims on any node could help."""
+    """Whether a queue's limit is in its way, so that victims on any node could help."""
     is_undecided: bool
     """Whether its placement ran out of steps, so that it might fit without any victim."""
     minimum: Sequence[Pod] = ()
@@ -116,15 +116,17 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         return None
     users = Counter(key for _, key in claims)
     shared = frozenset(index for index, key in claims if users[key] > 1)
+    minimum = _cheapest_minimum(cluster, job, pods) if cluster.queues and len(pods) > count else ()
+    is_refused_by_queue = any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refused[0].reasons)
     return Preemptor(
         job=job,
         pods=pods,
         classes=tuple(dict.fromkeys(classes)),
         demands=tuple(_demands(classes, count, shared)),
         domains=_domains(cluster, job) if job.is_gang else None,
-        is_over_limit=any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refused[0].reasons),
+        is_over_limit=is_refused_by_queue or cluster.limits.would_exceed(minimum or pods[:count] or pods),
         is_undecided=isinstance(refused[0], OutOfBudget),
-        minimum=_cheapest_minimum(cluster, job, pods) if cluster.queues and len(pods) > count else (),
+        minimum=minimum,
     )
 
 

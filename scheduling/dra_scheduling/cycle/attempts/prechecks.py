@@ -89,7 +89,7 @@ class Prechecks:
         if self._room[shape] and (result := self._beside_reservations(equal, ask, self._room[shape])):
             return result
         if shape not in self._rights:
-            preemptor = ask.preemptor if is_within else replace(ask.preemptor, is_over_limit=True)
+            preemptor = replace(ask.preemptor, is_over_limit=not is_within)
             self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
         return PrecheckResult.UNSURE if self._rights[shape] else PrecheckResult.NONE
 

@@ -1,7 +1,7 @@
 """The pods that have waited long enough to reserve, in queue order within each `reservation_class`."""
 
 import heapq
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from hashlib import sha256
 
 from msgspec import json
@@ -127,6 +127,35 @@ class OverduePods:
         heapq.heappush(heap, (one.turn, one.uid))
         if len(heap) > most:
             heap[:] = sorted({each for each in heap if each[1] in self.pods})
+
+
+class ReviewOrder:
+    """The first pods of the classes. Shares order the queues, and only priority and age the jobs of one queue."""
+
+    def __init__(self, cluster: Cluster, firsts: Iterable[RefusedPod]) -> None:
+        self._cluster = cluster
+        self._queues: dict[str, list[tuple[tuple[object, ...], str, RefusedPod, Pod]]] = {}
+        for one in firsts:
+            self.add(one)
+
+    def add(self, one: RefusedPod) -> None:
+        """Add a pod. During the iteration it must be of the queue whose pod was yielded last."""
+        pod = self._cluster.placements.pods[one.pod]
+        queue = self._cluster.jobs.job_of(pod).queue if self._cluster.queues else ""
+        heapq.heappush(self._queues.setdefault(queue, []), (one.turn[1:] if one.turn else (), one.uid, one, pod))
+
+    def __iter__(self) -> Iterator[tuple[RefusedPod, Pod]]:
+        """Yield each pod once."""
+        heads = sorted(map(self._head, self._queues))
+        while heads:
+            queue = heapq.heappop(heads)[-1]
+            yield heapq.heappop(self._queues[queue])[2:]
+            if self._queues[queue]:
+                heapq.heappush(heads, self._head(queue))
+
+    def _head(self, queue: str) -> tuple[int, tuple[object, ...], str, str]:
+        turn, uid, _, pod = self._queues[queue][0]
+        return self._cluster.reservations.rank_of(self._cluster.jobs.job_of(pod), pod), turn, uid, queue
 
 
 def was_refused(pod: Pod) -> bool:

@@ -6,7 +6,6 @@ earlier may still use that room (`fit/backfill.py`). Another hold keeps room in 
 only one while these are short for longer than the nodes. A reservation that no review renews ends, so none can leak.
 """
 
-import heapq
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
@@ -24,7 +23,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
-from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, was_refused
+from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
@@ -319,6 +318,7 @@ class Reservations(LoopPart):
             job = replace(job, counted={})
         is_late = end is None or terms.lent_until is None or terms.lent_until < end.time
         is_foreign = self._cluster.queues and jobs.job_of(pod).queue != terms.queue
+        is_foreign = is_foreign and not jobs.is_needed_by_running_job(pod)
         if (
             is_late
             and is_foreign
@@ -350,13 +350,14 @@ class Reservations(LoopPart):
 
     def _review_firsts(self, current: _Round) -> bool:
         """Review the first jobs in the order in which they are served; return whether the steps sufficed."""
-        heap = sorted(map(self._ordered, self._overdue.firsts()))
-        current.steps += len(heap)
-        failed_steps = 0
-        while heap and len(current.kept) < MOST_RESERVATIONS:
+        firsts = self._overdue.firsts()
+        order, failed_steps = ReviewOrder(self._cluster, firsts), 0
+        current.steps += len(firsts)
+        for first, pod in order:
+            if len(current.kept) >= MOST_RESERVATIONS:
+                break
             if failed_steps > REVIEW_STEPS:
                 return False
-            *_, first, pod = heapq.heappop(heap)
             pods, before = (pod, *other_members(self._cluster, pod)), current.steps
             current.steps += JOB_STEPS + len(pods)
             try:
@@ -369,13 +370,8 @@ class Reservations(LoopPart):
                 self._overdue.pause((one.metadata.uid for one in pods), current.now)
                 self._called.pop(first.uid, None)
                 if following := self._overdue.first(first.line):
-                    heapq.heappush(heap, self._ordered(following))
+                    order.add(following)
         return True
-
-    def _ordered(self, one: RefusedPod) -> tuple[int, tuple[object, ...], str, RefusedPod, Pod]:
-        pod = self._cluster.placements.pods[one.pod]
-        rank = self._reserved.rank_of(self._cluster.jobs.job_of(pod), pod)
-        return rank, one.turn[1:] if one.turn else (), one.uid, one, pod
 
     def _review(self, first: RefusedPod, pods: Sequence[Pod], current: _Round) -> _Review:
         cluster, now = self._cluster, current.now

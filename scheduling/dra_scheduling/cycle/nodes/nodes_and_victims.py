@@ -33,7 +33,8 @@ class NodesAndVictims:
         cluster, first = self._cluster, refused[0]
         if not self._provisioner.may_launch or self._preemption.settings.mode is not EvictionMode.ON:
             return
-        may_need_both = is_over_limit(first) or cluster.jobs.job_of(first.pod).is_gang
+        is_gang = cluster.jobs.job_of(first.pod).is_gang
+        may_need_both = is_gang or is_over_limit(first) or cluster.limits.would_exceed((first.pod,))
         if may_need_both and self._provisioner.has_given_up(first, now):
             self._jobs.append(refused)
 

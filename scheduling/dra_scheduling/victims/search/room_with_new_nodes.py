@@ -29,7 +29,6 @@ def room_with_new_nodes(
     own = {one.node for one in cluster.reservations.holds_of(preemptor.job.key)}
     every = [(slot, node) for node, some in slots.items() if node not in closed for slot in some]
     every.sort(key=lambda one: (one[0].time, one[0].weight, one[1] not in own, one[1]))
-    del every[preemptor.count :]
     plans: dict[int, list[Nomination]] = {}
 
     def leaving(count: int) -> dict[str, Sequence[PodEnd]]:
@@ -45,10 +44,10 @@ def room_with_new_nodes(
         plans[count] = [one for one in result.nominations if one.node]
         return len(result.nominations) >= preemptor.count
 
-    if not every or not is_served(len(every)):
-        return None
-    count = bisect_left(range(len(every)), 1, key=is_served)
-    nodes = Counter(one.node for one in plans[count])
+    # Counting errs towards early, most of all with partitions, so the first slots may not be real.
+    enough = next(filter(is_served, dict.fromkeys((min(preemptor.count, len(every)), len(every)))), 0) if every else 0
+    count = bisect_left(range(enough), 1, key=is_served)
+    nodes = Counter(one.node for one in plans[count]) if enough else Counter[str]()
     if not nodes or any(node in closed for node in nodes):
         return None
     awaited = {node: leaving(count).get(node, ()) for node in nodes}

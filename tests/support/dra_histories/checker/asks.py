@@ -30,7 +30,9 @@ def asks(books: Books) -> list[Ask]:
     for gang in dict.fromkeys(one.gang for one in books.pods.values() if not one.node):
         running = gang.running
         children = [one for one in gang.members if one.made.parent and not one.node]
-        if not running and not children and (sizes := sizes_of(gang)):
+        # A later stage whose controller backs off has no pod to be placed with the others.
+        is_incomplete = gang.needs.later and books.now < gang.waits_until
+        if not running and not children and not is_incomplete and (sizes := sizes_of(gang)):
             found.append(Ask(gang, sizes))
         elif children and [one.made.pod for one in running] == [children[0].made.parent]:
             found.append(Ask(gang, [children[0].made.gpus], running[0]))

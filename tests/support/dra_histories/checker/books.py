@@ -38,6 +38,8 @@ class Gang:
     lost_at: float = inf
     """When the loss of a member left it, or one of its replicas, below the minimum."""
     waits_until: float = 0.0
+    was_passed: bool = False
+    """Whether a pod of another queue was bound on its reserved nodes. From then on it may keep its quota."""
     lost_room: bool = False
     """A node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
     edit: tuple[float, ev.Needs, list[Member]] | None = None
@@ -131,6 +133,7 @@ class Books:
             case ev.Bound():
                 pod = self.pods[event.pod]
                 pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
+                self._note_passing(pod)
             case ev.Nominated():
                 self.pods[event.pod].is_nominated = bool(event.node)
             case ev.Evicted() | ev.Deleted():
@@ -153,6 +156,10 @@ class Books:
                 self.pool = event
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
+
+    def _note_passing(self, pod: Member) -> None:
+        for holder in filter(None, map(self.known.get, dict(self.held.reserved).get(pod.node, ()))):
+            holder.gang.was_passed |= holder.gang.workload.queue != pod.gang.workload.queue
 
     @property
     def terminating(self) -> list[Member]:

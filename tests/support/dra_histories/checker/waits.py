@@ -8,7 +8,7 @@ from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, asks, can_start, fits, is_allowed, is_in_quota, min_runtime, victims_of
-from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.books import Books, Member, gpus
 from dra_histories.checker.places import HARMLESS
 
 LOOK_SECONDS = 100.0
@@ -28,8 +28,6 @@ class Waits:
         self._evictions: list[tuple[Member, Member | None]] = []
         """Each victim with the pod that it made room for."""
         self._shrunk_at = -inf
-        self._passed: set[Gang] = set()
-        """The gangs on whose reserved nodes a pod of another queue was bound."""
 
     @property
     def has_suspects(self) -> bool:
@@ -38,10 +36,6 @@ class Waits:
 
     def see(self, event: ev.Event) -> None:
         books = self._books
-        if isinstance(event, ev.Bound):
-            queue, pods = books.pods[event.pod].gang.workload.queue, dict(books.held.reserved).get(event.node, ())
-            holders = (books.known[one].gang for one in pods if one in books.known)
-            self._passed |= {one for one in holders if one.workload.queue != queue}
         match event:
             case ev.Evicted(pod, _, preemptor):
                 self._evictions.append((books.pods[pod], books.known.get(preemptor)))
@@ -141,7 +135,7 @@ class Waits:
     def _takes_quota(self, ask: Ask, holder: Ask, running: list[Member]) -> bool:
         """Whether the job would keep the holder out of their queue's quota, for lack of which others have passed it."""
         books, queue = self._books, self._books.queues.get(holder.job.queue)
-        if queue is None or ask.job.queue != queue.name or holder.gang not in self._passed:
+        if queue is None or ask.job.queue != queue.name or not holder.gang.was_passed:
             return False
         endless = books.below(queue, filter(self._is_endless, running))
         room = queue.quota - sum(holder.sizes)
