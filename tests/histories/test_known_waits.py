@@ -9,6 +9,7 @@ from dra_histories.plans import Plan, Step, Wish
 NODES = (ev.NodeSet("n0", 4), ev.NodeSet("n1", 4, has_dra=True))
 LARGE = Wish("large", "Gang", gpus=4, size=2, run_time=300)
 SMALL = Wish("small", "Stream", size=10, every=400, run_time=600)
+WITH_MIG = (ev.NodeSet("n0", 4, has_dra=True), ev.NodeSet("n1", 4, has_dra=True, has_mig=True))
 LIMITED = (ev.QueueSet("a", 4, 4),)
 
 
@@ -30,6 +31,27 @@ CASES = {
         SMALL._replace(queue="a"), LARGE._replace(queue="a", size=1), queues=LIMITED
     ),
     "nor if it needs a new node as well": plan(SMALL, LARGE._replace(size=3), machines=1),
+    "and the other nodes have shares and partitions": plan(SMALL, LARGE._replace(size=3), machines=1, nodes=WITH_MIG),
+    "nor behind jobs of its queue that ask in another way and fit the quota": plan(
+        SMALL._replace(queue="a", has_claims=True),
+        LARGE._replace(queue="a", size=1),
+        nodes=WITH_MIG,
+        queues=(ev.QueueSet("a", 2, 4), ev.QueueSet("b", 4)),
+    ),
+    "nor because those to whom it has lent take it over its quota": plan(
+        SMALL._replace(queue="b", declared=600),
+        SMALL._replace(name="low", queue="a", priority="low"),
+        LARGE._replace(queue="a"),
+        queues=(ev.QueueSet("a", 8), ev.QueueSet("b", 2)),
+    ),
+    "a job evicts for its limit, although it might get partitions and be charged less": plan(
+        Wish("low", "Deployment", "a", "low", size=2),
+        Wish("other", "Notebook", "b", gpus=2),
+        Wish("lower", "Pod", "a", "low"),
+        LARGE._replace(queue="a", size=1),
+        nodes=WITH_MIG,
+        queues=(*LIMITED, ev.QueueSet("b", 4)),
+    ),
     "nor behind a higher priority of a queue without quota": plan(
         SMALL._replace(queue="b", priority="high"),
         LARGE._replace(queue="a"),

@@ -3,6 +3,7 @@
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Collection, Sequence
+from math import inf
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import time_of
@@ -24,33 +25,51 @@ def room_with_new_nodes(
     cluster: Cluster, preemptor: Preemptor, times: RoomTimes, closed: Collection[str], now: float
 ) -> FreeRoom | None:
     """Return the room that is free first among those with which a plan serves the gang; None if there is none."""
-    pods, slots = preemptor.pods, times.slots()
-    options = PlanOptions(now=time_of(now // 1), budget=_BUDGET, existing={pod.metadata.uid: "" for pod in pods})
     own = {one.node for one in cluster.reservations.holds_of(preemptor.job.key)}
-    every = [(slot, node) for node, some in slots.items() if node not in closed for slot in some]
+    options = PlanOptions(now=time_of(now // 1), budget=_BUDGET, existing={p.metadata.uid: "" for p in preemptor.pods})
+    every = [(slot, node) for node, some in times.slots().items() if node not in closed for slot in some]
     every.sort(key=lambda one: (one[0].time, one[0].weight, one[1] not in own, one[1]))
+    counted = [(node, slot.awaited) for slot, node in every[: preemptor.count]]
+    found = _first_served(cluster, preemptor, times, options, counted)
+    if found is None and counted:
+        # Counting takes nodes with shares or partitions for free, so whole nodes are emptied instead.
+        ends = {node: times.ends_on(node) for node in {node for _, node in every}}
+        order = sorted(ends, key=lambda node: (_last_end(ends[node]), node not in own, len(ends[node]), node))
+        whole = [(node, ends[node]) for node in order[: preemptor.count]]
+        is_more = sum(len(some) for _, some in whole) > sum(map(len, dict(counted).values()))
+        found = _first_served(cluster, preemptor, times, options, whole) if is_more else None
+    return None if found is None or any(node in closed for node in found.pods) else found
+
+
+def _last_end(ends: Sequence[PodEnd]) -> float:
+    return ends[-1].time if ends else -inf
+
+
+def _first_served(
+    cluster: Cluster,
+    preemptor: Preemptor,
+    times: RoomTimes,
+    options: PlanOptions,
+    steps: Sequence[tuple[str, Sequence[PodEnd]]],
+) -> FreeRoom | None:
+    """Return the room after the fewest of these steps, each of which names the pods that have left a node by then."""
     plans: dict[int, list[Nomination]] = {}
 
-    def leaving(count: int) -> dict[str, Sequence[PodEnd]]:
-        return {node: slot.awaited for slot, node in every[:count]}
-
     def is_served(count: int) -> bool:
-        ends = [one for some in leaving(count).values() for one in some]
+        ends = [one for some in dict(steps[:count]).values() for one in some]
         with cluster.statement() as statement:
             for one in ends:
                 one.occupant.evict(statement)
-            result = Planner(cluster, options).run(pods)
+            result = Planner(cluster, options).run(preemptor.pods)
         times.steps += result.search_steps + EVICTION_STEPS * len(ends) + PLACEMENT_STEPS * result.questions
         plans[count] = [one for one in result.nominations if one.node]
         return len(result.nominations) >= preemptor.count
 
-    # Counting errs towards early, most of all with partitions, so the first slots may not be real.
-    enough = next(filter(is_served, dict.fromkeys((min(preemptor.count, len(every)), len(every)))), 0) if every else 0
-    count = bisect_left(range(enough), 1, key=is_served)
-    nodes = Counter(one.node for one in plans[count]) if enough else Counter[str]()
-    if not nodes or any(node in closed for node in nodes):
+    if not steps or not is_served(len(steps)):
         return None
-    awaited = {node: leaving(count).get(node, ()) for node in nodes}
+    count = bisect_left(range(len(steps)), 1, key=is_served)
+    nodes, leaving = Counter(one.node for one in plans[count]), dict(steps[:count])
+    awaited = {node: leaving.get(node, ()) for node in nodes}
     assignments = _placed(cluster, plans[count], [one for some in awaited.values() for one in some])
     return FreeRoom(dict(nodes), awaited, assignments, is_counted=False) if assignments else None
 

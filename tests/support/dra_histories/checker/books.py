@@ -131,9 +131,7 @@ class Books:
                 self.pods[event.pod] = self.known[event.pod] = Member(event, gang)
                 gang.members.append(self.pods[event.pod])
             case ev.Bound():
-                pod = self.pods[event.pod]
-                pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
-                self._note_passing(pod)
+                self._bind(self.pods[event.pod], event)
             case ev.Nominated():
                 self.pods[event.pod].is_nominated = bool(event.node)
             case ev.Evicted() | ev.Deleted():
@@ -157,7 +155,8 @@ class Books:
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
 
-    def _note_passing(self, pod: Member) -> None:
+    def _bind(self, pod: Member, event: ev.Bound) -> None:
+        pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
         for holder in filter(None, map(self.known.get, dict(self.held.reserved).get(pod.node, ()))):
             holder.gang.was_passed |= holder.gang.workload.queue != pod.gang.workload.queue
 
