@@ -113,6 +113,11 @@ FAILS = ev.Ended("v", has_failed=True)
 POOL = ev.PoolSet(1, ev.NodeSet("pool", 4))
 
 # A number is the time of the events after it.
+BESIDE_QUOTA = [
+    *(A._replace(quota=4), B, OTHER_RACK._replace(gpus=1), *running("x", queue="a")),
+    *(*pending("v", queue="a"), *pending("w", gpus=4, queue="a")),
+]
+QUOTA_KEPT = ev.Stopped(reserved=((ev.IN_QUEUES, ("w0",)), ("n", ("w0",))))
 CASES = {
     "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),
     "an equal priority preempts": ("right", [*running("v"), *preempted("v0", priority=0)]),
@@ -217,6 +222,8 @@ CASES = {
             ev.Stopped(reserved=((ev.IN_QUEUES, ("w0",)),)),
         ],
     ),
+    "its quota is kept for a job that nobody has passed": ("start", [*BESIDE_QUOTA, QUOTA_KEPT]),
+    "another queue has passed it": ("", [*BESIDE_QUOTA, reserved("w0"), *running("y", queue="b"), QUOTA_KEPT]),
     "it is reserved for nobody": ("leak", [ev.Stopped(reserved=(("n", ()),))]),
     "it fits into no rack": ("", [OTHER_RACK, *pending("v", 3, 2, in_one_rack=True), ev.Stopped()]),
     "it is split over racks": (

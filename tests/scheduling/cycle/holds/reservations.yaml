@@ -469,6 +469,18 @@ a reservation that another queue keeps passing is given up:
     - {end: [x], add: {pods: {p2: {gpus: 1, queue: r}}}, started: {p2: a}, reserved: {a: big}}
     - {end: [p1], add: {pods: {p3: {gpus: 1, queue: r}}}, started: {p3: a, own: a}, reserved: {}}
 
+a job that another queue has passed keeps its quota:
+  nodes: {a: {gpus: 4}, b: {gpus: 1, labels: {small: "yes"}}}
+  quotas: {q: 4, r: 1}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {early: {gpus: 1, queue: q}}}, started: {early: b}}
+    - {add: {pods: {guest: {gpus: 1, queue: r}}}, started: {guest: a}}
+    - {end: [early]}
+    - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: "room in the gpu quota of queue q is reserved for Pod default/big"}}
+    - {end: [x, guest], started: {big: a, late: b}}
+
 an executor passes the room that is reserved in its queue:
   nodes: *wide
   quotas: *limited

@@ -100,7 +100,7 @@ def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
         if books.used(queue) + amount + sum(sum(sizes_of(one)) for one in rivals) > queue.limit:
             return False
         passed = [one for one in rivals if one.was_passed and one.workload.queue == gang.workload.queue == queue.name]
-        if passed and books.used(queue) + amount + sum(sizes_of(passed[0])) > queue.quota:
+        if any(0 <= queue.quota - sum(sizes_of(one)) < books.used(queue) + amount for one in passed):
             return False
         reserved = sum(sum(sizes_of(one)) for one in rivals if not books.is_preemptible(one.workload))
         if not books.is_preemptible(gang.workload) and gpus(books.below(queue, safe)) + amount + reserved > queue.quota:
