@@ -103,7 +103,7 @@ def random_plan(seed: int) -> Plan:
     opening = [("submit", one.name) for one in wishes[:2]]
     if dice.random() < SCATTERED:
         nodes = [one._replace(gpus=4) for one in nodes]
-        wishes, opening = _scattered(dice, wishes[:3], len(nodes))
+        wishes, opening = _scattered(dice, wishes[:3], len(nodes), leaves)
     there = {name for _, name in opening}
     coming = [one.name for one in wishes if one.name not in there]
     verbs = ["submit"] * len(coming) + dice.choices([*VERBS], [*VERBS.values()], k=dice.randint(1, 5))
@@ -136,9 +136,11 @@ def _taints(dice: Random, steps: list[Step]) -> list[Step]:
     ]
 
 
-def _scattered(dice: Random, wishes: list[Wish], nodes: int) -> tuple[list[Wish], list[tuple[str, str]]]:
+def _scattered(
+    dice: Random, wishes: list[Wish], nodes: int, queues: list[str]
+) -> tuple[list[Wish], list[tuple[str, str]]]:
     """Return workloads and first steps that leave small pods on all nodes, before one that needs a whole node."""
-    filler = Wish("filler", "Deployment", wishes[0].queue, gpus=3, size=nodes)
+    filler = Wish("filler", "Deployment", wishes[0].queue or next(iter(queues), ""), gpus=3, size=nodes)
     small = [one._replace(gpus=1, size=min(one.size, nodes), surplus=0, budget=0) for one in wishes[:-1]]
     large = wishes[-1]._replace(gpus=dice.choice([3, 4, 4]), size=min(wishes[-1].size, nodes - 1), surplus=0, copies=1)
     steps = [("submit", one.name) for one in (filler, *small)]
