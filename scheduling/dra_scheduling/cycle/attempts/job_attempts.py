@@ -23,6 +23,7 @@ from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
+from dra_scheduling.cycle.evictions.neighbouring_promises import beside_promises
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_messages import held_place_remark, reservation_remark, with_remark
@@ -254,7 +255,8 @@ class JobAttempts:
                 return waiting, 0
             held = promises.valid(held, now)
         tried = promises.in_promised_subgroups(pods) if held else pods
-        found, steps = allocate_job(self.cluster, tried, budget, self.hints, search or TO_THE_END)
+        places = beside_promises(self.cluster, held, search or TO_THE_END, now) if held else search or TO_THE_END
+        found, steps = allocate_job(self.cluster, tried, budget, self.hints, places)
         if held:
             found = promises.after_attempt(held, pods, found, now)
         if not found or isinstance(found[0], Assignment):
