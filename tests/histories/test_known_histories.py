@@ -28,6 +28,14 @@ CASES = {
         plan([4, 4], [Wish("gang", "Gang", gpus=4, size=2, ignores_disruptions=True)], Step(100, "die", "n0")),
         ["gang-1-1"],
     ),
+    "nobody is preempted for a replacement that awaits the end of a pod on a dead node": (
+        plan(
+            [4, 4, 4],
+            [Wish("gang", "Gang", gpus=4, size=2, ignores_disruptions=True), Wish("low", "Pod", priority="low")],
+            Step(100, "die", "n0"),
+        ),
+        ["gang-1-1"],
+    ),
     "the Job of a launcher does not excuse a worker on a dead node": (
         plan([4, 4], [Wish("mpi", "MPI", gpus=4, size=2)], Step(100, "die", "n1")),
         ["mpi-launcher-0-0", "mpi-worker-0"],

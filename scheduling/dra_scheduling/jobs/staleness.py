@@ -102,12 +102,15 @@ class Losses:
         return {one.name for one in root.walk() if not one.is_satisfied(best)}
 
 
-def stale_condition(jobs: JobIndex, job: Job, reached: ReachedMinimums) -> Condition | None:
+def stale_condition(jobs: JobIndex, job: Job, reached: ReachedMinimums, now: float = -math.inf) -> Condition | None:
     """Return the condition of a gang while the grace period of one of its parts runs."""
     losses = Losses(jobs, job, reached)
     if not losses.parts or jobs.tally(job).victims:
         return None
-    awaited = losses.being_replaced(-math.inf, noted_since(jobs, job)) | losses.held_back(-math.inf)
+    noted = noted_since(jobs, job)
+    # A reader without a clock knows that the noted time has passed.
+    now = max((now, *noted.values()))
+    awaited = losses.being_replaced(now, noted) | losses.held_back(now)
     awaited |= losses.completed_by(pod for pod in jobs.placed(job) if not pod.spec.node_name)
     for part, pods in losses.parts.items():
         if part not in awaited:

@@ -27,7 +27,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import attempt_budget
 from dra_scheduling.cycle.timers import SearchDeadlines
-from dra_scheduling.gangs.lost_places import former_of
+from dra_scheduling.gangs.lost_places import awaits_stuck_member, former_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
@@ -210,8 +210,12 @@ class GangRepair(LoopPart):
     def _move(self, job: Job, now: float) -> Iterator[EvictionRequest]:
         cluster, size = self._cluster, self._cluster.jobs.size(job)
         self._moves_due[job.key] = (now + MOVE_SECONDS, now + (size > SMALL_GANG) * size * SECONDS_A_MEMBER)
-        may_search = self._has_staleness(job) and may_move(cluster, job)
-        if may_search and (found := find_move(cluster, job, self._replacements.reviewed(job.key), self._budget())):
+        if not (self._has_staleness(job) and may_move(cluster, job)):
+            return
+        lost = self._replacements.reviewed(job.key)
+        if not awaits_stuck_member(cluster, job, lost, now) and (
+            found := find_move(cluster, job, lost, self._budget())
+        ):
             self._moves_due[job.key] = (now + MOVE_SECONDS, now + MOVE_SECONDS)
             if self._evictions.passes(request := move_request(job, found), now):
                 cluster.holds.put(*move_holds(cluster, job, found, now))

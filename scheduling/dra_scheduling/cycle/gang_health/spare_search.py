@@ -1,7 +1,7 @@
 """Searches spares for the lost members of a gang, whether or not their replacements exist: free room, else victims.
 
-Victims are a last resort. None are sought while the loss is uncertain, while real replacements can preempt by
-themselves, or while a new node or the end of an abandoned bind would do. `repair` decides when this runs.
+Victims are a last resort. None are sought while the loss or its replacement is uncertain, while real replacements can
+preempt by themselves, or while a new node or the end of an abandoned bind would do. `repair` decides when this runs.
 """
 
 from collections import Counter
@@ -19,7 +19,7 @@ from dra_scheduling.cluster.statement import EVICTED_AT, EvictedAs
 from dra_scheduling.cycle.allocate import NewBudget
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.gangs.job_placement import place_job
-from dra_scheduling.gangs.lost_places import former_of, is_alive, is_doomed, standing_in
+from dra_scheduling.gangs.lost_places import awaits_stuck_member, former_of, is_alive, is_doomed, standing_in
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
 from dra_scheduling.model.claims import AllocationResult
@@ -139,13 +139,13 @@ class SpareSearch:
         budget = new_budget()
         with cluster.reservations.waived(), spare_trial(cluster, job, holds, now) as trial:
             spares, refused = trial.among_free(budget)
-            may_evict = may_evict and bool(refused) and self._may_evict(job, holds, pending)
+            may_evict = may_evict and bool(refused) and self._may_evict(job, holds, pending, now)
             found = self._victims(trial, refused, now, budget) if may_evict else None
         if found is not None:
             spares = trial.holds_at(found.assignments, (one.uid for one in found.pods if one.pod.spec.node_name))
         return spares, found
 
-    def _may_evict(self, job: Job, holds: Sequence[Hold], pending: Sequence[Pod]) -> bool:
+    def _may_evict(self, job: Job, holds: Sequence[Hold], pending: Sequence[Pod], now: float) -> bool:
         """Whether members run, the loss is certain, and neither real replacements nor a new node come first."""
         cluster, tally = self._cluster, self._cluster.jobs.tally(job)
         formers = filter(None, (former_of(cluster, one) for one in holds))
@@ -157,6 +157,7 @@ class SpareSearch:
             # A budget may yet refuse the eviction of a member on a faulty device.
             and all(is_doomed(cluster, pod) for pod in formers if is_alive(pod))
             and not waiting >= Counter(one.subgroup for one in holds)
+            and not awaits_stuck_member(cluster, job, holds, now)
             and not (may_get_node and self.preemption.settings.prefer is not Prefer.EVICT)
         )
 

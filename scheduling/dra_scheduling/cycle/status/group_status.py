@@ -67,7 +67,9 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
         return bool(self.pending) and not self.scheduled.is_true
 
 
-def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> GroupReport:
+def group_report(
+    cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition], now: float = -math.inf
+) -> GroupReport:
     """Return the report on a group, given the latest decisions about pending pods."""
     jobs = cluster.jobs
     report = _report(cluster, job, jobs.members(job), waiting)
@@ -75,7 +77,7 @@ def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCond
     reached = reached_minimums(jobs, job, cluster.reached_minimums.get(job.key)) if may_be_stale else None
     if reached is None:
         return report
-    return replace(report, stale=staleness.stale_condition(jobs, job, reached), reached=reached.condition)
+    return replace(report, stale=staleness.stale_condition(jobs, job, reached, now), reached=reached.condition)
 
 
 def child_reports(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> Iterator[GroupReport]:

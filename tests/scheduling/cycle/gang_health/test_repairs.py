@@ -15,7 +15,7 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import Node, NodeCondition, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read
@@ -370,6 +370,47 @@ def test_in_doubt_nobody_is_evicted(happens, member, settings):
     rack = Rack(world({"x": ON_SPARE}, member=member), settings=settings)
     happens(rack)
     assert rack.step(25) == []
+
+
+def is_on_a_dead_node(rack):
+    node = rack.find(Node, "n1")
+    rack.put(replace(node, status=replace(node.status, conditions=(NodeCondition("Ready", "Unknown"),))))
+    is_drained(rack)
+
+
+def outlasts_its_grace_period(rack):
+    rack.terminates("m1")
+    rack.step(31)
+    rack.put(rule("NoSchedule"))
+
+
+@pytest.mark.parametrize("happens", [is_on_a_dead_node, outlasts_its_grace_period])
+@pytest.mark.parametrize(
+    ("said", "evicted"),
+    [(world({"x": ON_SPARE}), "x"), (world(fleet="1:a 1:a 1:b 1:b"), "m0")],
+    ids=["a victim", "a move"],
+)
+@pytest.mark.parametrize(
+    "then",
+    [lambda rack: rack.ends("m1"), lambda rack: rack.adds("new", queue="own")],
+    ids=["it ends", "it is replaced"],
+)
+def test_nobody_is_evicted_for_a_stuck_member(happens, said, evicted, then):
+    rack = Rack(said)
+    happens(rack)
+    assert rack.step(15) == []
+    then(rack)
+    assert {*rack.step(11), *rack.victims} == {evicted}
+
+
+def test_a_gang_that_has_no_way_left_does_not_move_once_its_member_is_stuck():
+    rack = Rack(world({"x": OF_OTHERS}, fleet="1:a 1:a 1:b 1:b"))
+    is_drained(rack)
+    assert (rack.step(31), rack.is_blocked) == ([], True)
+    rack.ends("x")
+    assert rack.step(15) == []
+    rack.ends("m1")
+    assert rack.step(11)[:1] == ["m0"]
 
 
 @pytest.mark.parametrize("quotas", [{"own": 0, "other": 3}, None], ids=["queue above its quota", "no queues"])

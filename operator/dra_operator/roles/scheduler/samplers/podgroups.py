@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_operator.logs import log
 from dra_operator.metrics import WAITING_GANGS
 from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.status.group_status import GroupReport, child_reports, group_report
@@ -45,6 +46,8 @@ class GroupSampler:
         self._victims: dict[JobKey, str] = {}
         """For each group that is being evicted as a whole, the UID of one of its victims."""
         self._counted: dict[JobKey, str] = {}
+        self._grace_ends: dict[JobKey, float] = {}
+        """By gang, when the grace period of a member ends next. It may be stale from then on, with no event."""
         self.cluster.jobs.group_watchers.append(self._changed.add)
         self.cluster.faults.watchers.append(self._fault_changed)
 
@@ -81,13 +84,17 @@ class GroupSampler:
             self._changed.add(membership.job)
 
     def _next_time(self) -> float:
-        return self._due if self._changed else max(self._due, math.inf if self.line is None else self.line.due)
+        if self._changed:
+            return self._due
+        return max(self._due, min((math.inf if self.line is None else self.line.due, *self._grace_ends.values())))
 
     def _sample(self, now: float) -> list[tuple[JobKey, GroupReport | None]]:
         line = self.line
+        self._changed.update(key for key, end in self._grace_ends.items() if end <= now)
+        self._grace_ends = {key: end for key, end in self._grace_ends.items() if key not in self._changed}
         changed = sorted(self._changed.union(line.run(now) if line else ()))
         self._changed.clear()
-        reports = self._reports(changed)
+        reports = self._reports(changed, now)
         if line is None:
             return reports
         # The groups below a CompositePodGroup wait as one job.
@@ -96,14 +103,14 @@ class GroupSampler:
         }
         return [(key, replace(one, line=places[key]) if one and places.get(key) else one) for key, one in reports]
 
-    def _reports(self, changed: Sequence[JobKey]) -> list[tuple[JobKey, GroupReport | None]]:
-        reports = {key: self._report(key) for key in changed}
+    def _reports(self, changed: Sequence[JobKey], now: float) -> list[tuple[JobKey, GroupReport | None]]:
+        reports = {key: self._report(key, now) for key in changed}
         for key in changed:
             if key.kind == COMPOSITE_GROUP and reports[key] and (job := self.cluster.jobs.get(key)):
                 reports |= {one.key: one for one in child_reports(self.cluster, job, self._refusals.get(key, {}))}
         return list(reports.items())
 
-    def _report(self, key: JobKey) -> GroupReport | None:
+    def _report(self, key: JobKey, now: float) -> GroupReport | None:
         cluster, refusals, victim = self.cluster, self._pending_refusals(key), self._victims.pop(key, "")
         job = cluster.jobs.get(key)
         if job is None or key not in cluster.jobs.groups:
@@ -118,7 +125,10 @@ class GroupSampler:
         ):
             self._count(key, "")
             return None
-        report = group_report(cluster, job, refusals)
+        report = group_report(cluster, job, refusals, now)
+        ends = (seconds_of(pod.metadata.deletion_timestamp) for pod in members if pod.metadata.is_deleting)
+        if job.is_gang and (coming := [end for end in ends if end > now]):
+            self._grace_ends[key] = min(coming)
         self._count(key, report.scheduled.reason if report.is_waiting and job.is_gang else "")
         if victim and (not report.scheduled.is_true or any(pod.metadata.uid == victim for pod in members)):
             self._victims[key] = victim

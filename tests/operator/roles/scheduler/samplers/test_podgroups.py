@@ -64,6 +64,17 @@ def test_the_status_says_why_and_is_written_once(group: Json, pods: Json, reason
     assert pod_group_status(report, status, LATER) == status
 
 
+def test_a_gang_is_reported_as_stale_once_a_member_outlasts_its_grace_period() -> None:
+    member = {"group": "g", "runs": "n"}
+    stuck = member | {"metadata": {"deletionTimestamp": "1970-01-01T00:02:00Z"}}
+    sampled = Sampled(groups={"g": {"min": 2}}, pods={"a": member, "b": member})
+    sampled.loop.observe(ObjectChanged(*objects({"pods": {"b": stuck}})), 20)
+
+    assert (sampled.sampler.run(20), sampled.report.stale) == (120, None)
+    assert sampled.sampler.run(120) == math.inf
+    assert sampled.report.stale.reason == "BelowMinimum"
+
+
 def test_the_status_has_the_figures_and_reasons_of_kai() -> None:
     spec = {"resources": {"cpu": {"quota": 2000, "limit": 2000}}}
     limited = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}, "spec": spec}
