@@ -65,6 +65,15 @@ CASES = {
         nodes=(NODES[0], ev.NodeSet("n1", 4)),
         queues=(ev.QueueSet("a", 4), ev.QueueSet("b", 5)),
     ),
+    "a reservation in a queue does not send its job back and forth between nodes": plan(
+        Wish("filler", "Deployment", "a", gpus=3),
+        Wish("job", "Job", "a", size=2),
+        Wish("ray", "Ray", "a", gpus=4),
+        Wish("set", "JobSet", "a", size=2),
+        steps=[Step(35, "cancel", "filler")],
+        nodes=(NODES[0], ev.NodeSet("n1", 4)),
+        queues=(ev.QueueSet("a", 1, 5),),
+    ),
     "the back-off does not count evictions that were of use": plan(
         Wish("low", "Deployment", priority="low", gpus=4, size=2),
         SMALL._replace(size=9, run_time=100),

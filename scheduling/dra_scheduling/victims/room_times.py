@@ -97,7 +97,7 @@ class RoomTimes:
         self._occupants, self._cluster, self._preemptor = occupants, cluster, preemptor
         self._now, self._staying, self._since = now, staying, since
         self._counts = DemandRooms(occupants, demand).helpful(cluster.nodes)
-        self._own = {one.node for one in cluster.holds.held_for(job.key)}
+        self._own = {one.node for one in cluster.holds.held_for(job.key) if one.quota is None}
         members = cluster.jobs.tally(job).nodes.values() if job.is_gang else ()
         self._special = self._own.union(*members)
         self._job = job.key, since
