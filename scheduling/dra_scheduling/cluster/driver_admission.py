@@ -94,7 +94,7 @@ class DriverAdmission:
         for queue in tree.path(job.queue) if tree and tree.refusal(job.queue) is None else ():
             below = [one for one in idle if queue in tree.path(self._jobs.job_of(one).queue)]
             own, held = charges.demand((pod,)), charges.held_by(below)
-            for name in filter(own.get, NODE_RESOURCES):
+            for name in filter(own.get, sorted(own)):
                 quota, limit, _ = tree.terms(queue).allowance(name)
                 if 2 * (own[name] + held.get(name, 0)) > (limit if job.is_preemptible else min(quota, limit)):
                     yield f"the {name} that queue {queue} may use"

@@ -53,7 +53,9 @@ class QuotaTimes:
         awaited = {one.occupant: one.time for some in room.awaited.values() for one in some}
         found = [one for one in self._ends if one.occupant in awaited]
         found += self._by(max((time for time in awaited.values() if time < inf), default=-inf), found)
-        has_room = self.is_free or (room.time > -inf and all(self._fits(one, found) for one in self._ceilings))
+        # Beside free nodes, the pods that are found are borrowers.
+        is_in_time = room.time > -inf or bool(found)
+        has_room = self.is_free or (is_in_time and all(self._fits(one, found) for one in self._ceilings))
         return found if has_room else None
 
     def soonest(self) -> list[PodEnd] | None:

@@ -99,7 +99,10 @@ class RoomTimes:
         self._counts = DemandRooms(occupants, demand).helpful(cluster.nodes)
         self._own = {one.node for one in cluster.holds.held_for(job.key) if one.quota is None}
         members = cluster.jobs.tally(job).nodes.values() if job.is_gang else ()
-        self._special = self._own.union(*members)
+        driver = cluster.jobs.drivers.driver_of(preemptor.pods[0])
+        self._driver = driver.metadata.uid if driver else ""
+        """It ends only after the job's pods have run."""
+        self._special = self._own.union(*members, (cluster.placements.node_of(driver.key),) if driver else ())
         self._job = job.key, since
         self._kept: dict[str, _KeptSlots] = occupants.table((RoomSlot, demand, staying))
         self._kept_for_job: dict[str, _KeptSlots] = occupants.table((JobKey, demand, staying))
@@ -165,7 +168,12 @@ class RoomTimes:
             if is_found:
                 found = _tried(trials, leaving[: bisect_left(range(high), 1, low, key=fits)], nodes)
             # Closing these nodes is of no use if the job also needs pods elsewhere to end.
-            found = found and _tried(trials, [one for some in found.awaited.values() for one in some], found.pods)
+            if found:
+                awaited, own = [one for some in found.awaited.values() for one in some], self._own.intersection(nodes)
+                # Of equal places, the job keeps what it has.
+                may_keep = own.issuperset(one.occupant.node for one in awaited) and not own.issuperset(found.pods)
+                kept = _tried(trials, awaited, own) if own and may_keep else None
+                found = kept or _tried(trials, awaited, found.pods)
         self.steps += trials.steps
         return found
 
@@ -216,7 +224,8 @@ class RoomTimes:
         if one.hold is not None:
             # The job's own places are lent to it for its attempt.
             return PodEnd(-inf if tuple(one.hold.beneficiary) == job.key else inf, one)
-        if one.uid in self._staying or (job.is_gang and one.job.key == job.key and not pod.metadata.is_deleting):
+        is_own = one.uid == self._driver or (job.is_gang and one.job.key == job.key)
+        if one.uid in self._staying or (is_own and not pod.metadata.is_deleting):
             return PodEnd(inf, one, stays=True)
         # Until a pod has started, its end moves with the time.
         moves_at = inf if pod.status.start_time and one.started <= now else now

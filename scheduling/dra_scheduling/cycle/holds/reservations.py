@@ -403,7 +403,7 @@ class Reservations(LoopPart):
             return _Review.CANNOT
         if (not counted and closed and times.counted()) or quota.is_behind(current.ceilings):
             return _Review.WAITS
-        is_free = bool(counted) and counted[0][0].time == -inf and quota.is_free
+        is_free = bool(counted) and counted[0][0].time == -inf and all(one.time == -inf for one in needed)
         if not is_free:
             self._called.pop(first.uid, None)
         elif not self._called.get(first.uid):
@@ -509,13 +509,8 @@ class Reservations(LoopPart):
         self._end(JobKey(*one) for one in displaced)
         former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
         last = self._jobs.get(key)
-        # Its attempt has been refused although all that it needs counts as free.
-        is_whole = sum(kept.room.pods.values()) >= preemptor.count
-        has_failed = is_whole and kept.room.time == -inf and all(one.time == -inf for one in kept.awaited)
-        lends = last is None or (last.lends and not has_failed)
-        # Victims are evicted only if the job then fits, and that takes its new nodes too.
-        may_evict = is_whole and self._may_evict and ineligible(preemptor, now) is None
-        terms = replace(terms, takes_back=lends and may_evict)
+        lends = last is None or (last.lends and not _has_failed(last, preemptor, kept, now))
+        terms = replace(terms, takes_back=lends and self._may_evict and ineligible(preemptor, now) is None)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
         passers = last.passers if last else ()
         holds = holds_for(key, room, terms, before, passers)
@@ -586,6 +581,12 @@ class Reservations(LoopPart):
         for key in sorted(keys):
             self._jobs.pop(key, None)
             self._book.end(*(one for one in self._book.held_for(key) if one.reservation or one.quota))
+
+
+def _has_failed(job: ReservingJob, preemptor: Preemptor, kept: _Kept, now: float) -> bool:
+    """Whether the job was refused although all that it needs counts as free. New nodes get the time to come."""
+    is_due = sum(kept.room.pods.values()) >= preemptor.count or now >= job.progress + OVERDUE_SECONDS
+    return is_due and kept.room.time == -inf and all(one.time == -inf for one in kept.awaited)
 
 
 def _lent_until(terms: ReservationTerms, awaited: Iterable[PodEnd]) -> ReservationTerms:

@@ -304,7 +304,7 @@ def test_a_gang_keeps_the_nodes_that_it_needs_until_its_new_one_is_there(restart
 
 
 @pytest.mark.parametrize("restart", RESTARTS)
-def test_a_gang_that_also_needs_a_new_node_lends_nothing_to_victims(restart):
+def test_a_gang_that_also_needs_a_new_node_lends_and_launches_before_it_evicts(restart):
     x = {"cpu": 1, "runs": "a", "started": 0, "limit": 60, "priority": 5}
     pods = {"x": x, "m": {"cpu": 6, "group": "g", "count": 2, "priority": 5}}
     supply = {"pools": {"default": {"limits": {"nodes": 1}}}, "types": {"t": {}}}
@@ -314,7 +314,7 @@ def test_a_gang_that_also_needs_a_new_node_lends_nothing_to_victims(restart):
     assert world.reserved == {"a": "g"}
     world.replace_scheduler()
     world.take({"add": {"pods": {"low": {"cpu": 1, "gpus": 1}}}})
-    assert world.started == {}
+    assert world.started == {"low": "a"}
     world.take({"end": ["x"], "wait": 1})
     assert (len(world.scheduler.cluster.inventory.claims), world.victims) == (1, []), world.says
 
