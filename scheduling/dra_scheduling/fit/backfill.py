@@ -101,8 +101,6 @@ class ReservedNodes:
         """By the key of each job that keeps room in the limits of its queues."""
         self.kept_quotas: set[str] = set()
         """The queues in which such a job keeps room in the quota from all pods."""
-        self._in_quota: set[int] = set()
-        """The numbers of those for which that room is free, or is only lent."""
         self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
         """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
         self._is_waived = False
@@ -215,7 +213,7 @@ class ReservedNodes:
     def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         if not self.sources.tree:
             return job.priority > terms.priority
-        if terms.number in self._in_quota:
+        if terms.is_in_quota:
             return False
         own = self.rank_of(job, pod)
         key = (terms.queue, *terms.demand.items())
@@ -259,11 +257,6 @@ class ReservedNodes:
                 kept = self.quotas.get(job)
                 exchange(self.terms, job, kept.quota.terms if kept and kept.quota else None)
             if hold.quota:
-                self._index_quotas()
-
-    def _index_quotas(self) -> None:
-        quotas = filter(None, (one.quota for one in self.quotas.values()))
-        kept = [(one.queue, each.terms) for each in quotas for one in each.ceilings if one.is_quota]
-        self.kept_quotas.clear()
-        self.kept_quotas.update(queue for queue, _ in kept)
-        self._in_quota = {terms.number for _, terms in kept if terms.is_end_known and terms.lent_until is None}
+                self.kept_quotas.clear()
+                quotas = filter(None, (one.quota for one in self.quotas.values()))
+                self.kept_quotas.update(one.queue for each in quotas for one in each.ceilings if one.is_quota)

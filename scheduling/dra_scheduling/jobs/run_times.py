@@ -64,9 +64,14 @@ def end_of(jobs: JobIndex, pod: Pod, now: float) -> ExpectedEnd | None:
     return run_time_of(jobs, pod).end(start_of(pod, now), now)
 
 
-def endless_from(jobs: JobIndex, pod: Pod, now: float) -> float:
-    """Return from when on a placed pod whose end is unknown is no longer expected to end, by its kind and its age."""
-    return start_of(pod, now) + ENDLESS_AFTER[jobs.lifetime(pod)]
+def endless_from(jobs: JobIndex, pod: Pod, now: float, waiting_since: float = math.inf) -> float:
+    """Return from when on a placed pod whose end is unknown is no longer expected to end, by its kind and its age.
+
+    One that has passed a job which is `waiting_since` before counts as a job, or a stream of them could starve that.
+    """
+    start, lifetime = start_of(pod, now), jobs.lifetime(pod)
+    has_passed = start > waiting_since and lifetime is not Lifetime.SERVICE
+    return start + ENDLESS_AFTER[Lifetime.JOB if has_passed else lifetime]
 
 
 def last_end(jobs: JobIndex, pods: Iterable[Pod], now: float) -> ExpectedEnd | None:

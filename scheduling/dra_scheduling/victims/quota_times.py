@@ -52,7 +52,7 @@ class QuotaTimes:
             return []
         awaited = {one.occupant: one.time for some in room.awaited.values() for one in some}
         found = [one for one in self._ends if one.occupant in awaited]
-        found += self._by(max((time for time in awaited.values() if time < inf), default=-inf), found)
+        found += self.ending_by(max((time for time in awaited.values() if time < inf), default=-inf), found)
         # Beside free nodes, the pods that are found are borrowers.
         is_in_time = room.time > -inf or bool(found)
         has_room = self.is_free or (is_in_time and all(self._fits(one, found) for one in self._ceilings))
@@ -65,7 +65,12 @@ class QuotaTimes:
             if (needed := self._needed_for(ceiling)) is None:
                 return None
             found |= dict.fromkeys(needed)
-        return [*found, *self._by(max((one.time for one in found if one.time < inf), default=-inf), found)]
+        return [*found, *self.ending_by(max((one.time for one in found if one.time < inf), default=-inf), found)]
+
+    def ending_by(self, time: float, besides: Iterable[PodEnd]) -> list[PodEnd]:
+        """Return the other pods of the queues that end by then anyway."""
+        known = set(besides)
+        return [one for one in self._ends if one.time <= time and one not in known][:MOST_COUNTED]
 
     def _needed_for(self, ceiling: Ceiling) -> list[PodEnd] | None:
         cluster, is_limit = self._cluster, ceiling.reason == OVER_LIMIT
@@ -78,10 +83,6 @@ class QuotaTimes:
         ]
         count = bisect_left(range(len(ends) + 1), 1, key=lambda count: self._fits(ceiling, ends[:count]))
         return ends[:count] if count <= len(ends) else None
-
-    def _by(self, time: float, besides: Iterable[PodEnd]) -> list[PodEnd]:
-        known = set(besides)
-        return [one for one in self._ends if one.time <= time and one not in known][:MOST_COUNTED]
 
     def _fits(self, ceiling: Ceiling, ends: Sequence[PodEnd]) -> bool:
         self._times.steps += len(ends)

@@ -52,7 +52,7 @@ class RoomSlot(NamedTuple):
 
 
 class _KeptSlots(NamedTuple):
-    """The slots of a node `until` some time. Where a job has holds or members they are for that `job` alone."""
+    """The slots of a node `until` some time. Beside old pods or its own holds or members, for one `job` alone."""
 
     slots: list[RoomSlot]
     until: float
@@ -104,6 +104,8 @@ class RoomTimes:
         """It ends only after the job's pods have run."""
         self._special = self._own.union(*members, (cluster.placements.node_of(driver.key),) if driver else ())
         self._job = job.key, since
+        self._aged: set[str] = set()
+        """The nodes with old pods, whose ends depend on how long the job has waited."""
         self._kept: dict[str, _KeptSlots] = occupants.table((RoomSlot, demand, staying))
         self._kept_for_job: dict[str, _KeptSlots] = occupants.table((JobKey, demand, staying))
         self._slots: dict[str, list[RoomSlot]] = {}
@@ -195,7 +197,7 @@ class RoomTimes:
 
     def _slots_on(self, node: str, counts: NodeCounts) -> list[RoomSlot]:
         table, job = (self._kept_for_job, self._job) if node in self._special else (self._kept, None)
-        if (kept := table.get(node)) and self._now <= kept.until and kept.job == job:
+        if (kept := table.get(node)) and self._now <= kept.until and kept.job in {job, self._job}:
             return kept.slots
         every = list(map(self._end_if_lent if node in self._own else self._end, self._occupants.on[node]))
         ends, free, count = _leaving(every), dict(counts.free), self._preemptor.count
@@ -207,7 +209,8 @@ class RoomTimes:
             if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
                 awaited = tuple(ends[:number])
                 slots += [RoomSlot(end.time, _weight_of(awaited), awaited)] * more
-        table[node] = _KeptSlots(slots, min((one.expected_until for one in every), default=inf), job)
+        until = min((one.expected_until for one in every), default=inf)
+        table[node] = _KeptSlots(slots, until, self._job if node in self._aged else job)
         return slots
 
     def _end_if_lent(self, one: Occupant) -> PodEnd:
@@ -247,6 +250,9 @@ class RoomTimes:
         meta, endless = one.pod.metadata, endless_from(self._cluster.jobs, one.pod, self._now)
         if meta.is_deleting:
             return PodEnd(inf, one, until)
+        if self._now > endless > -inf:
+            self._aged.add(one.node)
+            endless = endless_from(self._cluster.jobs, one.pod, self._now, self._since)
         if MIRROR in meta.annotations or self._now > endless:
             return PodEnd(inf, one, until, stays=True)
         return PodEnd(inf, one, min(until, endless))

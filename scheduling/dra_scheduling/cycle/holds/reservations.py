@@ -28,6 +28,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
+from dra_scheduling.fit.backfill import BRIEF_SECONDS
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of
@@ -126,7 +127,7 @@ class _Kept(NamedTuple):
     has_nodes: bool = True
     """Otherwise the `room` only shows that the job can fit."""
     is_in_quota: bool = False
-    """Whether it keeps its queue's quota, which is then lent until that has room, not until the nodes have."""
+    """As in `ReservationTerms`."""
 
 
 class Reservations(LoopPart):
@@ -432,8 +433,12 @@ class Reservations(LoopPart):
         ceilings = quota.reserved(current.ceilings)
         if (quota.is_free and not is_kept) or not any(one.is_quota for one in ceilings):
             return kept
-        awaited = quota.soonest()
-        return kept if awaited is None else kept._replace(ceilings=ceilings, awaited=awaited, is_in_quota=True)
+        if (awaited := quota.soonest()) is None:
+            return kept
+        ends = [one.time for some in kept.room.awaited.values() for one in some if one.time < inf]
+        until = max([current.now + BRIEF_SECONDS, *ends])
+        awaited += quota.ending_by(max(ends, default=-inf), awaited)
+        return kept._replace(ceilings=ceilings, awaited=awaited, is_in_quota=all(one.time <= until for one in awaited))
 
     def _room(
         self,
@@ -546,7 +551,6 @@ class Reservations(LoopPart):
             self._book.end(*filter(None, (before,)))
             return
         awaited = tuple(sorted(one.occupant.uid for one in kept.awaited))
-        terms = _lent_until(terms, kept.awaited) if kept.is_in_quota else terms
         old = before.quota.awaited if before and before.quota else ()
         # The end of a pod is not worth a write.
         awaited = old if tuple(filter(self._cluster.placements.takes_room, old)) == awaited else awaited
@@ -574,6 +578,7 @@ class Reservations(LoopPart):
             queue=job.queue,
             priority=job.priority,
             demand=dict(demand),
+            is_in_quota=kept.is_in_quota,
         )
         return _lent_until(terms, chain(*room.awaited.values()) if kept.has_nodes else kept.awaited)
 
@@ -629,6 +634,7 @@ def _taken_by(assignments: Sequence[Assignment], terms: ReservationTerms) -> Res
 def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:
     """Whether a job that was kept out may pass now."""
     is_later = (terms.lent_until or 0.0) > (before.lent_until or 0.0)
-    if terms.takes_back > before.takes_back or terms.is_end_known < before.is_end_known:
+    is_weaker = terms.is_end_known < before.is_end_known or terms.is_in_quota < before.is_in_quota
+    if is_weaker or terms.takes_back > before.takes_back:
         return True
     return is_later or (terms.priority, terms.queue, terms.demand) != (before.priority, before.queue, before.demand)

@@ -62,6 +62,8 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Whether the ends of all awaited pods are known."""
     takes_back: bool = False
     """Whether the job may evict. Then the room is also lent to its possible victims."""
+    is_in_quota: bool = False
+    """Whether the job keeps its queue's quota, and that is free when the nodes are. Then no other queue passes."""
 
 
 class ReservedRoom(Value, frozen=True, kw_only=True):

@@ -481,6 +481,36 @@ a job that another queue has passed keeps its quota:
     - {add: {pods: {late: {gpus: 1, queue: q}}}, says: {late: "room in the gpu quota of queue q is reserved for Pod default/big"}}
     - {end: [x, guest], started: {big: a, late: b}}
 
+a kept quota is lent until the nodes are free, and no other queue passes meanwhile:
+  nodes: {a: {gpus: 4}, b: {gpus: 1}}
+  quotas: {q: 4, r: 2}
+  pods: {x: {gpus: 1, runs: a, queue: q, started: 0, limit: 60}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1, queue: q, limit: 30}}}, started: {own: "*"}}
+    - {add: {pods: {guest: {gpus: 1, queue: r, limit: 600, selector: &on-a {kubernetes.io/hostname: a}}}}, started: {guest: a}}
+    - {end: [x, own]}
+    - {add: {pods: {short: {gpus: 1, queue: q, limit: 300}}}, started: {short: "*"}}
+    - {add: {pods: {next: {gpus: 1, queue: r, selector: *on-a}}}, says: {next: "reserved for Pod default/big"}}
+
+old pods are awaited if they have passed the job:
+  nodes: {a: {gpus: 2}}
+  pods: {old: {gpus: 1, runs: a, started: 400000}, big: {gpus: 2}}
+  steps:
+    - {wait: 60, reserved: {}}
+    - {add: {pods: {later: {gpus: 1}}}, started: {later: a}}
+    - {wait: 5000}
+    - {end: [old], wait: 16, reserved: {a: big}}
+
+an executor does not await its own driver:
+  nodes: {a: {gpus: 1}, b: {gpus: 1}}
+  pods:
+    driver: {gpus: 1, runs: a, started: 0, limit: 60, labels: {spark-app-selector: app, spark-role: driver}}
+    x: {gpus: 1, runs: b, started: 0, limit: 120}
+    child: {gpus: 1, labels: {spark-app-selector: app, spark-role: executor}}
+  steps:
+    - {wait: 15, reserved: {b: app}}
+
 an executor passes the room that is reserved in its queue:
   nodes: *wide
   quotas: *limited

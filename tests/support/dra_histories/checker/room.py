@@ -64,7 +64,9 @@ def sizes_of(gang: Gang) -> list[int]:
     for part, count in gang.needs.minimum.items():
         found = [one.made.gpus for one in pending if one.made.part == part]
         # A stage whose pod is still terminating has begun, so the others do not start without its replacement.
-        is_later = part in gang.needs.later and not any(one.is_leaving and one.made.part == part for one in gang.members)
+        is_later = part in gang.needs.later and not any(
+            one.is_leaving and one.made.part == part for one in gang.members
+        )
         found += [gang.needs.later[part]] * count if is_later else []
         if len(found) < count:
             return []
