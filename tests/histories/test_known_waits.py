@@ -74,17 +74,6 @@ CASES = {
         nodes=(NODES[0], ev.NodeSet("n1", 4)),
         queues=(ev.QueueSet("a", 1, 5),),
     ),
-    "nor does a member that fits on several": plan(
-        Wish("set", "JobSet", "b", size=2, is_staged=True),
-        Wish("lws", "LWS", "b", "high", size=4),
-        Wish("mpi", "MPI", "a", size=4),
-        steps=[Step(100, "scale", "mpi", 6)],
-        nodes=(ev.NodeSet("n0", 2), ev.NodeSet("n1", 4), ev.NodeSet("n2", 4)),
-        queues=(ev.QueueSet("a", 6), ev.QueueSet("b", 2)),
-    ),
-    "a gang that needs a new node lends, and takes the room back": plan(
-        Wish("long", "Pod", run_time=900), LARGE._replace(size=3), SMALL._replace(priority="low"), machines=1
-    ),
     "drivers do not fill the GPU limit of their queue": plan(
         *(Wish(name, "Spark", "a", head_gpus=2, warm_up=100, run_time=300) for name in ("first", "second")),
         queues=LIMITED,

@@ -7,7 +7,7 @@ import pytest
 from dra_cases.sampling import sample_size
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
-from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan
+from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.plans import KINDS, VERBS, random_plan
 
 SEEDS = range(sample_size(120))
@@ -30,3 +30,14 @@ def test_the_invariants_hold_in_histories_of_every_kind_of_workload_step_and_evi
 @pytest.mark.parametrize("seed", range(FIRST_MIXED, FIRST_MIXED + 12))
 def test_they_hold_where_all_features_meet(seed):
     assert judged(mixed_plan(seed))[1] == [], f"make histories SEED={seed}"
+
+
+ONCE_FAILED = {
+    "a reservation stays on its nodes when a member fits on several": 1115,
+    "it keeps its nodes while borrowers fill its limit": 1004268,
+}
+
+
+@pytest.mark.parametrize("seed", ONCE_FAILED.values(), ids=list(ONCE_FAILED))
+def test_they_hold_in_seeds_that_once_failed(seed):
+    assert judged(plan_of(seed))[1] == [], f"make histories SEED={seed}"

@@ -65,3 +65,12 @@ executors pass the room that is kept in a queue, and then further drivers wait:
     - {add: {pods: {e1: {<<: *e1, gpus: 1, queue: q}}}, started: {e1: a}}
     - {wait: 16}  # The next review finds that it awaits the executor.
     - {add: {pods: {d2: {<<: *d2, queue: q}}}, says: {d2: "waiting until Pod default/big has started"}}
+
+the first executor goes before the later jobs of its queue:
+  nodes: {a: {cpu: 64, gpus: 1}}
+  quotas: {q: 1}
+  pods: {d1: {<<: *d1, runs: a, queue: q}, x: {gpus: 1, runs: a, queue: q}}
+  steps:
+    - {add: {pods: {e1: {<<: *e1, gpus: 1, queue: q}}}, wait: 1}
+    - {add: {pods: {later: {gpus: 1, queue: q}}}, wait: 1}
+    - {end: [x], started: {e1: a}}
