@@ -90,7 +90,7 @@ class Stage(SimulatedCluster):
         cluster = self.cluster
         jobs = {pod.metadata.name: cluster.jobs.job_of(pod).key for pod in cluster.placements.pods.values()}
         holds = (one for one in getattr(cluster, "holds", ()) if one.kind in RESERVATIONS)
-        found = ((one, tuple(name for name in jobs if jobs[name] == one.beneficiary)) for one in holds)
+        found = ((one, tuple(name for name in sorted(jobs) if jobs[name] == one.beneficiary)) for one in holds)
         return tuple(
             (one.node if one.kind == "reservation" else IN_QUEUES + min(pods, default=""), pods) for one, pods in found
         )
