@@ -21,7 +21,7 @@ from dra_binder.startup_sweep import unneeded
 from dra_binder.steps import read_pod
 from dra_binder.volume_steps import release_volumes
 from dra_deprecated.old_ports import adapt_old_ports
-from dra_kube.errors import ApiError, ConflictError, MissingError
+from dra_kube.errors import ApiError
 from dra_kube.retry import RetryPolicy, retry
 from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.pods import Pod
@@ -206,21 +206,11 @@ class _Run:
             problem = f"spec.podName names pod {key}, which does not exist; its owner is pod {owners[0]}"
             return await self._fail(f"BindRequest {self.request.key} is malformed: {problem}", None)
         if not owners or (pod is not None and pod.metadata.uid != self.request.pod_uid):
-            result = await self._insist(self._delete)
+            result = await self._insist(self.progress.delete)
             if isinstance(result, ApiError):
                 return Unfinished(f"{reason}; undone, but the BindRequest is still there: {result}", ATTEMPTS.longest)
         self.log.info("the pod is gone, everything is undone", reason=reason)
         return Gone(reason)
-
-    async def _delete(self) -> None:
-        try:
-            await self.ports.bind_requests.delete(self.request)
-        except MissingError:
-            return
-        except ConflictError:
-            shown = self.ports.view.bind_request(self.request.key)
-            if shown is not None and shown.metadata.uid == self.request.metadata.uid:
-                raise
 
     async def _insist(self, action: Callable[[], Awaitable[T]]) -> T | ApiError:
         """Repeat what must not be left out; return its result, or the last error if the server stays out of reach."""

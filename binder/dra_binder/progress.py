@@ -2,7 +2,6 @@
 
 import math
 from collections.abc import Awaitable, Callable, Iterable
-from contextlib import suppress
 
 from structlog.typing import FilteringBoundLogger
 
@@ -12,7 +11,7 @@ from dra_binder.plan import Bound, binding_state
 from dra_binder.ports import Ports
 from dra_binder.settings import BinderSettings
 from dra_binder.steps import read_pod
-from dra_kube.errors import ApiError, MissingError
+from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -50,8 +49,8 @@ class Progress:
 
     async def waiting_pod(self) -> Pod | Bound | Stop:
         """Return the pod if it still waits for what the BindRequest says."""
-        current = self.ports.view.bind_request(self.request.key)
-        if current is None or current.metadata.uid != self.request.metadata.uid or current.metadata.is_deleting:
+        current = self._shown()
+        if current is None or current.metadata.is_deleting:
             return Gone(f"BindRequest {self.request.key} was deleted")
         if current.metadata.generation != self.request.metadata.generation:
             return Gone(f"BindRequest {self.request.key} was decided anew")
@@ -112,8 +111,23 @@ class Progress:
             observed_generation=self.request.metadata.generation,
             last_attempt_time=self.since if phase == PENDING else self.ports.clock.now(),
         )
-        shown = self.ports.view.bind_request(self.request.key)
         # The newest version spares the port a conflict.
-        request = shown if shown is not None and shown.metadata.uid == self.request.metadata.uid else self.request
-        with suppress(MissingError):
-            await self.ports.bind_requests.patch_status(request, status)
+        await self._unless_gone(self.ports.bind_requests.patch_status(self._shown() or self.request, status))
+
+    async def delete(self) -> None:
+        """Delete the BindRequest, if it still exists. Raises `ApiError`."""
+        await self._unless_gone(self.ports.bind_requests.delete(self.request))
+
+    async def _unless_gone(self, write: Awaitable[None]) -> None:
+        """Await a write of the BindRequest. With a successor of its name, it would be in conflict for ever."""
+        try:
+            await write
+        except MissingError:
+            return
+        except ConflictError:
+            if self._shown() is not None:
+                raise
+
+    def _shown(self) -> BindRequest | None:
+        shown = self.ports.view.bind_request(self.request.key)
+        return shown if shown is not None and shown.metadata.uid == self.request.metadata.uid else None

@@ -75,6 +75,24 @@ async def test_a_bind_request_that_is_another_one_already_is_not_deleted_again_a
     assert world.server.all(BindRequest) == (new,)
 
 
+async def test_a_failure_is_not_written_again_and_again_to_a_bind_request_that_is_another_one_by_then() -> None:
+    world = World(FaultRule(fault=Fault.FORBIDDEN, action="create pods/binding"))
+    old = world.add_both_kinds()
+    new = msgspec.structs.replace(old, metadata=msgspec.structs.replace(old.metadata, uid="next"))
+
+    def replace(number: int) -> None:
+        # The last write of the undo.
+        if number == 9:
+            world.server.remove(BindRequest, old.key)
+            world.server.put(new)
+
+    world.start()
+    world.server.after_write = replace
+
+    assert isinstance(await world.run(old), Failed)
+    assert [(one.metadata.uid, one.phase) for one in world.server.all(BindRequest)] == [("next", "")]
+
+
 async def test_the_new_pod_may_have_the_devices_then() -> None:
     world = World()
     world.add_extended()
