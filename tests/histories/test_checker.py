@@ -111,13 +111,13 @@ HALVES = [ev.NodeSet("n", 2, has_dra=True, has_mig=True), *pending("v", gpus=0.5
 TAINTED = [*DEVICES, ev.NodeSet("n", 4, has_dra=True, tainted=("gpu-0",)), ev.Evicted("v0", ev.FAULTY)]
 FAILS = ev.Ended("v", has_failed=True)
 POOL = ev.PoolSet(1, ev.NodeSet("pool", 4))
-
-# A number is the time of the events after it.
 BESIDE_QUOTA = [
     *(A._replace(quota=4), B, OTHER_RACK._replace(gpus=1), *running("x", queue="a")),
     *(*pending("v", queue="a"), *pending("w", gpus=4, queue="a")),
 ]
 QUOTA_KEPT = ev.Stopped(reserved=((ev.IN_QUEUES, ("w0",)), ("n", ("w0",))))
+
+# A number is the time of the events after it.
 CASES = {
     "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),
     "an equal priority preempts": ("right", [*running("v"), *preempted("v0", priority=0)]),
@@ -295,6 +295,10 @@ CASES = {
     "it spares one whose eviction was of use": ("invert", [*LOOPED[:-2], *bound("p", 0), *LOOPED[-2:], *AGAIN]),
     "a job survives the eviction from a faulty GPU": ("", TAINTED),
     "it fails of it": ("failure", [*TAINTED, FAILS]),
+    "it fails at the end of a pod that was deleted before": (
+        "",
+        [*TAINTED[:-1], ev.Acted("delete", "v1"), ev.Deleted("v1"), TAINTED[-1], 10, ev.Gone("v1"), FAILS],
+    ),
     "it fails of a crash": ("", [*TAINTED, ev.Acted("crash", "v1"), FAILS]),
     "a job fails as stale without a place for its replacement": (
         "",

@@ -116,6 +116,15 @@ class RoomTimes:
         """The nodes that could take a pod of the job if they were empty."""
         return self._counts.keys()
 
+    def assume_reserved(self, nodes: Collection[str]) -> bool:
+        """Judge these nodes as if the job had reserved them, unless it has any; return whether it had none."""
+        if self._own:
+            return False
+        self._own, self._special = set(nodes), self._special.union(nodes)
+        # What follows from an assumption is not kept for the next review.
+        self._slots, self._kept_for_job = {}, {}
+        return True
+
     def slots(self) -> Mapping[str, Sequence[RoomSlot]]:
         """Return, by node, when it has room for the job's first, second ... pod. Counting errs towards early."""
         if not self._slots:

@@ -420,6 +420,9 @@ class Reservations(LoopPart):
             is_coming = known and known.needs_new_nodes and awaits_nodes(self._cluster, job)
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if is_coming else _Review.CANNOT
         along = quota.along_with(found)
+        if along is not None and job.key in self._reserved.quotas and times.assume_reserved(found.pods):
+            # Borrowers count as gone on reserved nodes, so the next review might give these up again.
+            return self._choose(first, preemptor, times, current)
         kept = _Kept(found, quota.reserved(current.ceilings), needed if along is None else along, along is not None)
         return self._reserve(first, preemptor, self._with_quota(kept, preemptor, times, current), current)
 

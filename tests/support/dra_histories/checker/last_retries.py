@@ -6,7 +6,7 @@ from math import inf
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, victims_of
 from dra_histories.checker.books import Books, Gang, has
-from dra_histories.checker.places import HARMLESS
+from dra_histories.checker.places import HARMLESS, POD_FAILURES
 
 OPTIONAL = frozenset({ev.MOVED, ev.GANG_MOVED, ev.FAULTY})
 """The evictions to which there is always another way: to leave the pod alone."""
@@ -21,6 +21,9 @@ class LastRetries:
         self._books = books
         self._needless: dict[str, tuple[float, ev.Evicted]] = {}
         """By workload, its last eviction, if there was another way and nothing else has harmed it since."""
+        self._struck: set[str] = set()
+        self._lost_at: dict[str, float] = {}
+        """By workload, when the last pod ended that was struck from outside. A Job may count it only then."""
         self._judged: tuple[float, Gang | None] = (-inf, None)
 
     def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
@@ -31,11 +34,16 @@ class LastRetries:
                 self._needless.pop(gang.workload.workload, None)
                 if reason in OPTIONAL or (reason == ev.STALE and self._could_be_repaired(gang)):
                     self._needless[gang.workload.workload] = books.now, event
-            case ev.Acted(verb) if verb not in HARMLESS:
+            case ev.Acted(verb, target) if verb not in HARMLESS:
                 self._needless.clear()
+                self._struck |= {target} if verb in POD_FAILURES else set()
+            case ev.Gone(pod) if pod in self._struck:
+                self._struck.remove(pod)
+                self._lost_at[books.pods[pod].made.workload] = books.now
             case ev.Ended(workload, has_failed=True) if workload in self._needless:
                 time, eviction = self._needless.pop(workload)
-                if books.now <= time + COUNTED_SECONDS:
+                is_of_other = self._lost_at.get(workload) == books.now and eviction.pod in books.pods
+                if books.now <= time + COUNTED_SECONDS and not is_of_other:
                     yield "failure", f"{workload} fails of the eviction of {eviction.pod} ({eviction.reason})"
 
     def _could_be_repaired(self, gang: Gang) -> bool:
