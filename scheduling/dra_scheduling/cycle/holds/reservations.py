@@ -389,14 +389,14 @@ class Reservations(LoopPart):
                 return _Review.CANNOT
         times = RoomTimes(self._occupants(), preemptor, now, self._staying, first.since)
         try:
+            if any(queue == job.queue and node in times.nodes for node, queue in current.taken.items()):
+                return _Review.WAITS
             return self._choose(first, preemptor, times, current)
         finally:
             current.steps += times.steps
 
     def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Review:
         job, pod = preemptor.job, preemptor.pods[0]
-        if any(queue == job.queue and node in times.nodes for node, queue in current.taken.items()):
-            return _Review.WAITS
         closed, known = self._closed(first, preemptor, current), self._jobs.get(job.key)
         counted, quota = times.counted(closed), QuotaTimes(self._occupants(), preemptor, times)
         needed = () if quota.is_free else quota.soonest()
