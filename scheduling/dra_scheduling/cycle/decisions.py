@@ -32,6 +32,8 @@ class NodeClaimOrder(msgspec.Struct, frozen=True, kw_only=True):
     claim: NodeClaim
     is_new: bool
     nominated: tuple[Nominated, ...]
+    leaders: tuple[Pod, ...] = ()
+    """The pods for whose later members it is made. Those do not exist yet, so they are not among the `nominated`."""
 
 
 class EvictionRequest(msgspec.Struct, frozen=True, metaclass=OldKeywords):

@@ -14,7 +14,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import allocate_job, by_steps
-from dra_scheduling.cycle.decisions import BindGroup, Decisions, PodCondition, ReleaseRequest
+from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder, PodCondition, ReleaseRequest
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.holds.lent_holds import lent_to
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
@@ -129,8 +129,14 @@ class Leaders(LoopPart):
             withdrawn_promises=_real(decisions.withdrawn_promises),
             conditions=_real(decisions.conditions),
             releases=_real(decisions.releases),
-            node_claims=tuple(replace(one, nominated=_real(one.nominated)) for one in decisions.node_claims),
+            node_claims=tuple(map(self._real_order, decisions.node_claims)),
         )
+
+    def _real_order(self, order: NodeClaimOrder) -> NodeClaimOrder:
+        jobs = self._cluster.jobs
+        later = {job.key: job for job in (jobs.job_of(one.pod) for one in order.nominated if is_stand_in(one.pod))}
+        leaders = tuple(pod for job in later.values() for pod in jobs.members(job) if not is_stand_in(pod))
+        return replace(order, nominated=_real(order.nominated), leaders=leaders)
 
     def _update(self, key: JobKey, now: float) -> None:
         cluster, job, held = self._cluster, self._cluster.jobs.get(key), holds_of(self._cluster, key)

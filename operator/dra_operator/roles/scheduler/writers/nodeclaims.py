@@ -85,7 +85,7 @@ class NodeClaimWriter(QueuedWriter):
 
     def _is_wanted(self, order: NodeClaimOrder) -> bool:
         """Whether this replica is still the one to write, and one of the pods still there."""
-        return self.may_write() and any(self._is_there(one.pod) for one in order.nominated)
+        return self.may_write() and any(map(self._is_there, (*(one.pod for one in order.nominated), *order.leaders)))
 
     def _is_there(self, pod: Pod) -> bool:
         current = self.cache.get(Pod, pod.key)
@@ -109,10 +109,10 @@ class NodeClaimWriter(QueuedWriter):
         return True
 
     async def _is_waited_for(self, order: NodeClaimOrder) -> bool:
-        """Whether the server, too, has one of the first few pods, and without a node."""
-        for one in order.nominated[:ASKED_PODS]:
-            found = await get_or_none(self.api, path_of(one.pod))
-            if found is not None and _is_waiting(found, one.pod):
+        """Whether the server, too, has one of the first few pods, and without a node unless it is a leader."""
+        for pod in (*(one.pod for one in order.nominated[:ASKED_PODS]), *order.leaders[:ASKED_PODS]):
+            found = await get_or_none(self.api, path_of(pod))
+            if found is not None and _stays(found, pod) and (pod in order.leaders or not _has_node(found)):
                 return True
         return False
 
@@ -140,10 +140,13 @@ class NodeClaimWriter(QueuedWriter):
         return not found.metadata.is_deleting and set(nominees_of(claim)) <= set(nominees_of(found))
 
 
-def _is_waiting(found: Json, pod: Pod) -> bool:
+def _stays(found: Json, pod: Pod) -> bool:
     meta = found["metadata"]
-    is_same = meta["uid"] == pod.metadata.uid and not meta.get("deletionTimestamp")
-    return is_same and not (found.get("spec") or {}).get("nodeName")
+    return meta["uid"] == pod.metadata.uid and not meta.get("deletionTimestamp")
+
+
+def _has_node(found: Json) -> bool:
+    return bool((found.get("spec") or {}).get("nodeName"))
 
 
 def _is_as_planned(current: NodeClaim, planned: NodeClaim) -> bool:
