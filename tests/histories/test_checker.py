@@ -104,7 +104,7 @@ def awaiting(seconds=1000, queue="a", priority=0, node="n"):
 
 LATER = ev.Acted("restart")
 FULL = [*running("v", gpus=4), *pending("p", priority=1)]
-LOOPED = [*running("v", gpus=4), *preempted("v0"), ev.Gone("v0"), ev.Gone("p0"), ev.Braked(900)]
+LOOPED = [*running("v", gpus=4), *preempted("v0"), ev.Gone("v0"), ev.Gone("p0"), ev.Braked(900, "pg-v")]
 AGAIN = [ev.Created("v1", "v", "v", 4), *bound("v", 1), *pending("q", priority=1), 200, LATER]
 SHARES = [ev.NodeSet("n", 1, has_dra=True, rack=1), *pending("v", 3, 0.5, minimum=1)]
 HALVES = [ev.NodeSet("n", 2, has_dra=True, has_mig=True), *pending("v", gpus=0.5, needs_mig=True), *pending("w")]

@@ -104,7 +104,7 @@ class Books:
         self.pods: dict[str, Member] = {}
         self.known: dict[str, Member] = {}
         """Also the pods that are gone: victims may make room for their replacements."""
-        self.down_until = self.braked_until = -inf
+        self.down_until = -inf
         self.spared_until: dict[str, float] = {}
         """By workload, when its eviction back-off ends."""
         self.pool: ev.PoolSet | None = None
@@ -169,6 +169,10 @@ class Books:
     def promised(self) -> list[Member]:
         return [one for one in self.pods.values() if one.is_nominated and not one.node]
 
+    def is_spared(self, workload: str) -> bool:
+        """Whether the eviction back-off protects it now."""
+        return self.now < self.spared_until.get(workload, -inf)
+
     def path(self, queue: str) -> list[ev.QueueSet]:
         """Return the queue and its ancestors."""
         found = self.queues.get(queue)
@@ -224,7 +228,6 @@ class Books:
         return pool.machines - sum(name.startswith(pool.like.name) for name in names) if pool else 0
 
     def _brake(self, event: ev.Braked) -> None:
-        self.braked_until = max(self.braked_until, event.until)
         for name in self.workloads.keys() & event.job.split("-"):
             self.spared_until[name] = max(self.spared_until.get(name, 0), event.until)
 

@@ -12,6 +12,8 @@ OPTIONAL = frozenset({ev.MOVED, ev.GANG_MOVED, ev.FAULTY})
 """The evictions to which there is always another way: to leave the pod alone."""
 COUNTED_SECONDS = 100.0
 """Within so long a pod has terminated, and its Job has counted it."""
+LAG_SECONDS = 1.0
+"""So long a controller may take to notice that a pod is gone."""
 
 
 class LastRetries:
@@ -42,7 +44,9 @@ class LastRetries:
                 self._lost_at[books.pods[pod].made.workload] = books.now
             case ev.Ended(workload, has_failed=True) if workload in self._needless:
                 time, eviction = self._needless.pop(workload)
-                is_of_other = self._lost_at.get(workload) == books.now and eviction.pod in books.pods
+                is_of_other = (
+                    books.now <= self._lost_at.get(workload, -inf) + LAG_SECONDS and eviction.pod in books.pods
+                )
                 if books.now <= time + COUNTED_SECONDS and not is_of_other:
                     yield "failure", f"{workload} fails of the eviction of {eviction.pod} ({eviction.reason})"
 
@@ -51,10 +55,10 @@ class LastRetries:
         books = self._books
         pending = [one for one in gang.members if not one.node]
         is_busy = books.terminating or books.promised
-        if is_busy or books.held.has_others or books.now < books.braked_until or gang.workload.in_one_rack:
+        if is_busy or books.held.has_others or gang.workload.in_one_rack:
             return False
         ask, running = Ask(gang, [one.made.gpus for one in pending]), [one for one in books.pods.values() if one.runs]
         if not pending or ask.is_fraction or not has([*gang.running, *pending], gang.needs.minimum):
             return False
-        victims = victims_of(books, ask, running)
+        victims = [one for one in victims_of(books, ask, running) if not books.is_spared(one.made.workload)]
         return can_start(books, ask, [one for one in running if one not in victims])

@@ -144,7 +144,7 @@ class Waits:
     def _could_delay(self, ask: Ask, holder: Ask, running: list[Member]) -> bool:
         """Whether the holder can be expected to start, and might start later if the job ran."""
         books, job = self._books, ask.job
-        is_protected = job.budget or min_runtime(books, job) or books.now < books.braked_until
+        is_protected = job.budget or min_runtime(books, job) or books.is_spared(job.workload)
         if books.outranks(holder.job, job) and not is_protected:
             return False
         staying = [one for one in running if self._is_endless(one) or (job.declared and self._outlasts(one, job))]
@@ -185,7 +185,7 @@ class Waits:
 
     def _inverted(self, ask: Ask, running: list[Member], holders: dict[str, Ask]) -> Faults:
         books = self._books
-        looping = self._looping() if books.now < books.braked_until else ()
+        looping = set(filter(books.is_spared, self._looping())) if books.spared_until else ()
         victims = [one for one in victims_of(books, ask, running) if one.made.workload not in looping]
         staying = [one for one in running if one not in victims]
         ahead = {node: one for node, one in holders.items() if not books.outranks(ask.job, one.job)}
