@@ -34,6 +34,7 @@ def test_they_hold_where_all_features_meet(seed):
 
 ONCE_FAILED = {
     "a reservation stays on its nodes when a member fits on several": 1115,
+    "a waiting member takes the place of one that is moved": 10671,
     "it does not take and give up nodes in turn beside borrowers": 4143,
     "it keeps its nodes while borrowers fill its limit": 1004268,
 }

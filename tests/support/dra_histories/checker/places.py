@@ -37,7 +37,8 @@ class Places:
             name = gang.workload.workload
             if one.reason == ev.MOVED:
                 self._moved.add(name)
-                self._owe(gang, is_moved=True)
+                if not self._has_arrived(gang, evicted):
+                    self._owe(gang, is_moved=True)
             elif one.reason in {ev.STALE, ev.GANG_MOVED} and (debt := self._debts.pop(self._key(gang), None)):
                 yield _lost(self._key(gang), debt)
             elif one.reason == ev.GANG_MOVED:
@@ -85,6 +86,12 @@ class Places:
     @property
     def _is_down(self) -> bool:
         return self._books.now <= self._books.down_until
+
+    def _has_arrived(self, gang: Gang, evicted: list[ev.Evicted]) -> bool:
+        """Whether members that were waiting have taken the new places at once. Their binds are told first."""
+        victims = {one.pod for one in evicted if self._books.pods[one.pod].gang is gang}
+        arrived = {one.made.pod for one in gang.running if one.bound_at == self._books.now}
+        return len(arrived - victims) >= len(victims)
 
     def _forget_unseen(self, key: tuple[str, str]) -> None:
         """Forgive the place of a gang that ends as a whole between two schedulers: no object shows where it was."""
