@@ -37,6 +37,7 @@ ONCE_FAILED = {
     "a waiting member takes the place of one that is moved": 10671,
     "it does not take and give up nodes in turn beside borrowers": 4143,
     "it keeps its nodes while borrowers fill its limit": 1004268,
+    "a new driver waits while workers of a later job are on reserved nodes": 1003961,
 }
 
 

@@ -128,7 +128,7 @@ class Waits:
             and not self._takes_quota(ask, one, running)
             for one in rightful.values()
         )
-        if has_quota and fits(books, ask, running, kept):
+        if has_quota and fits(books, ask, running, kept) and not self._follows_children(ask, running, rightful):
             whom = ", ".join(sorted({one.gang.name for one in holders.values()})) or "nobody"
             yield "waste", f"{ask.gang.name} waits beside room that is kept for {whom} in vain"
 
@@ -140,6 +140,19 @@ class Waits:
         endless = books.below(queue, filter(self._is_endless, running))
         room = queue.quota - sum(holder.sizes)
         return gpus(endless) <= room < gpus(books.below(queue, running)) + sum(ask.sizes)
+
+    def _follows_children(self, ask: Ask, running: list[Member], holders: dict[str, Ask]) -> bool:
+        """Whether it is a new driver, and children of a later job are in a holder's way already. Its own would pass."""
+        order = list(self._books.workloads)
+        children = (
+            one for one in running if one.made.parent or "head" in one.gang.needs.minimum.keys() - {one.made.part}
+        )
+        later = (
+            order.index(one.made.workload) > order.index(holders[one.node].job.workload)
+            for one in children
+            if one.node in holders
+        )
+        return bool(ask.job.child_gpus) and ask.driver is None and any(later)
 
     def _could_delay(self, ask: Ask, holder: Ask, running: list[Member]) -> bool:
         """Whether the holder can be expected to start, and might start later if the job ran."""
