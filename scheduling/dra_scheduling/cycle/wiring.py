@@ -108,7 +108,7 @@ class Wiring:
             known.reserve,
             reporter=reporter,
             outdate_plans=None if self.provisioner is None else self.provisioner.outdate,
-            may_evict=eviction.mode is EvictionMode.ON,
+            eviction=eviction,
         )
         self.attempts = JobAttempts(
             cluster,

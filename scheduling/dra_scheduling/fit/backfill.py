@@ -4,14 +4,14 @@
 and so does the forecast. Jobs that are owed a place are not asked at all (`cycle/holds/lent_holds.py`).
 """
 
-from collections.abc import Callable, Hashable, Iterator, Mapping
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from enum import IntEnum
 from functools import partial
 from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.mappings import exchange, plus
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.jobs.job import Job
@@ -104,7 +104,6 @@ class ReservedNodes:
         self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
         """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
         self._is_waived = False
-        self._owed: dict[Hashable, frozenset[str]] = {}
         self._ranks: dict[Hashable, ShareRank] = {}
         self._revisions: object = None
         book.watchers.append(self._changed)
@@ -125,9 +124,9 @@ class ReservedNodes:
         return next((one for one in self._book.on(node) if one.reservation), None)
 
     @contextmanager
-    def waived(self) -> Iterator[None]:
+    def waived(self, *, is_waived: bool = True) -> Iterator[None]:
         """Let all pods pass within the block. No hold changes, so the answers of nodes stay valid."""
-        before, self._is_waived = self._is_waived, True
+        before, self._is_waived = self._is_waived, is_waived
         try:
             yield
         finally:
@@ -175,36 +174,41 @@ class ReservedNodes:
             run_time = run_time_of(self.sources.jobs, pod)
             if min(run_time.limit, run_time.deadline - start_of(pod, self.now)) <= BRIEF_SECONDS and self.now < inf:
                 return True
-        return self.is_evictable(pod, terms)
+        soon = self.now + (0 if terms.is_end_known else BRIEF_SECONDS)
+        return inf > self.evictable_from(pod, terms) <= max(soon, terms.lent_until or 0.0)
 
-    def is_evictable(self, pod: Pod, terms: ReservationTerms) -> bool:
-        """Whether the reserving job may evict the pod at any time, whatever else starts or ends."""
+    def evictable_from(self, pod: Pod, terms: ReservationTerms) -> float:
+        """Return from when on the reserving job may evict the pod, whatever else starts or ends; -inf for now."""
         if not terms.takes_back:
-            return False
+            return inf
         job, tree = self.sources.jobs.job_of(pod), self.sources.tree
         if not job.is_preemptible and (job.preemptibility or tree):
-            return False
+            return inf
         if tree and job.queue != terms.queue:
-            owed = self._owed_by(job.queue, terms)
-            has_right = bool(owed) and any(map(self._charges.demand((pod,)).get, owed))
+            has_right = terms.may_reclaim and self._exceeds_quota(pod, job.queue, terms)
         else:
             has_right = job.priority < terms.priority
-        if not has_right or (tree and tree.min_runtime(terms.queue, job.queue)):
-            return False
-        return not is_system_pod(pod) and not self.is_protected(pod, self.now)
+        if not has_right or is_system_pod(pod) or self.is_protected(pod, self.now):
+            return inf
+        safe_until = start_of(pod, self.now) + (tree.min_runtime(terms.queue, job.queue) if tree else 0)
+        return safe_until if self.now < safe_until else -inf
 
-    def _owed_by(self, queue: str, terms: ReservationTerms) -> frozenset[str]:
-        """Return the devices that the job can always reclaim from a queue: it is within its quota, that has none."""
-        self.refresh()
-        key, tree = (queue, terms.queue, *terms.demand.items()), self.sources.tree
-        if key not in self._owed:
-            self._owed[key] = frozenset()
-            if tree.refusal(queue) is None and tree.refusal(terms.queue) is None:
-                table, demand = self._shares.current(), whole_amounts(terms.demand)
-                if not any(table.above_share(one, demand, table.deserved(one)) for one in tree.path(terms.queue)):
-                    quota = table.deserved(tree.diverging_ancestors(terms.queue, queue)[1])
-                    self._owed[key] = frozenset(one for one in demand if quota.get(one) == 0) - set(NODE_RESOURCES)
-        return self._owed[key]
+    def _exceeds_quota(self, pod: Pod, queue: str, terms: ReservationTerms) -> bool:
+        """Whether the pod alone is above the quota of its side of the tree, in devices that the job asks for."""
+        tree = self.sources.tree
+        if tree.refusal(queue) is not None or tree.refusal(terms.queue) is not None:
+            return False
+        side, own = tree.terms(tree.diverging_ancestors(terms.queue, queue)[1]), self._charges.demand((pod,))
+        return any(own.get(one, 0) > side.allowance(one).quota for one in terms.demand if one not in NODE_RESOURCES)
+
+    def fits_quota(self, queue: str, demand: Amounts, ending: Sequence[Pod]) -> bool:
+        """Whether a queue and its ancestors have quota for the demand once these pods of the queue have ended."""
+        tree = self.sources.tree
+        if not tree or tree.refusal(queue) is not None:
+            return False
+        table, freed = self._shares.current(), self._charges.freed_by(ending).get(queue, NO_AMOUNTS)
+        held = {one: plus(table.charges.staying(one), freed, -1) for one in tree.path(queue)}
+        return not any(table.above_share(one, demand, table.deserved(one), held[one]) for one in held)
 
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
@@ -234,7 +238,7 @@ class ReservedNodes:
     def refresh(self) -> None:
         """Forget the ranks if charges or shares have changed, other than by trial."""
         if not self._book.is_in_trial and self._revisions != (revisions := self._shares.revisions):
-            self._ranks, self._owed, self._revisions = {}, {}, revisions
+            self._ranks, self._revisions = {}, revisions
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
         """Return what the pod's attempt adds to the charges of its queue."""

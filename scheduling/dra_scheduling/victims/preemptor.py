@@ -5,7 +5,7 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 
 import msgspec
 
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import usable_claims
@@ -127,6 +127,13 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         is_over_limit=is_refused_by_queue or cluster.limits.would_exceed(minimum or pods[:count] or pods),
         is_undecided=isinstance(refused[0], OutOfBudget),
         minimum=minimum,
+    )
+
+
+def waiting_preemptor(cluster: Cluster, pods: Sequence[Pod]) -> Preemptor | None:
+    """Return the `preemptor_of` a job's pending pods, outside of an attempt."""
+    return preemptor_of(
+        cluster, [Unschedulable(pod=p, message="", reasons=(), wake=ClusterEvent.NOTHING) for p in pods]
     )
 
 

@@ -60,6 +60,8 @@ class QuotaTimes:
 
     def soonest(self) -> list[PodEnd] | None:
         """Return the pods after whose end there is room first, None if there never is."""
+        if any(one._replace(used=0).is_exceeded_by(self._demand) for one in self._ceilings):
+            return None
         found: dict[PodEnd, None] = {}
         for ceiling in (one for one in self._ceilings if not self._fits(one, ())):
             if (needed := self._needed_for(ceiling)) is None:

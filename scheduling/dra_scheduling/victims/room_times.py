@@ -227,8 +227,8 @@ class RoomTimes:
         reserved = self._cluster.reservations
         terms = reserved.terms.get(self._preemptor.job.key)
         is_exempt = one.hold is not None or one.is_leaving or one.attributes.is_infrastructure
-        is_lent = terms is not None and not is_exempt and reserved.is_evictable(one.pod, terms)
-        return PodEnd(-inf, one, self._now) if is_lent else self._end(one)
+        time, end = inf if terms is None or is_exempt else reserved.evictable_from(one.pod, terms), self._end(one)
+        return PodEnd(time, one, self._now) if time < end.time else end
 
     def _end(self, one: Occupant) -> PodEnd:
         """Return when an occupant leaves by itself."""

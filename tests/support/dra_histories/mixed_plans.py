@@ -37,6 +37,10 @@ def mixed_plan(seed: int) -> Plan:
         # Each job of the stream has to preempt.
         residents = [*residents[:1], Wish("filler", "Deployment", home, "low", gpus=4, size=len(nodes) + machines)]
         streams[0] = streams[0]._replace(queue=home, priority="high", run_time=100, every=400, size=8)
+    elif seed % 5 == 4 and len(leaves) > 1:
+        # The large job has to reclaim, and its own queue's stream takes the quota for that.
+        residents = [*residents[:1], Wish("borrower", "Deployment", leaves[1], "train", size=1 + seed % 3)]
+        streams[0] = streams[0]._replace(queue=home)
     late = [resident(dice, index, leaves) for index in range(5, 5 + dice.choice([0, 1, 2]))]
     residents, streams, late = ([_on(dice, one, nodes) for one in some] for some in (residents, streams, late))
     wishes, steps, start = [*residents, *streams, large, *late], [], 0

@@ -31,6 +31,9 @@ class RefusedPod(Value, frozen=True, kw_only=True):
     pauses: int = 0
     line: str = ""
     turn: JobSortKey | None = None
+    quota_node: str = ""
+    """A node that its job would get within its queue's quota. The answer stands `quota_until` then."""
+    quota_until: float = 0.0
 
 
 class OverduePods:
@@ -59,6 +62,10 @@ class OverduePods:
             return False
         self._set(replace(known, turn=None, due=now))
         return True
+
+    def note_quota_node(self, uid: str, node: str, now: float) -> None:
+        """Keep the result of a search for a while."""
+        self.pods[uid] = replace(self.pods[uid], quota_node=node, quota_until=now + LONGEST_PAUSE)
 
     def drop(self, uid: str) -> bool:
         """Forget a pod; return whether it was overdue."""

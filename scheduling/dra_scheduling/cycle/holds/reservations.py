@@ -6,8 +6,7 @@ earlier may still use that room (`fit/backfill.py`). Another hold keeps room in 
 only one while these are short for longer than the nodes. A reservation that no review renews ends, so none can leak.
 """
 
-from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import nullcontext
 from enum import Enum, auto
 from functools import partial
@@ -24,6 +23,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
+from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open, lent_until_end_of
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
@@ -36,29 +36,30 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import (
     COOLDOWN,
     QUOTA,
-    RESERVATION,
     Beneficiary,
     Hold,
     ReservationTerms,
     ReservedCeiling,
     ReservedQuota,
-    ReservedRoom,
+    whole_amounts,
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
-from dra_scheduling.state.node_state import charge_of
 from dra_scheduling.victims.actions import ineligible
 from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.occupants import Occupants
-from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.quota_times import QuotaTimes
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, PodEnd, RoomTimes
 from dra_scheduling.victims.search.room_with_new_nodes import room_with_new_nodes
+from dra_scheduling.victims.search.within_quota import node_within_quota
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
-MOST_RESERVATIONS = 8
+MOST_RESERVATIONS, MOST_WITH_QUEUES = 8, 32
+"""Beyond the first number, only queues that have no reservation get one."""
 STALL_SECONDS = 12 * 3_600.0
 """If none of the awaited pods ends for so long, or for as long as the job had waited before, they count as staying."""
 RELEASE_SECONDS = 120.0
@@ -66,6 +67,7 @@ RELEASE_SECONDS = 120.0
 MOST_PASSES = 3
 """After so many pods of other queues have delayed a job, it does not wait for such pods alone."""
 JOB_STEPS = 100
+_NO_EVICTION = EvictionSettings(mode=EvictionMode.OFF)
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
 _FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
 
@@ -114,7 +116,8 @@ class _Round(msgspec.Struct):
     now: float
     steps: int = 0
     taken: dict[str, str] = {}
-    kept: set[JobKey] = set()
+    kept: dict[JobKey, str] = {}
+    """The queue of each job that keeps its reservation."""
     ceilings: list[ReservedCeiling] = []
 
 
@@ -128,6 +131,8 @@ class _Kept(NamedTuple):
     """Otherwise the `room` only shows that the job can fit."""
     is_in_quota: bool = False
     """As in `ReservationTerms`."""
+    is_quota_first: bool = False
+    """Whether the job will start once its quota is free, which is therefore lent only until then."""
 
 
 class Reservations(LoopPart):
@@ -145,7 +150,7 @@ class Reservations(LoopPart):
         *,
         reporter: CycleReporter,
         outdate_plans: Callable[[ClusterEvent], None] | None = None,
-        may_evict: bool = False,
+        eviction: EvictionSettings = _NO_EVICTION,
     ) -> None:
         """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
         self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
@@ -162,7 +167,8 @@ class Reservations(LoopPart):
         """
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
-        self._may_evict, self._reserved.is_protected = may_evict, partial(is_protected, cluster)
+        self._eviction = replace(eviction, consolidation=False, steps=REVIEW_STEPS)
+        self._may_evict, self._reserved.is_protected = eviction.mode is EvictionMode.ON, partial(is_protected, cluster)
         cluster.jobs.watchers.append(self._regrouped)
         cluster.jobs.time_watchers.append(self._retimed)
 
@@ -310,8 +316,10 @@ class Reservations(LoopPart):
             self._jobs[key], self._due = ReservingJob(job=key, pod="", progress=now, passers=passers), 0.0
 
     def _placed(self, placed: Assignment, now: float) -> None:
-        """Follow a pod that gets a place on a reserved node."""
+        """Follow a pod that takes a reserved node, or the quota with which a job would take lent room back."""
         hold, pod, jobs = self._reserved.on(placed.node), placed.pod, self._cluster.jobs
+        if any(one.may_reclaim and one.queue == jobs.job_of(pod).queue for one in self._reserved.terms.values()):
+            self._due = 0.0
         if hold is None or (room := hold.reservation) is None or not (job := self._jobs.get(JobKey(*hold.beneficiary))):
             return
         terms, end = room.terms, end_of(jobs, pod, now)
@@ -355,8 +363,8 @@ class Reservations(LoopPart):
         order, failed_steps = ReviewOrder(self._cluster, firsts), 0
         current.steps += len(firsts)
         for first, pod in order:
-            if len(current.kept) >= MOST_RESERVATIONS:
-                break
+            if not may_add_reservation(self._cluster.jobs.job_of(pod).queue, current.kept.values()):
+                continue
             if failed_steps > REVIEW_STEPS:
                 return False
             pods, before = (pod, *other_members(self._cluster, pod)), current.steps
@@ -376,11 +384,10 @@ class Reservations(LoopPart):
 
     def _review(self, first: RefusedPod, pods: Sequence[Pod], current: _Round) -> _Review:
         cluster, now = self._cluster, current.now
-        refusals = [Unschedulable(pod=pod, message="", reasons=(), wake=ClusterEvent.NOTHING) for pod in pods]
         job = cluster.jobs.job_of(pods[0])
         if job.key in current.kept:
             return _Review.WAITS
-        if (preemptor := preemptor_of(cluster, refusals)) is None:
+        if (preemptor := waiting_preemptor(cluster, pods)) is None:
             return _Review.CANNOT
         if (known := self._jobs.get(job.key)) is not None:
             if now < (until := self._awaits_devices_until(known)):
@@ -400,10 +407,10 @@ class Reservations(LoopPart):
         closed, known = self._closed(first, preemptor, current), self._jobs.get(job.key)
         counted, quota = times.counted(closed), QuotaTimes(self._occupants(), preemptor, times)
         needed = () if quota.is_free else quota.soonest()
-        if needed is None:
-            return _Review.CANNOT
-        if (not counted and closed and times.counted()) or quota.is_behind(current.ceilings):
-            return _Review.WAITS
+        if needed is None or quota.is_behind(current.ceilings):
+            return _Review.CANNOT if needed is None else _Review.WAITS
+        if not counted and closed and times.counted():
+            return self._await_quota(first, preemptor, None, times, current) or _Review.WAITS
         is_free = bool(counted) and counted[0][0].time == -inf and all(one.time == -inf for one in needed)
         if not is_free:
             self._called.pop(first.uid, None)
@@ -417,14 +424,47 @@ class Reservations(LoopPart):
             if found is None and job.is_gang and self._outdate_plans and self._cluster.inventory.pools:
                 found = room_with_new_nodes(self._cluster, preemptor, times, closed, current.now)
         if found is None:
-            is_coming = known and known.needs_new_nodes and awaits_nodes(self._cluster, job)
-            return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if is_coming else _Review.CANNOT
+            return self._without_room(first, preemptor, times, current)
         along = quota.along_with(found)
         if along is not None and job.key in self._reserved.quotas and times.assume_reserved(found.pods):
             # Borrowers count as gone on reserved nodes, so the next review might give these up again.
             return self._choose(first, preemptor, times, current)
         kept = _Kept(found, quota.reserved(current.ceilings), needed if along is None else along, along is not None)
-        return self._reserve(first, preemptor, self._with_quota(kept, preemptor, times, current), current)
+        kept = self._with_quota(kept, preemptor, times, current)
+        sooner = self._await_quota(first, preemptor, kept, times, current)
+        return sooner or self._reserve(first, preemptor, kept, current)
+
+    def _without_room(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Review:
+        """Review a job for which the end of no pods makes room."""
+        job, known = preemptor.job, self._jobs.get(preemptor.job.key)
+        if known and known.needs_new_nodes and awaits_nodes(self._cluster, job):
+            return self._keep(job.key, current, current.now + OVERDUE_SECONDS)
+        return self._await_quota(first, preemptor, None, times, current) or _Review.CANNOT
+
+    def _await_quota(
+        self, first: RefusedPod, preemptor: Preemptor, kept: _Kept | None, times: RoomTimes, current: _Round
+    ) -> _Review | None:
+        """Reserve the queue's quota if later jobs have taken it, and it gives room sooner than what is `kept`."""
+        job, is_known = preemptor.job, current.now < first.quota_until
+        ends = chain(*kept.room.awaited.values()) if kept else ()
+        others = max((one.time for one in ends if one.occupant.job.queue != job.queue), default=-inf) if kept else inf
+        if len(self._cluster.queues) <= 1 or others <= current.now or (is_known and not first.quota_node):
+            return None
+        quota = QuotaTimes(self._occupants(), preemptor, times, with_quota=True)
+        ceilings = quota.reserved(current.ceilings)
+        awaited = quota.soonest() if any(one.is_quota for one in ceilings) else None
+        if awaited is None or (others < inf and any(one.time >= others for one in awaited)):
+            return None
+        if not self._reserved.keeps_quota(job.key) and all(one.occupant.started <= first.since for one in awaited):
+            return None
+        node, ending = first.quota_node, [one.occupant.pod for one in awaited]
+        if not is_known or node not in self._cluster.nodes:
+            node, steps = node_within_quota(self._occupants(), preemptor.pods, ending, self._eviction, current.now)
+            self._overdue.note_quota_node(first.uid, node, current.now)
+            current.steps += steps
+        kept = kept or _Kept(FreeRoom({node: 1}, {}, is_counted=False), (), (), has_nodes=False)
+        kept = kept._replace(ceilings=ceilings, awaited=awaited, is_quota_first=True)
+        return self._reserve(first, preemptor, kept, current) if node else None
 
     def _with_quota(self, kept: _Kept, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Kept:
         """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
@@ -501,7 +541,7 @@ class Reservations(LoopPart):
         return None if awaited else _Review.CANNOT
 
     def _keep(self, key: JobKey, current: _Round, until: float) -> _Review:
-        current.kept.add(key)
+        current.kept[key] = self._reserved.terms.get(key, ReservationTerms()).queue
         holds = self._reserved.holds_of(key)
         current.taken |= {one.node: one.reservation.terms.queue for one in holds if one.reservation}
         if (hold := self._reserved.quotas.get(key)) and hold.quota:
@@ -523,7 +563,7 @@ class Reservations(LoopPart):
         passers = last.passers if last else ()
         holds = holds_for(key, room, terms, before, passers)
         self._book.put(*(one for one in holds if one != before.get(one.node)))
-        self._keep_quota(key, kept, terms)
+        self._keep_quota(key, kept, lent_until_end_of(terms, kept.awaited) if kept.is_quota_first else terms)
         if former is not None and is_more_open(terms, former):
             self._book.wake(ClusterEvent.NODE)
         known, is_moved = self._jobs.get(key), before.keys() != room.pods.keys()
@@ -576,14 +616,17 @@ class Reservations(LoopPart):
         own = self._reserved.terms.get(job.key)
         # Without a trial, the job is as it was.
         demand = own.demand if own and not room.assignments else self._reserved.demand_of(job, preemptor.pods[0])
+        awaited = list(chain(*room.awaited.values()) if kept.has_nodes else kept.awaited)
+        ending = [one.occupant.pod for one in awaited if one.occupant.job.queue == job.queue] if demand else []
         terms = ReservationTerms(
             number=own.number if own and own.number not in used else next(n for n in count() if n not in used),
             queue=job.queue,
             priority=job.priority,
             demand=dict(demand),
             is_in_quota=kept.is_in_quota,
+            may_reclaim=self._reserved.fits_quota(job.queue, whole_amounts(demand), ending),
         )
-        return _lent_until(terms, chain(*room.awaited.values()) if kept.has_nodes else kept.awaited)
+        return lent_until_end_of(terms, awaited)
 
     def _end(self, keys: Iterable[JobKey]) -> None:
         for key in sorted(keys):
@@ -591,53 +634,12 @@ class Reservations(LoopPart):
             self._book.end(*(one for one in self._book.held_for(key) if one.reservation or one.quota))
 
 
+def may_add_reservation(queue: str, reserving: Collection[str]) -> bool:
+    """Whether a job of this queue may reserve, given the queue of each job that does."""
+    return len(reserving) < (MOST_RESERVATIONS if queue in reserving else MOST_WITH_QUEUES)
+
+
 def _has_failed(job: ReservingJob, preemptor: Preemptor, kept: _Kept, now: float) -> bool:
     """Whether the job was refused although all that it needs counts as free. New nodes get the time to come."""
     is_due = sum(kept.room.pods.values()) >= preemptor.count or now >= job.progress + OVERDUE_SECONDS
     return is_due and kept.room.time == -inf and all(one.time == -inf for one in kept.awaited)
-
-
-def _lent_until(terms: ReservationTerms, awaited: Iterable[PodEnd]) -> ReservationTerms:
-    ends = [one.time for one in awaited]
-    last = max((time for time in ends if abs(time) < inf), default=None)
-    return replace(terms, lent_until=last, is_end_known=inf not in ends)
-
-
-def holds_for(
-    key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold], passers: tuple[str, ...] = ()
-) -> Iterator[Hold]:
-    """Yield a hold for each node. Without assignments, the job takes what it took `before`."""
-    placed: dict[str, list[Assignment]] = {}
-    for one in room.assignments:
-        placed.setdefault(one.node, []).append(one)
-    job, first = Beneficiary(*key), min(room.awaited, default="")
-    for node, ends in room.awaited.items():
-        awaited = tuple(sorted(one.occupant.uid for one in ends))
-        old = before[node].reservation if node in before else None
-        if old is not None and set(awaited) <= set(old.awaited) and old.terms == terms:
-            # The end of a pod is not worth a write.
-            awaited = old.awaited
-        taken = _taken_by(placed[node], terms) if node in placed or old is None else old
-        reserved = replace(taken, terms=terms, awaited=awaited, passers=passers if node == first else ())
-        yield Hold(kind=RESERVATION, id=node, node=node, reason=f"for {key}", beneficiary=job, reservation=reserved)
-
-
-def _taken_by(assignments: Sequence[Assignment], terms: ReservationTerms) -> ReservedRoom:
-    charges = [charge_of(one.pod, one.of_node) for one in assignments]
-    results = (each for one in assignments for found in allocations_of(one) for each in found.devices.results)
-    return ReservedRoom(
-        terms=terms,
-        amounts=dict(sum((Counter(one.amounts) for one in charges), Counter[str]())),
-        pools=tuple(sorted({f"{one.driver}/{one.pool}" for one in results})),
-        has_ports=any(one.ports for one in charges),
-        devices=devices_of(found for one in assignments for found in allocations_of(one)),
-    )
-
-
-def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:
-    """Whether a job that was kept out may pass now."""
-    is_later = (terms.lent_until or 0.0) > (before.lent_until or 0.0)
-    is_weaker = terms.is_end_known < before.is_end_known or terms.is_in_quota < before.is_in_quota
-    if is_weaker or terms.takes_back > before.takes_back:
-        return True
-    return is_later or (terms.priority, terms.queue, terms.demand) != (before.priority, before.queue, before.demand)

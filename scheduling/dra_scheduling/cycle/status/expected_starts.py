@@ -23,7 +23,7 @@ from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import places_for
 from dra_scheduling.cycle.holds.overdue_jobs import reservation_class
-from dra_scheduling.cycle.holds.reservations import MOST_RESERVATIONS
+from dra_scheduling.cycle.holds.reservations import may_add_reservation
 from dra_scheduling.cycle.pending.sort_keys import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
 from dra_scheduling.fit.backfill import ShareRank, passes_reservation, share_rank
@@ -309,7 +309,9 @@ class _Forecaster:
     def _reserve(self, attempt: ForecastAttempt) -> None:
         """Let a job that has waited long enough have the nodes on which it fits first, if its class has none."""
         is_due = attempt.since + self._reserve_after <= self._time and attempt.kind not in self._cannot_reserve
-        if not is_due or attempt.line in self._reserved or len(self._reserved) >= MOST_RESERVATIONS:
+        if not is_due or attempt.line in self._reserved:
+            return
+        if not may_add_reservation(attempt.job.queue, [one.attempt.job.queue for one in self._reserved.values()]):
             return
         if isinstance(self._cluster.limits.verdict(attempt.pods[0]), Refusal):
             self._cannot_reserve.add(attempt.kind)

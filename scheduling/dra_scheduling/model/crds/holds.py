@@ -64,6 +64,8 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Whether the job may evict. Then the room is also lent to its possible victims."""
     is_in_quota: bool = False
     """Whether the job keeps its queue's quota, and that is free when the nodes are. Then no other queue passes."""
+    may_reclaim: bool = False
+    """Whether the job is within all its quotas once the awaited pods have ended."""
 
 
 class ReservedRoom(Value, frozen=True, kw_only=True):

@@ -523,3 +523,71 @@ an executor passes the room that is reserved in its queue:
     - add: {pods: {child: {gpus: 1, queue: q, metadata: {labels: {spark-app-selector: app, spark-role: executor}}}}}
       started: {child: a}
     - {end: [child, driver], started: {big: a}}
+
+a job keeps its quota from later jobs if it can then reclaim:
+  nodes: &shared {a: {gpus: 4}}
+  quotas: {q: 4, r: 0}
+  pods:
+    guest: {gpus: 1, runs: a, queue: r, started: 0, limit: 6000}
+    x: &drip {gpus: 1, runs: a, queue: q, started: 0, limit: 60}
+    big: {gpus: 4, queue: q}
+  steps: &reclaims
+    - {wait: 5}
+    - &second {add: {pods: {y: {gpus: 1, queue: q, limit: 60}}}, started: {y: a}, wait: 11}
+    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, says: {z: "reserved for Pod default/big"}}
+    - {add: {pods: {short: {gpus: 1, queue: q, limit: 20}}}, started: {short: a}}
+    - {end: [x, y, short], evicts: [guest]}
+    - {end: [guest], started: {big: a}}
+
+it does so too if the borrower never ends:
+  nodes: *shared
+  quotas: {q: 4, r: 0}
+  pods: {guest: {gpus: 1, runs: a, queue: r, started: 4000000}, x: *drip, big: {gpus: 4, queue: q}}
+  steps: *reclaims
+
+it keeps no quota that would be of no use:
+  nodes: *shared
+  quotas: {q: 4, r: 1}
+  pods: {owner: {gpus: 1, runs: a, queue: r, started: 0, limit: 6000}, x: *drip, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 5}
+    - *second
+    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, started: {z: a}}
+
+a job keeps its quota if it then passes the reservation of a borrower:
+  nodes: {a: {gpus: 4}, b: {gpus: 4}}
+  quotas: {q: 4, r: 4}
+  eviction: "off"
+  groups: {g: {min: 2, queue: r}}
+  pods:
+    long: {gpus: 4, runs: b, queue: r, started: 0, limit: 6000}
+    m: {gpus: 4, group: g, count: 2}
+    x: *drip
+  steps:
+    - {wait: 15, reserved: {a: g, b: g}}
+    - {add: {pods: {big: {gpus: 4, queue: q, limit: 60}}}, wait: 5}
+    - *second
+    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, says: {z: "quota of queue q is reserved for Pod default/big"}}
+    - {end: [x, y], started: {big: a}}
+
+room is lent to a pod above its queue's quota, although the job awaits a pod of its own:
+  nodes: *shared
+  quotas: {q: 4, r: 1}
+  pods: {x: *drip, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {guest: {gpus: 2, queue: r}, more: {gpus: 2, queue: r}}}, started: {guest: a}}
+    - {end: [x], evicts: [guest]}
+
+room is lent for a minimum runtime that is over in time:
+  nodes: *shared
+  quotas: {q: 5}
+  objects:
+    r: {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: r}, spec: {reclaimMinRuntime: 30m, resources: {gpu: {quota: 0, limit: -1}}}}
+  pods: {x: *drip, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {guest: {gpus: 1, queue: r}}}, started: {guest: a}, wait: 20}
+    - {add: {pods: {late: {gpus: 1, queue: r}}}, says: {late: reserved for Pod default/big}}
+    - {end: [x], wait: 9, reserved: {a: big}}
+    - {wait: 2, evicts: [guest]}

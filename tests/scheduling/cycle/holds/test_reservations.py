@@ -327,3 +327,15 @@ def test_a_hold_of_a_queue_that_an_older_release_has_emptied_ends():
     world.restart([emptied, *(one for one in world.objects if one.metadata.name != "big")])
     world.wait(0)
     assert world.scheduler.cluster.stored_holds.take_outdated() == {"a": None}
+
+
+@pytest.mark.parametrize(("queues", "reserving"), [(1, 8), (12, 12)])
+def test_beyond_eight_reservations_each_queue_still_gets_one(queues, reserving):
+    pods = {}
+    for number in range(12):
+        own = {"queue": f"q{number % queues}", "selector": {"kubernetes.io/hostname": f"n{number}"}}
+        pods |= {f"x{number}": {"gpus": 1, "runs": f"n{number}", **own}, f"big{number}": {"gpus": 2, **own}}
+    nodes = {f"n{number}": {"gpus": 2} for number in range(12)}
+    world = Waiting({"nodes": nodes, "quotas": {f"q{number}": 24 for number in range(queues)}, "pods": pods})
+    world.wait(960)
+    assert len(world.reserved) == reserving

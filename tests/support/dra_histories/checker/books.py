@@ -39,7 +39,9 @@ class Gang:
     """When the loss of a member left it, or one of its replicas, below the minimum."""
     waits_until: float = 0.0
     was_passed: bool = False
-    """Whether a pod of another queue was bound on its reserved nodes. From then on it may keep its quota."""
+    """Whether it may keep its quota: another queue took its reserved nodes, or it `was_overtaken` beside a borrower."""
+    was_overtaken: bool = False
+    """Whether a pod of its queue was bound while it waited."""
     lost_room: bool = False
     """A node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
     edit: tuple[float, ev.Needs, list[Member]] | None = None
@@ -149,14 +151,24 @@ class Books:
             case ev.Braked():
                 self._brake(event)
             case ev.Held():
-                self.held = event
+                self._hold(event)
             case ev.PoolSet():
                 self.pool = event
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
 
+    def _hold(self, event: ev.Held) -> None:
+        self.held = event
+        holders = {node: [self.known[one].gang for one in pods if one in self.known] for node, pods in event.reserved}
+        rivals = {gang.workload.queue for gangs in holders.values() for gang in gangs}
+        rivals |= {name for name in self.queues if any(self.used(one) > one.quota for one in self.path(name))}
+        for gang in {one for node, gangs in holders.items() if node.startswith(ev.IN_QUEUES) for one in gangs}:
+            gang.was_passed |= gang.was_overtaken and bool(rivals - {gang.workload.queue})
+
     def _bind(self, pod: Member, event: ev.Bound) -> None:
         pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
+        for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
+            gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
         for holder in filter(None, map(self.known.get, dict(self.held.reserved).get(pod.node, ()))):
             holder.gang.was_passed |= holder.gang.workload.queue != pod.gang.workload.queue
 

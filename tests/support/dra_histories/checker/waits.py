@@ -88,7 +88,10 @@ class Waits:
         books = self._books
         small = {one.gang.workload for one in books.pods.values() if one.gang.workload.is_small}
         staying = [one for one in running if one.gang.workload not in small]
-        due = [one for one in waiting if small and not one.job.is_small and self._has_right(one, staying, small)]
+        large = [one for one in waiting if small and not one.job.is_small]
+        for ask in (one for one in large if self._is_owed_quota(one, staying, small, holders)):
+            yield "starve", f"{ask.gang.name} waits for borrowers while small jobs take its quota"
+        due = [one for one in large if self._has_right(one, staying, small)]
         # A job may rightly await a long pod, and so may one that is ahead of it.
         limited = [one for node, one in holders.items() if one and node.startswith(ev.IN_QUEUES)]
         in_queues = [
@@ -97,6 +100,21 @@ class Waits:
         is_excused = any((one.node in holders or one in in_queues) and not self._is_endless(one) for one in staying)
         if not is_excused and all(one is not None and (one in due or one.job.is_small) for one in holders.values()):
             yield from (("starve", f"{one.gang.name} waits while small jobs keep passing it") for one in due)
+
+    def _is_owed_quota(
+        self, ask: Ask, staying: list[Member], small: set[ev.Submitted], holders: dict[str, Ask | None]
+    ) -> bool:
+        """Whether only small jobs keep it from reclaiming its room, or from passing the reservations of borrowers."""
+        books, queue = self._books, ask.job.queue
+        others = [one for one in holders.values() if one is not ask and not (one and one.job.is_small)]
+        if any(one is None or one.job.queue == queue or is_in_quota(books, one, staying) for one in others):
+            return False
+        victims = [one for one in victims_of(books, ask, staying) if one.gang.workload.queue != queue]
+        victims = [one for one in victims if not books.is_spared(one.made.workload)]
+        left = [one for one in staying if one not in victims]
+        awaited = (one for one in left if holders.get(one.node) is ask or one.gang.workload.queue == queue)
+        has_cause = bool(victims or others) and all(map(self._is_endless, awaited))
+        return has_cause and is_in_quota(books, ask, staying) and self._has_right(ask, left, small)
 
     def _has_right(self, ask: Ask, staying: list[Member], small: set[ev.Submitted]) -> bool:
         books, job = self._books, ask.job
@@ -158,10 +176,18 @@ class Waits:
         """Whether the holder can be expected to start, and might start later if the job ran."""
         books, job = self._books, ask.job
         is_protected = job.budget or min_runtime(books, job) or books.is_spared(job.workload)
-        if books.outranks(holder.job, job) and not is_protected:
+        if (books.outranks(holder.job, job) or self._only_borrows(ask, holder, running)) and not is_protected:
             return False
         staying = [one for one in running if self._is_endless(one) or (job.declared and self._outlasts(one, job))]
         return self._may_start(holder, [one for one in staying if not self._may_lose(one, holder)])
+
+    def _only_borrows(self, ask: Ask, holder: Ask, running: list[Member]) -> bool:
+        """Whether each pod of the job is above its quotas, and the holder within its own once it has room."""
+        books = self._books
+        side = [one for one in books.path(ask.job.queue) if one not in books.path(holder.job.queue)]
+        if not side or not books.is_preemptible(ask.job) or any(one.quota >= min(ask.sizes) for one in side):
+            return False
+        return is_in_quota(books, holder, [one for one in running if self._may_start(holder, [one])])
 
     def _outlasts(self, pod: Member, job: ev.Submitted) -> bool:
         """Whether the pod declares that it ends well after the job would, if that started now."""
