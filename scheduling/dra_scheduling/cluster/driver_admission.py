@@ -1,25 +1,33 @@
 """Lets a driver or head start only if that leaves room for executors. Their size is unknown until it asks for them.
 
-A driver is *idle* while none of its executors has a place. Idle drivers get at most half of the CPU and memory, so a
-burst of applications starts in waves. Nothing is held: the answer follows from the pods.
+A driver is *idle* while none of its executors has a place. Idle drivers get at most half of the CPU, memory and
+devices, so a burst of applications starts in waves. Nothing is held: the answer follows from the pods.
 """
 
-from collections import Counter
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from itertools import chain
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.charges.capacity import Capacity
 from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.charges.demand import Estimator, sum_of
+from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.charges.entries import EntryReader
+from dra_scheduling.cluster.awaited_pods import AwaitedPods
+from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.rules import NODE_RULES, BareNode, BarePod, first_refusal, prepare
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.jobs.run_times import start_of
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import NODE_RESOURCES
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.change_log import ChangeLog
 
 TOO_MANY_DRIVERS, BEHIND_RESERVATION = "TooManyDrivers", "DriverBehindReservation"
+PATIENCE_SECONDS = 12 * 3_600.0
+"""The age from which an idle driver no longer holds back the first one of another queue or a higher priority."""
 _MAY_START = ClusterEvent.MEMBERS | ClusterEvent.ROOM | ClusterEvent.NODE | ClusterEvent.QUEUES
 
 
@@ -31,6 +39,7 @@ class DriverAdmission:
         self._sources, self._jobs = charges.sources, charges.sources.jobs
         self._known: dict[Hashable, Refusal | None] = {}
         self._known_at: Hashable = None
+        self._awaited = AwaitedPods(reserved, changes)
 
     def refusal(self, pod: Pod) -> Refusal | None:
         """Return why a pending driver has to wait; None for any other pod."""
@@ -51,16 +60,11 @@ class DriverAdmission:
 
     def _behind_reservation(self, pod: Pod) -> Refusal | None:
         """Executors pass reservations, so a stream of new drivers could starve the reserving job."""
-        reserved, jobs, placements = self._reserved, self._jobs, self._sources.placements
+        reserved, driver_of = self._reserved, self._jobs.drivers.driver_of
         closed = reserved.closed_to(pod) if reserved.terms else ()
         for key in sorted(JobKey(*key) for key, terms in reserved.terms.items() if terms.number in closed):
-            lone = placements.pods.get(ObjectKey(key.namespace, key.name))
-            if (holder := jobs.get(key) or (jobs.job_of(lone) if lone else None)) is None:
-                continue
-            holds = filter(None, (*reserved.holds_of(key), reserved.quotas.get(key)))
-            awaited = (uid for one in holds if (kept := one.reservation or one.quota) for uid in kept.awaited)
-            drivers = filter(None, map(jobs.drivers.driver_of, filter(None, map(placements.pod_with, awaited))))
-            if any(one.metadata.creation_timestamp > holder.created for one in drivers):
+            drivers = ((driver_of(one), since) for one, since in self._awaited.by(key))
+            if any(one and one.metadata.creation_timestamp > since for one, since in drivers):
                 message = f"waiting until {key} has started, whose reserved room the executors of later jobs have taken"
                 return Refusal(reason=BEHIND_RESERVATION, message=message, wake=_MAY_START | ClusterEvent.SHARES)
         return None
@@ -68,11 +72,12 @@ class DriverAdmission:
     def _crowded(self, pod: Pod, job: Job) -> Refusal | None:
         if self._changes.journal.is_open:
             return self._counted(pod, job)
-        if self._known_at != (now := (self._changes.end, self._sources.tree.revision)):
+        if self._known_at != (now := (self._changes.end, self._sources.tree.revision, self._reserved.now)):
             self._known, self._known_at = {}, now
         spec = pod.spec
         nodes = repr((spec.node_selector, spec.affinity.node_affinity, spec.tolerations))
-        if (key := (job.queue, job.priority, pod_requests(pod), nodes)) not in self._known:
+        claims = spec.resource_claims and (pod.metadata.namespace, spec.resource_claims)
+        if (key := (job.queue, job.priority, pod_requests(pod), claims, nodes)) not in self._known:
             self._known[key] = self._counted(pod, job)
         return self._known[key]
 
@@ -80,44 +85,72 @@ class DriverAdmission:
         jobs, at = self._jobs, self._sources.placements
         placed = (at.pods[key] for keys in jobs.drivers.drivers.values() for key in keys if at.commitment_of(key))
         idle = [one for one in placed if not one.metadata.is_deleting and self._is_idle(one)]
+        weight, rule = 2, "those without one may take only half of"
         # Drivers that never get an executor are not to stop other queues or higher priorities altogether.
         if not any(one.queue == job.queue and one.priority >= job.priority for one in map(jobs.job_of, idle)):
+            weight, rule = 1, "it may take only half of what those without one leave of"
+            idle = [one for one in idle if self._holds_back_first(one, job)]
+        if (what := next(self._of_queues(pod, job, idle, weight), None) or self._of_nodes(pod, idle, weight)) is None:
             return None
-        if (what := next(self._of_queues(pod, job, idle), None) or self._of_nodes(pod, idle)) is None:
-            return None
-        message = f"waiting until other drivers have an executor: those without one may take only half of {what}"
+        message = f"waiting until other drivers have an executor: {rule} {what}"
         return Refusal(reason=TOO_MANY_DRIVERS, message=message, wake=_MAY_START)
 
-    def _of_queues(self, pod: Pod, job: Job, idle: Sequence[Pod]) -> Iterator[str]:
-        """Yield the limits and quotas of which idle drivers would have more than half."""
+    def _holds_back_first(self, driver: Pod, job: Job) -> bool:
+        """Whether an idle driver counts for the first one of a queue or priority, whose executors may preempt."""
+        other, now = self._jobs.job_of(driver), self._reserved.now
+        gives_way = other.queue == job.queue and (
+            other.is_preemptible or not (other.preemptibility or self._sources.tree)
+        )
+        return not gives_way and now <= start_of(driver, now) + PATIENCE_SECONDS
+
+    def _of_queues(self, pod: Pod, job: Job, idle: Sequence[Pod], weight: int) -> Iterator[str]:
+        """Yield the limits and quotas that are below the `_room_needed`."""
         tree, charges = self._sources.tree, self._charges
         for queue in tree.path(job.queue) if tree and tree.refusal(job.queue) is None else ():
             below = [one for one in idle if queue in tree.path(self._jobs.job_of(one).queue)]
-            own, held = charges.demand((pod,)), charges.held_by(below)
-            for name in filter(own.get, sorted(own)):
+            for name, amount in _room_needed(charges.demand((pod,)), charges.held_by(below), weight).items():
                 quota, limit, _ = tree.terms(queue).allowance(name)
-                if 2 * (own[name] + held.get(name, 0)) > (limit if job.is_preemptible else min(quota, limit)):
+                if amount > (limit if job.is_preemptible else min(quota, limit)):
                     yield f"the {name} that queue {queue} may use"
 
-    def _of_nodes(self, pod: Pod, idle: Sequence[Pod]) -> str | None:
-        """Return a resource of which idle drivers would have more than half, on the nodes that this one can use."""
-        nodes, at, own = self._sources.nodes, self._sources.placements, pod_requests(pod)
-        checks = prepare(NODE_RULES, BarePod(pod)).checks
-        asked = Counter({name: 2 * own.get(name) for name in NODE_RESOURCES if own.get(name)})
-        for one in idle:
-            if (state := nodes.get(at.node_of(one.key))) and first_refusal(checks, BareNode(state.node)) is None:
-                asked.update({name: 2 * pod_requests(one).get(name) for name in asked})
-        # Without an idle driver on its nodes, it is not in the way of any.
-        if all(amount == 2 * own.get(name) for name, amount in asked.items()):
-            return None
-        for state in (one for one in nodes.values() if first_refusal(checks, BareNode(one.node)) is None):
-            staying = [charge.amounts for uid, charge in state.charges.items() if self._is_service(uid)]
-            for name in asked:
-                asked[name] -= state.allocatable.get(name, 0) - sum(one.get(name, 0) for one in staying)
-            if max(asked.values()) <= 0:
-                return None
-        return next(f"the {name} that services leave on its nodes" for name, amount in asked.items() if amount > 0)
+    def _of_nodes(self, pod: Pod, idle: Sequence[Pod], weight: int) -> str | None:
+        """Return a resource of which the nodes that this driver can use have less than the `_room_needed`."""
+        sources, checks = self._sources, prepare(NODE_RULES, BarePod(pod)).checks
+        nodes, at = sources.nodes, sources.placements
 
-    def _is_service(self, uid: str) -> bool:
-        pod = self._sources.placements.pod_with(uid)
-        return pod is not None and self._jobs.lifetime(pod) is Lifetime.SERVICE
+        def is_usable(node: str) -> bool:
+            return node in nodes and first_refusal(checks, BareNode(nodes[node].node)) is None
+
+        if not (idle := [one for one in idle if is_usable(at.node_of(one.key))]):
+            return None
+        # Without Queues there are no charges to read. Nodes are added only until there is room enough.
+        counted = {node: nodes[node] for node in (at.node_of(one.key) for one in idle)}
+        measure = DeviceMeasure((self._charges.gpu, *sources.tree.device_resources.values()))
+        capacity = Capacity(measure, counted, sources.pools, sources.classes)
+        reader = EntryReader(sources, measure, Estimator(measure, sources.classes, capacity))
+        capacity.refresh()
+        reader.estimator.shares.revise()
+        needed = _room_needed(_taken(reader, (pod,)), _taken(reader, idle), weight)
+        for some in chain([tuple(counted)], ((node,) for node in nodes if node not in counted and is_usable(node))):
+            counted.update((node, nodes[node]) for node in some)
+            capacity.touch(Reach(frozenset(some)))
+            capacity.refresh()
+            pods = filter(None, (at.pod_with(uid) for node in some for uid in nodes[node].charges))
+            staying = _taken(reader, (one for one in pods if self._jobs.lifetime(one) is Lifetime.SERVICE))
+            needed = {name: amount + staying.get(name, 0) for name, amount in needed.items()}
+            if not (short := [name for name, amount in needed.items() if amount > capacity.total.get(name, 0)]):
+                return None
+        return f"the {short[0]} that services leave on its nodes"
+
+
+def _room_needed(own: Amounts, idle: Amounts, weight: int) -> Amounts:
+    """Return twice what a driver takes plus `weight` times what idle ones do, of the resources that both use."""
+    return {name: 2 * own[name] + weight * idle[name] for name in sorted(own) if name in idle}
+
+
+def _taken(reader: EntryReader, pods: Iterable[Pod]) -> Amounts:
+    """Return what the pods and their claims have, or are expected to get."""
+    entries = [entry for pod in pods if (entry := reader.of_pod(pod.key))]
+    users = {key: user for one in entries for key, user in one.claims.items()}
+    claims = [claim.own for key, user in users.items() if (claim := reader.of_claim(key, (user,), None))]
+    return sum_of(one.demand.expected for one in (*(entry.own for entry in entries), *claims))

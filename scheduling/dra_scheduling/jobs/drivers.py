@@ -40,12 +40,13 @@ class DriverIndex:
         return self.executors.get(self._roles[driver.key][0], ())
 
     def driver_of(self, pod: Pod) -> Pod | None:
-        """Return the running pod that has asked for this one: its application's driver, or its controller."""
+        """Return the running pod that has asked for this one: its application's driver, or an owner."""
         keys: list[ObjectKey] = []
         if self.drivers and (role := self._roles.get(pod.key)) and not role[1]:
             keys += sorted(self.drivers.get(role[0], ()))
-        if (owner := pod.metadata.controller) is not None and (owner.api_version, owner.kind) == ("v1", "Pod"):
-            keys.append(ObjectKey(pod.metadata.namespace, owner.name))
+        for owner in pod.metadata.owner_references:
+            if owner.kind == "Pod" and owner.api_version == "v1":
+                keys += (ObjectKey(pod.metadata.namespace, owner.name),)
         for one in filter(None, map(self._pods.get, keys)):
             if one.spec.node_name and not (one.is_finished or one.metadata.is_deleting):
                 return one

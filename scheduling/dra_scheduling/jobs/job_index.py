@@ -39,6 +39,7 @@ from dra_scheduling.jobs.pod_replacements import (
     seconds_until_replaced,
 )
 from dra_scheduling.jobs.priority_classes import with_priority
+from dra_scheduling.jobs.relatives import Relatives
 from dra_scheduling.jobs.run_time_annotations import TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.sources.kai_podgroups import job_of_group
 from dra_scheduling.jobs.sources.kubernetes_podgroups import KubernetesTrees
@@ -72,6 +73,7 @@ class JobIndex:
         self._lifecycles = WorkloadLifecycles(awaits_confirmation=grouping is Grouping.WATCHED)
         self._siblings = Siblings()
         self.drivers = DriverIndex(placements.pods)
+        self.relatives = Relatives(self._lifecycles.batch_jobs)
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self._has_queues = False
         self.groups: dict[JobKey, PodGroup | KubernetesGroup] = {}
@@ -251,7 +253,7 @@ class JobIndex:
         if (driver := self.drivers.driver_of(pod)) is not None:
             return self.lifetime(driver) is not Lifetime.SERVICE
         top = self._owners.lineage(pod).top
-        return top is not None and owner_kind(top).serves_running_job
+        return (top is not None and owner_kind(top).serves_running_job) or self.relatives.is_needed(pod)
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""
@@ -269,6 +271,7 @@ class JobIndex:
             # From now on they pass reservations.
             for watcher in self.watchers:
                 watcher([one for one in self._pods(executors) if not one.spec.node_name])
+        self.relatives.set_pod(pod.key, pod)
         before = self._placements.pods.get(pod.key)
         if before is not None and before.metadata.uid != pod.metadata.uid:
             self.kept_queues.forget(before)
@@ -295,6 +298,7 @@ class JobIndex:
         """Forget the pod's membership."""
         self._owners.remove_pod(key)
         self.drivers.set_pod(key, None)
+        self.relatives.set_pod(key, None)
         self._lone_jobs.pop(key.name, None)
         if self.kept_queues.remembered and (pod := self._placements.pods.get(key)) is not None:
             self.kept_queues.forget(pod)

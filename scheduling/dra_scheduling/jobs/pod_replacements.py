@@ -34,19 +34,19 @@ def replacement_of(
 
 def seconds_until_replaced(pod: Pod, jobs: BatchJobs) -> float:
     """Return how long the pod's controller may wait before it creates a replacement."""
-    job = _job_of(pod, jobs)
+    job = batch_job_of(pod, jobs)
     return 0.0 if job is None else backoff_seconds(job, pod)
 
 
 def may_back_off(pod: Pod, jobs: BatchJobs, unfinished: int) -> bool:
     """Whether the pod's controller may be delaying a new pod, while so many of its pods have not finished."""
-    job = _job_of(pod, jobs)
+    job = batch_job_of(pod, jobs)
     return job is not None and may_lack_pods(job, unfinished)
 
 
 def evictions_survived(pod: Pod, jobs: BatchJobs) -> float:
     """Return how many evictions of its pods the pod's controller survives."""
-    job = _job_of(pod, jobs)
+    job = batch_job_of(pod, jobs)
     return math.inf if job is None else retries_left(job)
 
 
@@ -54,12 +54,13 @@ def _by_controller(pod: Pod, jobs: BatchJobs, *, is_lost: bool, spare: int) -> R
     family, owner = labelled_family(pod.metadata), pod.metadata.controller
     if family is not None and (said := family.replacement(pod)) is not None:
         return said
-    if (job := _job_of(pod, jobs)) is not None:
+    if (job := batch_job_of(pod, jobs)) is not None:
         return replacement_by(job, pod, is_lost=is_lost, spare=spare)
     return Replacement.NONE if owner is None else owner_kind(owner).replacement
 
 
-def _job_of(pod: Pod, jobs: BatchJobs) -> BatchJob | None:
+def batch_job_of(pod: Pod, jobs: BatchJobs) -> BatchJob | None:
+    """Return the Job that controls the pod, if it is known."""
     owner = pod.metadata.controller
     if owner is None or owner_kind(owner) is not JOB:
         return None

@@ -51,6 +51,7 @@ class PendingPods(LoopPart):
         cluster.refused_evictions.state = known.refused_evictions
         self._regrouped: list[Pod] = []
         cluster.jobs.watchers.append(self._regrouped.extend)
+        cluster.jobs.relatives.on_needed = self.queue.retry
 
     @property
     def state(self) -> PendingState:

@@ -9,4 +9,8 @@ class Argo(WorkloadFamily):
     A `retryStrategy` for errors would bring it back, but only the metadata of a Workflow is watched.
     """
 
-    kinds: Kinds = (OwnerKind("argoproj.io", "Workflow", GroupedBy.POD, "workflows", ("v1alpha1",), is_relayed=True),)
+    kinds: Kinds = (
+        OwnerKind(
+            "argoproj.io", "Workflow", GroupedBy.POD, "workflows", ("v1alpha1",), is_relayed=True, has_relatives=True
+        ),
+    )

@@ -11,7 +11,7 @@ from dra_scheduling.model.workloads import BatchJob, BatchJobSpec, PodFailurePol
 DEPLOYMENT = OwnerKind(
     "apps", "Deployment", GroupedBy.POD, priority_class=family.INFERENCE, replacement=Replacement.FREE
 )
-JOB = OwnerKind("batch", "Job", replacement=Replacement.AT_A_COST)
+JOB = OwnerKind("batch", "Job", replacement=Replacement.AT_A_COST, has_relatives=True)
 COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
 INDEX_FAILURES = "batch.kubernetes.io/job-index-failure-count"
 INDEX_IGNORED_FAILURES = "batch.kubernetes.io/job-index-ignored-failure-count"

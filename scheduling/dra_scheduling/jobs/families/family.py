@@ -70,6 +70,8 @@ class OwnerKind(msgspec.Struct, frozen=True):
     """Whether its controller deals with a gang below its minimum, so that none is stale by default."""
     serves_running_job: bool = False
     """Whether it creates pods of its own only for a job that runs already, and that cannot end without them."""
+    has_relatives: bool = False
+    """Whether one of its pods may need another in order to end, even if they are no gang."""
 
 
 Kinds = tuple[OwnerKind, ...]

@@ -9,7 +9,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.pods import Pod
 
 SPARK_APPLICATION, SPARK_ROLE = "spark-app-selector", "spark-role"
-DRIVER = "driver"
+DRIVER, EXECUTOR = "driver", "executor"
 
 
 class Spark(WorkloadFamily):
@@ -30,4 +30,4 @@ class Spark(WorkloadFamily):
 
     def replacement(self, pod: Pod) -> Replacement | None:
         """Return that the driver asks for a new executor. A driver's own controller, if any, decides about it."""
-        return Replacement.FREE if pod.metadata.labels.get(SPARK_ROLE) == "executor" else None
+        return Replacement.FREE if pod.metadata.labels.get(SPARK_ROLE) == EXECUTOR else None

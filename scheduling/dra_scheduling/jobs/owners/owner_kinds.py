@@ -17,7 +17,7 @@ from dra_scheduling.model.pods import Pod
 
 FAMILIES = (BuiltIn(), JobSets(), LeaderWorkerSets(), Ray(), Kubeflow(), Spark(), Argo(), Serving(), Grove())
 OWNER_KINDS = tuple(kind for family in FAMILIES for kind in family.kinds)
-UNKNOWN_OWNER = OwnerKind("", "")
+UNKNOWN_OWNER = OwnerKind("", "", has_relatives=True)
 WATCHED_OWNERS = tuple(one for one in OWNER_KINDS if one.plural)
 FURTHER_KIND = r"^[A-Za-z0-9]+=[a-z0-9-]+(\.[a-z0-9-]+)+/[a-z0-9]+/[a-z0-9-]+$"
 """Kind=group/version/plural, of a custom kind."""

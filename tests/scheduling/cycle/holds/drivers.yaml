@@ -8,7 +8,7 @@ a burst of drivers leaves room for executors, and starts in waves:
           d1: &d1 {cpu: 2, labels: {spark-role: driver, spark-app-selector: app1}}
           d2: &d2 {cpu: 2, labels: {spark-role: driver, spark-app-selector: app2}}
           d3: &d3 {cpu: 2, labels: {spark-role: driver, spark-app-selector: app3}}
-          d4: {cpu: 2, labels: {spark-role: driver, spark-app-selector: app4}}
+          d4: &d4 {cpu: 2, labels: {spark-role: driver, spark-app-selector: app4}}
       started: {d1: a, d2: a}
       says: {d3: "may take only half of the cpu that services leave on its nodes"}
     - {wait: 60, reserved: {}}
@@ -74,3 +74,44 @@ the first executor goes before the later jobs of its queue:
     - {add: {pods: {e1: {<<: *e1, gpus: 1, queue: q}}}, wait: 1}
     - {add: {pods: {later: {gpus: 1, queue: q}}}, wait: 1}
     - {end: [x], started: {e1: a}}
+
+drivers get half of the GPUs:
+  nodes: {a: {cpu: 64, gpus: 4}}
+  steps:
+    - add: {pods: {d1: {<<: *d1, gpus: 1}, d2: {<<: *d2, gpus: 1}, d3: {<<: *d3, gpus: 1}, d4: *d4}}
+      started: {d1: a, d2: a, d4: a}
+      says: {d3: "half of the gpu that services leave"}
+
+the first drivers of many queues leave room, but not for ever:
+  nodes: *node
+  quotas: {p: 1, q: 1, r: 1, s: 1}
+  pods: {d1: {<<: *d1, queue: p, runs: a, started: 0}, d2: {<<: *d2, queue: q, runs: a, started: 0}}
+  steps:
+    - add: {pods: {d3: {<<: *d3, queue: r}, d4: {<<: *d4, queue: s}}}
+      started: {d3: a}
+      says: {d4: "half of what those without one leave of the cpu"}
+    - {wait: 715}
+    - {wait: 15, started: {d4: a}}
+
+the steps of a Workflow pass only while an older one is awaited:
+  nodes: {a: {gpus: 2}}
+  pods:
+    s1:
+      <<: &step
+        gpus: 1
+        metadata: {ownerReferences: [{apiVersion: argoproj.io/v1alpha1, kind: Workflow, name: w, uid: w, controller: true}]}
+      runs: a
+    big: {gpus: 2}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {s2: *step, s3: *step}}, started: {s2: a}}
+    - {end: [s1], wait: 20, reserved: {a: big}}
+    - {end: [s2], wait: 1, started: {big: a}}
+
+a step that waited among equal pods before the reservation passes:
+  nodes: {a: {gpus: 2}}
+  pods: {daemon: {<<: *step, runs: a}, x: {gpus: 1, runs: a}, big: {gpus: 2}}
+  steps:
+    - {wait: 5}
+    - {add: {pods: {other: {gpus: 1, count: 3}, step: *step}}, wait: 30, reserved: {a: big}}
+    - {end: [x], wait: 1, started: {step: a}}

@@ -178,11 +178,16 @@ def ray(node_type):
     return {"labels": {"ray.io/cluster": "tune", "ray.io/node-type": node_type}}
 
 
+def dask(component, cluster="c"):
+    return {"labels": {"dask.org/cluster-name": cluster, "dask.org/component": component}}
+
+
 def aged(days, metadata, **more):
     return {"gpus": 1, "runs": "a", "metadata": metadata, "started": days * DAY, **more}
 
 
 JOB = owned("batch/v1", "Job")
+WORKFLOW = owned("argoproj.io/v1alpha1", "Workflow")
 
 
 @pytest.mark.parametrize("restart", RESTARTS)
@@ -225,7 +230,15 @@ def test_a_reservation_ends_when_its_pod_gets_too_old():
     [
         (spark("driver"), spark("executor"), True),
         (ray("head"), ray("worker"), True),
-        (spark("driver"), spark("executor", "another"), False),
+        (JOB, spark("executor"), True),
+        (spark("executor"), spark("executor"), False),
+        (spark("driver"), spark("executor", "another") | owned("v1", "Pod", "gone"), False),
+        ({}, {"ownerReferences": [{"apiVersion": "v1", "kind": "Pod", "name": "driver"}]}, True),
+        (dask("job-runner") | owned("kubernetes.dask.org/v1", "DaskJob"), dask("worker"), True),
+        (dask("job-runner"), dask("worker", "another"), False),
+        (WORKFLOW, WORKFLOW, True),
+        (WORKFLOW, owned("argoproj.io/v1alpha1", "Workflow", "another"), False),
+        (owned("example.com/v1", "Thing"), owned("example.com/v1", "Thing"), True),
         ({}, owned("v1", "Pod", "driver"), True),
         ({}, owned("v1", "Pod", "gone"), False),
         ({}, owned("ray.io/v1", "RayJob"), True),
@@ -241,13 +254,39 @@ def test_what_a_running_job_needs_passes(driver, child, passes, restart):
     assert (world.reserved, world.started) == ({"a": "big"}, {"child": "a"} if passes else {})
 
 
-def test_a_new_leader_lets_no_more_drivers_start():
-    case = CASES["drivers get half of the nodes that they can use"]
-    world = Waiting(case)
-    world.take(case["steps"][0])
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize(
+    ("is_indexed", "completions", "passes"), [(True, 2, True), (True, 1_000, False), (False, 2, False)]
+)
+def test_only_the_ranks_of_a_job_that_run_together_pass(is_indexed, completions, passes, restart):
+    spec = {"parallelism": 2, "completions": completions}
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "o", "namespace": "default", "uid": "o"}}
+    first, second = (
+        JOB | {"labels": {"batch.kubernetes.io/job-completion-index": n} if is_indexed else {}} for n in "01"
+    )
+    world = Waiting(
+        {"nodes": NODE, "objects": {"job": job | {"spec": spec}}, "pods": {"x": aged(0, first), "big": BIG}}, restart
+    )
+    world.wait(900)
+    world.replace_scheduler()
+    world.take({"add": {"pods": {"y": {"gpus": 1, "metadata": second}}}})
+    assert (world.reserved, world.started) == ({"a": "big"}, {"y": "a"} if passes else {})
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "drivers get half of the nodes that they can use",
+        "drivers get half of the GPUs",
+        "the first drivers of many queues leave room, but not for ever",
+    ],
+)
+def test_a_new_leader_lets_no_more_drivers_start(name):
+    world, step = Waiting(CASES[name]), CASES[name]["steps"][0]
+    world.take(step)
     world.start_anew(world.settings)
     world.wait(60)
-    assert world.started == {"d1": "a", "d2": "a"}
+    assert world.started == step["started"]
 
 
 def test_pods_with_any_run_time_share_two_classes():
