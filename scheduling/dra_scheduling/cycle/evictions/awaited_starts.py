@@ -80,7 +80,7 @@ class AwaitedStarts:
         known = {uid for unit in record.spec.under_way.units for uid in unit} if record.spec.under_way else ()
         new = (pod for pod in victims if pod.metadata.uid not in known and not pod.metadata.is_deleting)
         is_repeated = not set(awaited.pods).isdisjoint(str(pod.key) for pod in beneficiaries)
-        if any(pod.spec.node_name and pod.status.phase != "Failed" for pod in pods):
+        if any(map(_is_admitted, pods)):
             self.verdicts.setdefault(key, True)
         elif not any(at.commitment_of(pod.key) for pod in pods) or (
             is_repeated and has_started_since(awaited.beneficiary.time, new)
@@ -126,7 +126,7 @@ class AwaitedStarts:
 
     def _judge(self, key: ObjectKey, removed: Pod | None = None) -> None:
         pods = self._pods(key)
-        is_used = removed is not None and removed.spec.node_name and removed.status.phase != "Failed"
+        is_used = removed is not None and _is_admitted(removed)
         if is_used or any(map(_has_used_its_place, pods)):
             self.verdicts.setdefault(key, True)
         elif all(pod.is_finished or pod.metadata.is_deleting for pod in pods):
@@ -140,7 +140,11 @@ class AwaitedStarts:
         return [pod for name in self._names(key) if (pod := self._cluster.pod(key_in(name)))]
 
 
+def _is_admitted(pod: Pod) -> bool:
+    """Whether the pod is bound and not rejected by kubelet. One that crashes at once may never be seen running."""
+    return bool(pod.spec.node_name) and (pod.status.phase != "Failed" or bool(pod.status.container_statuses))
+
+
 def _has_used_its_place(pod: Pod) -> bool:
-    """Whether the pod has run, or had its node until it was deleted. One that kubelet rejects fails without running."""
-    phase = pod.status.phase
-    return bool(pod.spec.node_name) and phase != "Failed" and (phase != "Pending" or pod.metadata.is_deleting)
+    """Whether the pod has run, or had its node until it was deleted."""
+    return _is_admitted(pod) and (pod.status.phase != "Pending" or pod.metadata.is_deleting)

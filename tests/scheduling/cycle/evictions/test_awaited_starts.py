@@ -8,7 +8,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import ContainerStatus, Pod
 
 SPARED = "evicted too often"
 LATER = time_of(NOW + 3_600)
@@ -94,9 +94,11 @@ def test_an_eviction_has_served_if_a_job_of_a_higher_priority_takes_the_room_ove
 def in_vain(world, ending, **low):
     victim, urgent = world.start(world.add("low", **low)), world.add("high", priority=9)
     world.evict(victim)
-    if ending == "rejected":
+    if ending != "deleted":
         pod = world.find(Pod, urgent)
-        world.put(replace(pod, spec=replace(pod.spec, node_name="a"), status=replace(pod.status, phase="Failed")))
+        containers = (ContainerStatus(name="main"),) if ending == "crashed" else ()
+        status = replace(pod.status, phase="Failed", container_statuses=containers)
+        world.put(replace(pod, spec=replace(pod.spec, node_name="a"), status=status))
     world.delete(urgent)
 
 
@@ -108,6 +110,14 @@ def test_evictions_for_jobs_that_never_start_are_braked(between, ending):
     world.start(world.add("low"))
 
     assert SPARED in world.says[world.add("other", priority=9)]
+
+
+def test_a_job_that_crashes_before_it_is_seen_running_has_started(between):
+    world = OneGpu(between)
+    for _ in range(4):
+        in_vain(world, "crashed")
+
+    assert world.notices == []
 
 
 def test_evictions_for_a_job_that_keeps_losing_the_room_to_its_victim_are_braked(between):
