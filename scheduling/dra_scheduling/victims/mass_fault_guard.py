@@ -25,8 +25,8 @@ WINDOW_SECONDS = 600.0
 """Taints that were added at most so long before or after one count as added together with it."""
 FEW_DEVICES = 2
 """So many are never too many, however small the cluster is."""
-PARENT = "parentUUID"
-"""The attribute by which NVIDIA's driver names the card of a fixed partition, which draws on no counters."""
+PARENT, UUID = "parentUUID", "uuid"
+"""The attributes by which NVIDIA's driver names the card of a fixed partition, and a card itself."""
 MANY_FAULTS = "too many devices turned faulty at once"
 CALMING = "many devices were faulty less than a minute ago"
 
@@ -64,10 +64,10 @@ def added_at(fault: DeviceFault) -> float:
 
 
 def _card_of(device: Device) -> Hashable:
-    """Return what the partitions of one card in a pool have in common: their counter sets, else their parent."""
+    """Return what the partitions of one card in a pool have in common: their counter sets, else its UUID."""
     if device.consumes_counters:
         return frozenset(one.counter_set for one in device.consumes_counters)
-    return device.attributes.get(PARENT) or device.name
+    return device.attributes.get(PARENT) or device.attributes.get(UUID) or device.name
 
 
 class _DriverFaults(NamedTuple):

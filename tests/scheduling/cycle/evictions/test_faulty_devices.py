@@ -172,7 +172,10 @@ def test_many_faults_stop_evictions_for_as_long_as_they_last(restart):
 def partitioned(world, node, by):
     """Publish the node's two cards as g0 and g1, with three more partitions each."""
     told = {"counters": lambda card: {"draws": {card: {"m": 1}}}, "parent": lambda card: {"is": {"parentUUID": card}}}
+    told["uuid"] = told["parent"]
     devices = [{"name": card + part, **told[by](card)} for card in ("g0", "g1") for part in ("", "-1", "-2", "-3")]
+    for whole in devices[::4] if by == "uuid" else ():
+        whole["is"] = {"uuid": whole["name"]}
     pool = {"pool": node, "node": node, "count": 2}
     counters = [[card, {"m": 4}] for card in ("g0", "g1")]
     parts = [pool | {"name": node, "devices": devices}, pool | {"name": f"{node}-counters", "counters": counters}]
@@ -180,7 +183,7 @@ def partitioned(world, node, by):
 
 
 @restarts
-@pytest.mark.parametrize("by", ["counters", "parent"])
+@pytest.mark.parametrize("by", ["counters", "parent", "uuid"])
 @pytest.mark.parametrize(("cards", "evicted"), [(2, ["p0", "p1"]), (3, [])])
 def test_a_card_counts_once_however_many_partitions_it_has(restart, by, cards, evicted):
     world = world_of(restart, nodes=4, gpus=2)
