@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeVar
 from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobField
 from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
 from dra_cli.simulation.job_tables.rows import MOST_PROBLEMS, JobRow, JobTable, broken_limit
-from dra_cli.simulation.job_tables.sheet import JobSheet, SheetRow
+from dra_cli.simulation.job_tables.sheet import NOTHING, JobSheet, SheetRow
 from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, seconds_in
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -17,8 +17,7 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 T = TypeVar("T")
 _MOMENTS = (JobField.SUBMIT, JobField.ELIGIBLE, JobField.START, JobField.END)
 _AMOUNTS = (JobField.DURATION, JobField.LIMIT, JobField.GPUS, JobField.CPU, JobField.MEMORY)
-_NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
-_NO_LIMIT = _NOTHING | {"unlimited", "infinite", "inf", "partition_limit"}
+_NO_LIMIT = NOTHING | {"unlimited", "infinite", "inf", "partition_limit"}
 _STEP_NAMES = frozenset({"batch", "extern"})
 _FLAG = ": pass --"
 """In the message about a cell that is ambiguous."""
@@ -33,7 +32,8 @@ _NEVER_RAN, _NO_END, _REPEATED = "that never ran", "without an end or a run time
 _TRES_AMOUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]+)?)([kmgtp]?)")
 _GPU = "gres/gpu"
 _SHARES = ("gres/shard", "gres/mps")
-_PART = re.compile(r"(?:^|,) *(?:(gres/shard|gres/mps)[^,=]*|gres/gpu:[^,=]*[0-9]g\.[0-9]+gb[^,=]*)=0*[1-9]")
+_MIG = r"(?<![a-z0-9])(?:[1-7]g|mig)(?![a-z])|[0-9]g\.[0-9]+gb"
+_PART = re.compile(rf"(?:^|,) *(?:(gres/shard|gres/mps)[^,=]*|gres/gpu:[^,=]*(?:{_MIG})[^,=]*)=0*[1-9]")
 
 
 class TresAmounts(NamedTuple):
@@ -96,7 +96,7 @@ class _RowReader:
         is_sacct, cells = self._sheet.is_sacct, row.cells
         if is_sacct and JobField.ID not in cells and cells.get(JobField.NAME) in _STEP_NAMES:
             raise _RowError(JobField.NAME, "expected no steps without the column JobID: pass --allocations to sacct")
-        is_open = self._is_unset(JobField.END) and self._text(JobField.DURATION).lower() in _NOTHING
+        is_open = self._is_unset(JobField.END) and self._text(JobField.DURATION).lower() in NOTHING
         is_running = self._text(JobField.STATE).lower() == "running" or (is_sacct and self._is_unset(JobField.END))
         if (never_ran := self._never_ran()) or (is_open and is_running):
             self._left_out[_NEVER_RAN if never_ran else _NO_END] += 1
@@ -163,7 +163,7 @@ class _RowReader:
         return _plain(self._row.cells.get(field, ""))
 
     def _is_unset(self, field: JobField) -> bool:
-        return field in self._row.cells and self._text(field).lower() in _NOTHING
+        return field in self._row.cells and self._text(field).lower() in NOTHING
 
     def _read(self, field: JobField, read: Callable[[JobField, str], T]) -> T:
         text = self._text(field)
@@ -175,7 +175,7 @@ class _RowReader:
             raise _RowError(field, str(error)) from error
 
     def _optional(
-        self, field: JobField, read: Callable[[JobField, str], T], nothing: frozenset[str] = _NOTHING
+        self, field: JobField, read: Callable[[JobField, str], T], nothing: frozenset[str] = NOTHING
     ) -> T | None:
         return None if self._text(field).lower() in nothing else self._read(field, read)
 
@@ -185,7 +185,7 @@ class _RowReader:
 
     def _never_ran(self) -> bool:
         state, duration = self._text(JobField.STATE).lower(), self._text(JobField.DURATION).lower()
-        has_no_time = duration in _NOTHING or not duration.strip("0:")
+        has_no_time = duration in NOTHING or not duration.strip("0:")
         if JobField.DURATION not in self._row.cells and not self._is_unset(JobField.START):
             has_no_time = self._text(JobField.START) == self._text(JobField.END)
         # Slurm allocates nothing to a job that is cancelled while it waits, and may give it its end as a start.

@@ -26,7 +26,8 @@ _SACCT_ROW = re.compile(r"[0-9][0-9_+]*\|.*[0-9]T[0-9]{2}:")
 _DAYS = frozenset({"date", "submitdate", "submissiondate", "arrivaldate"})
 """Columns with the day of an arrival whose own column has only the time of day."""
 _TIME_OF_DAY = re.compile(r"[0-9]{1,2}:[0-9]{2}[^/-]{0,12}")
-_NUMBER = re.compile(r"-?[0-9]+(?:[.,][0-9]+)?")
+_WAIT = re.compile(r"-?[0-9][0-9.,]*(?:e[+-]?[0-9]+)?|(?:[0-9]+(?:-| days?,? ))?[0-9]+:[0-9:.]+")
+NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
 _SAMPLE_ROWS = 100
 _TOTALS = frozenset({"total", "totals", "sum", "grandtotal", "summe", "gesamt"})
 
@@ -91,8 +92,8 @@ class JobSheet:
         column = self.columns.get(JobField.QUEUE)
         if column is None or letters_of(column.title) != "queue":
             return
-        texts = [text for cells in sample for text in cells[column.position : column.position + 1] if text]
-        if not texts or not all(map(_NUMBER.fullmatch, texts)):
+        texts = {text.lower() for cells in sample for text in cells[column.position : column.position + 1]} - NOTHING
+        if not texts or not all(map(_WAIT.fullmatch, texts)):
             return
         if JobField.START not in self.columns:
             self.notes.append(f"{column} has numbers, which are read as names of queues: if they are waits, rename it")

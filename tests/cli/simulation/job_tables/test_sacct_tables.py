@@ -106,6 +106,8 @@ def table_of(tmp_path, *lines):
         ("gres/shard:l40=4,gres/shard=4,node=2", 2, "gres/shard"),
         ("gres/mps=50", 1, "gres/mps"),
         ("gres/gpu:a100_1g.5gb=1,gres/gpu=1", 1, "MIG partitions"),
+        ("gres/gpu:a100_3g=1", 1, "MIG partitions"),
+        ("gres/gpu:a100-mig=2", 2, "MIG partitions"),
     ],
 )
 def test_parts_of_gpus_are_replayed_as_whole_ones_with_a_note(tmp_path, tres, gpus, named):
@@ -134,3 +136,9 @@ def test_a_column_queue_of_numbers_is_a_wait_beside_a_start(tmp_path, other, que
 def test_only_in_the_output_of_sacct_is_eligible_read_beside_an_arrival(tmp_path):
     table = table_of(tmp_path, "submit,duration_s,gpus,eligible", f"{DAY}08:00:00,60,1,yes")
     assert len(table.rows) == 1
+
+
+@pytest.mark.parametrize("wait", ["NaN", "1.2e3", "00:00:10", "0 days 00:00:10"])
+def test_a_column_of_waits_may_have_gaps_and_clock_times(tmp_path, wait):
+    table = table_of(tmp_path, "vc,gpus,submit_s,start_s,duration_s,queue", "a,1,0,10,60,10", f"b,1,0,10,60,{wait}")
+    assert [row.queue for row in table.rows] == ["a", "b"]
