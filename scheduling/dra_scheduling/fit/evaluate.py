@@ -154,6 +154,7 @@ class Evaluator:
             pod_class.needs.surplus,
             waste,
             joined,
+            self._ledger,
         )
         return pod_class.profile.score(node)
 

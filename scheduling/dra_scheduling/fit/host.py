@@ -11,6 +11,7 @@ from typing import ClassVar, NamedTuple, Protocol
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.charges.device_measure import CounterLookup
+from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed
@@ -111,6 +112,10 @@ class ResourceHost(ABC):
     @abstractmethod
     def require_machines(self, classes: Sequence[str]) -> bool:
         """Keep these classes of machines, as `all_devices` names them; return whether there are any."""
+
+    def published_pools(self) -> Sequence[PoolOnNode]:
+        """Return the pools that the node reaches; none if it does not exist yet."""
+        return ()
 
     def search_again(self, need: ExtendedNeed) -> Refusal | None:
         """Like `require_devices`, for another need and in place of the last search."""

@@ -14,7 +14,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.allocation.solver.reporter import Reporter
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import PODS, Resources
-from dra_scheduling.devices import PoolIndex
+from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -120,6 +120,16 @@ class NodeHost(ResourceHost):
             return answer.refusal
         self.chosen = answer
         return None
+
+    def published_pools(self) -> Sequence[PoolOnNode]:
+        """Return the pools that the node reaches."""
+        return self._pools.on_node(self.state.place)
+
+    def search_again(self, need: ExtendedNeed) -> Refusal | None:
+        """Search for a narrower need. A reservation that leaves devices for the pod may leave none for this."""
+        refusal = super().search_again(need)
+        result = None if refusal or self._open_ledger() is self._ledger else self._allocation()
+        return refusal if result is None or isinstance(result, Allocated) else result.refusal
 
     def found_devices(self) -> Iterable[MachineDevices]:
         """Return the devices of all claims; nothing if no device in reach takes resources of the node."""

@@ -22,6 +22,7 @@ from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, NodePlacement, find_placement
 from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices
+from dra_scheduling.fit.plugins.queue_limits import LimitedClaims
 from dra_scheduling.fit.plugins.reservation import ledger_for
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.rules import first_refusal, first_resource_refusal
@@ -106,7 +107,7 @@ def placement_with(
 ) -> NodePlacement | None:
     """Return the pod's placement on the node with none but these devices; None if a rule refuses it.
 
-    It has the first devices that fit, unless it `prefers` close and full ones.
+    It has the first devices that fit, unless it `prefers` cheap, close and full ones.
     """
     state = cluster.nodes.get(node)
     if state is None or isinstance(need := pod_class.needs.on(state.offered, cluster.classes), Refusal):
@@ -114,16 +115,20 @@ def placement_with(
     host = _AllocatedHost(pod_class, ClaimDevices(cluster.pools, cluster.ledger, cluster.classes), WHOLE_BUDGET)
     allocated = None
     if need.query is not None:
-        space = _LimitedSpace(
-            cluster.pools.on_node(state.place), ledger_for(pod_class.checks, node, cluster.ledger), allowed
-        )
-        if not isinstance(found := choose(need.query, space, WHOLE_BUDGET.share), Chosen):
+        pools = cluster.pools.on_node(state.place)
+        space = _LimitedSpace(pools, ledger_for(pod_class.checks, node, cluster.ledger), allowed)
+        limits = (one for _, one in pod_class.resource_checks if prefers and isinstance(one, LimitedClaims))
+        cheaper = (one.query for limit in limits for one in limit.cheaper.needs(need, pools) if one.query)
+        for query in (*cheaper, need.query):
+            if isinstance(found := choose(query, space, WHOLE_BUDGET.share), Chosen):
+                break
+        else:
             return None
         picks = found.picks
         if prefers and (layout := cluster.pools.layout_on(state.place)) is not None:
             use = occupancy_of(space, layout, cluster.ledger.cooldown, ())
-            picks = preferred(need.query, found.choice, picks, space, use, None)
-        allocated = written(need.query, found, picks, space, node)
+            picks = preferred(query, found.choice, picks, space, use, None)
+        allocated = written(query, found, picks, space, node)
     host.visit(state).result = allocated
     refusal = first_refusal(pod_class.checks, state) or first_resource_refusal(pod_class.resource_checks, host)
     return NodePlacement(need, allocated) if refusal is None else None

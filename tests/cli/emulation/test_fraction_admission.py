@@ -387,6 +387,49 @@ def test_each_new_scheduler_chooses_that_card_too(small):
     assert list(run.bound.values()) == ["large"] * 4
 
 
+def mixed(name, *sizes, has=BY_MEMORY):
+    host, pool = node(name, len(sizes))
+    for device, size in zip(pool["spec"]["devices"], sizes, strict=True):
+        device["capacity"] = has | {"memory": capacity(f"{size}Gi")}
+    return host, pool
+
+
+MEMORY = {"gpu-memory": "20480"}
+
+
+@pytest.mark.parametrize("has", [BY_MEMORY, WITH_COMPUTE])
+@pytest.mark.parametrize(("limit", "bound", "charged"), [(0.3, 1, 0.25), (1, 4, 1), (1.5, 5, 1.5), (9, 7, 2.8)])
+def test_under_a_limit_shares_fill_the_largest_cards_of_a_node_first(has, limit, bound, charged):
+    run = Run(*mixed("n", 25, 80, 40, has=has), queue(limit=limit), *(pod(f"p{one}", MEMORY) for one in range(7)))
+    assert (len(run.bound), run.charged()) == (bound, charged)
+
+
+def test_a_node_is_as_cheap_as_its_largest_card_with_room():
+    run = Run(*mixed("a", 25, 80), *mixed("b", 40), queue(limit=9), *(pod(f"p{one}", MEMORY) for one in range(5)))
+    assert (Counter(run.bound.values()), run.charged()) == ({"a": 4, "b": 1}, 1.5)
+
+
+def test_nobody_is_evicted_to_pay_for_a_small_card_beside_a_large_one():
+    run = Run(*mixed("n", 25, 80), queue(limit=1), pod("low", {"gpu-memory": "40960"}))
+    run.add(pod("high", MEMORY, priority=9))
+    assert (set(run.bound), run.charged()) == ({"low", "high"}, 0.75)
+
+
+def test_a_share_takes_the_small_card_while_the_large_one_is_reserved():
+    first = pod("first", {"gpu-memory": "40960"}, activeDeadlineSeconds=7_200)
+    run = Run(*mixed("n", 25, 80), queue(quota=9, limit=9), first)
+    run.add(pod("large", {"gpu-memory": "81920"}))
+    run.played.run_for(1_000)
+    run.add(pod("small", MEMORY))
+    assert (set(run.bound), run.charged()) == ({"first", "small"}, 1.3)
+
+
+def test_under_a_limit_the_members_of_a_gang_get_different_large_cards():
+    members = (pod(f"r{one}", MEMORY | {"pod-group-name": "g"}) for one in range(2))
+    run = Run(*mixed("n", 25, 80, 80), queue(limit=0.5), gang(2)[0], *members)
+    assert {one.device for one in run.results} == {"gpu-1", "gpu-2"}
+
+
 @pytest.mark.parametrize("restarts", [False, True])
 def test_a_share_loses_the_work_of_a_share(restarts):
     quarters = [pod(f"q{one}", "0.25", of="other") for one in range(4)]
@@ -420,3 +463,29 @@ def test_such_an_annotation_does_not_stop_a_pod_that_gets_a_gpu_anyway():
     asks = {UNSUPPORTED[0]: "1Gi"}
     pods = pod("p", {**asks, "gpu-fraction": "0.5"}), pod("own", asks, claim="whole")
     assert len(Run(*node("n", 2), queue(), template("whole"), *pods).bound) == 2
+
+
+def test_a_request_for_no_gpu_does_not_serve_such_an_annotation():
+    containers = [{"name": "main", "image": "x", "resources": {"limits": {"nvidia.com/gpu": "0"}}}]
+    assert not Run(*node("n"), queue(), pod("p", {UNSUPPORTED[0]: "1Gi"}, containers=containers)).bound
+
+
+def deployment(outer, inner):
+    spec = {"template": {"metadata": inner, "spec": pod("p")["spec"]}}
+    return manifest("apps/v1", "Deployment", "d", {"annotations": outer}, spec=spec)
+
+
+@pytest.mark.parametrize(
+    ("outer", "inner", "said"),
+    [
+        (MEMORY, {}, "only on a pod or a pod template"),
+        ({}, {"labels": MEMORY}, "it reads the annotation gpu-memory"),
+        ({}, {"annotations": {"gpu_fraction": "0.5"}}, "it reads the annotation gpu-fraction"),
+        ({}, {"annotations": {"kai.scheduler/gpu-fraction": "0.5"}}, "it reads the annotation gpu-fraction"),
+        ({}, {"annotations": MEMORY | {UNSUPPORTED[0]: "1Gi"}}, f"ignores {UNSUPPORTED[0]}"),
+        (MEMORY, {"annotations": MEMORY}, ""),
+    ],
+)
+def test_check_names_a_request_for_a_gpu_that_has_no_effect(command, outer, inner, said):
+    found = command("check", *node("n"), deployment(outer, inner))
+    assert [said in one["message"] for one in found] == ([True] if said else [])

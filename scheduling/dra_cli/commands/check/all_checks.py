@@ -7,7 +7,7 @@ from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule
 from dra_cli.commands.check.empty_cluster import EmptyCluster
 from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity
 from dra_cli.commands.check.instance_type_drift import ProducedNodes
-from dra_cli.commands.check.job_metadata import metadata_remarks, priority_class_remarks
+from dra_cli.commands.check.job_metadata import metadata_remarks, misplaced_share_remarks, priority_class_remarks
 from dra_cli.commands.check.nodepools import NodeSupply
 from dra_cli.commands.check.offered_devices import OfferedDevices
 from dra_cli.commands.check.podgroups import GroupChecks
@@ -106,6 +106,8 @@ class _Checks:
         for workload in filter(self._is_ours, self._manifests.workloads):
             subject = ManifestSubject(workload.kind, workload.key)
             yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))
+            templates = (one.raw for one in workload.templates)
+            yield from ((subject, remark) for remark in misplaced_share_remarks(workload.metadata, templates))
 
     def _is_ours(self, workload: Workload) -> bool:
         specs = (one.raw.get("spec") for one in workload.templates)

@@ -3,7 +3,7 @@
 No API server validates them, and the scheduler falls back to its defaults: after a typo, a gang starts pod by pod.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from difflib import get_close_matches
 from functools import lru_cache
 
@@ -16,17 +16,24 @@ from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL, SUBGROUP_LABEL
+from dra_scheduling.model.metadata.fractions import CONTAINER_NAME, FRACTION_ANNOTATIONS, is_gpu_request
 
 SHOWN = 5
 SIMILARITY = 0.9
 """High, because all of KAI's keys share a prefix, also those that are not read here."""
 FIELDS = {
     "labels": {**LABEL_FIELDS, SUBGROUP_LABEL: "subgroup"},
-    "annotations": {**ANNOTATION_FIELDS, POD_GROUP_ANNOTATION: "group", **dict.fromkeys(TIME_ANNOTATIONS, "time")},
+    "annotations": {
+        **ANNOTATION_FIELDS,
+        POD_GROUP_ANNOTATION: "group",
+        **dict.fromkeys(TIME_ANNOTATIONS, "time"),
+        **dict.fromkeys((*FRACTION_ANNOTATIONS, CONTAINER_NAME), "share"),
+    },
 }
 PLACES = {key: place for place, fields in FIELDS.items() for key in fields if key != "project"}
 """Where each key belongs. `project` is too common a word to be taken for a mistake."""
 EQUIVALENTS = {
+    **{f"kai.scheduler/{key}": key for key in FRACTION_ANNOTATIONS},
     "kueue.x-k8s.io/queue-name": QUEUE_LABEL,
     "kueue.x-k8s.io/priority-class": "priorityClassName",
     "kueue.x-k8s.io/pod-group-name": POD_GROUP_ANNOTATION,
@@ -48,6 +55,19 @@ def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
             elif (meant := _meant_by(key)) and meant not in written[PLACES[meant]]:
                 yield warning(path, f"the scheduler ignores this: it reads the {PLACES[meant][:-1]} {meant}")
     yield from time_remarks(meta)
+
+
+def misplaced_share_remarks(meta: ObjectMeta, templates: Iterable[Mapping[str, object]]) -> Remarks:
+    """Yield the annotations that ask for a GPU on a workload, if none of its pod templates has one."""
+    for template in templates:
+        match template:
+            case {"metadata": {"annotations": {**own}}} if any(is_gpu_request(str(key)) for key in own):
+                return
+            case _:
+                pass
+    for key, value in meta.annotations.items():
+        if value and is_gpu_request(key):
+            yield warning(f'$.metadata.annotations["{key}"]', "this asks for a GPU only on a pod or a pod template")
 
 
 def time_remarks(meta: ObjectMeta) -> Remarks:

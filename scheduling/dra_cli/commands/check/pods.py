@@ -19,6 +19,7 @@ from dra_scheduling.model.metadata.fractions import (
     has_fraction_claim,
     missing_claim_text,
     share_named,
+    unserved_annotation,
     unsupported_annotation,
 )
 from dra_scheduling.model.pods import Node, Pod
@@ -69,6 +70,8 @@ def pod_remarks(pod: Pod, around: PodContext) -> Remarks:
 
 
 def _fraction_remarks(pod: Pod, fractions: FractionAdmission) -> Remarks:
+    if (key := unserved_annotation(pod)) and not unsupported_annotation(pod) and fractions.is_ours(pod):
+        yield warning(ANNOTATIONS, f"the scheduler ignores {key}: the pod gets only the GPU that it asks for otherwise")
     request = fraction_request(pod)
     if isinstance(request, str):
         yield error(ANNOTATIONS, request)

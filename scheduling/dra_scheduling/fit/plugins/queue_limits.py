@@ -4,19 +4,17 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import islice, product
 
-from dra_scheduling.allocation.claims.requests import Alternative
+from dra_scheduling.allocation.claims.requests import Alternative, ParsedRequest
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.demand import bounds_of, sum_of
-from dra_scheduling.charges.device_measure import ONE_DEVICE, ClaimResults, DeviceMeasure, fraction_of
+from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure
 from dra_scheduling.charges.queue_limits import Headroom
-from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.fit.cheaper_cards import CheaperCards, cards_for, share_requests
 from dra_scheduling.fit.host import MachineDevices, ResourceHost
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
 from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
-from dra_scheduling.fit.scoring.terms import FULL, FeasibleNode
-from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
+from dra_scheduling.fit.scoring.terms import FeasibleNode
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 
@@ -32,9 +30,12 @@ class LimitedClaims:
         self._headroom = headroom
         self._claims = wanted.resolved.unallocated
         self._fallbacks: dict[object, list[ExtendedNeed]] = {}
+        self.cheaper = CheaperCards(headroom.measure)
 
     def require(self, host: ResourceHost) -> Refusal | None:
         """Keep the machines whose devices are within the headroom; return the reason if there are none."""
+        if not self._headroom.ceilings:
+            return None
         own = self._headroom.measure.of_requests(host.need.node.items())
         refusals = {
             one.machine: self._headroom.refusal(sum_of((own, *self._charges(one, host.need))))
@@ -104,18 +105,13 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
     def prepare(self, wanted: Wanted, view: RuleView) -> LimitedClaims | None:
         """Return the claims with their headroom, None if the queue's answer does not depend on the host."""
         found = view.limits(wanted.pod) if wanted.has_devices else None
-        return LimitedClaims(wanted, found) if isinstance(found, Headroom) and found.ceilings else None
+        if isinstance(found, Headroom) and (found.ceilings or share_requests(wanted.needs.requested.query)):
+            return LimitedClaims(wanted, found)
+        return None
 
     def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
         """Prefer the nodes on whose cards the pod's shares are charged least. The pod's own alternatives come first."""
-        query = wanted.needs.requested.query
-        requests = [
-            request.alternatives
-            for claim in (query.claims if query else ())
-            for request in claim.requests
-            if all(one.criteria.capacity and not one.is_admin for one in request.alternatives)
-            and (len(request.alternatives) == 1 or all(SIZE_ALTERNATIVE in one.name for one in request.alternatives))
-        ]
+        requests = share_requests(wanted.needs.requested.query)
         if not requests or not isinstance(found := view.limits(wanted.pod), Headroom):
             return None
         count = partial(_charged, found.measure, requests)
@@ -123,7 +119,12 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
 
     def fit(self, prepared: LimitedClaims, host: ResourceHost) -> Sequence[Refusal]:
         """Keep the machines with devices within the headroom; else return the refusal of the preferred ones."""
-        refusal = prepared.require(host)
+        asked = host.need
+        for need in prepared.cheaper.needs(asked, host.published_pools()):
+            failure = host.search_again(need) or prepared.require(host)
+            if failure is None or host.is_undecided:
+                return () if failure is None else (failure,)
+        refusal = (None if host.need is asked else host.search_again(asked)) or prepared.require(host)
         if refusal is None:
             return ()
         for need in prepared.fallbacks(host.need):
@@ -135,17 +136,8 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
         return (refusal,)
 
 
-def _charged(measure: DeviceMeasure, requests: Sequence[Sequence[Alternative]], node: FeasibleNode) -> int:
-    """Return the thousandths of a device that the shares count on the node's first matching cards."""
-    return sum(next(_charges_on(measure, alternatives, node), 0) for alternatives in requests)
-
-
-def _charges_on(measure: DeviceMeasure, alternatives: Sequence[Alternative], node: FeasibleNode) -> Iterator[int]:
-    for asked, pool in product(alternatives, node.pools.on_node(node.state.place)):
-        for number in members(pool.verdict(asked.criteria).usable):
-            device, driver = pool.device(number), pool.key.driver
-            taken = {full_name(name, driver): one for name, one in pool.portions(asked.criteria).get(number, ())}
-            resources = measure.counting(asked.class_name)
-            amount = sum(fraction_of(one, device, driver, taken, pool.pool.totals) for one in resources)
-            # Rounded up, so that a fraction is the same on all sizes, although its MiB were rounded down.
-            yield -(-amount * FULL // ONE_DEVICE) * (asked.wanted or 1)
+def _charged(measure: DeviceMeasure, requests: Sequence[ParsedRequest], node: FeasibleNode) -> int:
+    """Return the thousandths of a device that the shares count on the node's cheapest cards with room."""
+    pools = node.pools.on_node(node.state.place)
+    cards = (cards_for(measure, request, pools, node.ledger) for request in requests)
+    return sum(min((charge for charge, _, _ in some), default=0) for some in cards)

@@ -43,6 +43,7 @@ class FeasibleNode(msgspec.Struct, frozen=True, gc=False):
     """What `DeviceWaste` says of the pod on this node."""
     joined: int = 0
     """What `joined_devices` says of its requests."""
+    ledger: Ledger | None = None
 
 
 Term = Callable[[FeasibleNode], int]

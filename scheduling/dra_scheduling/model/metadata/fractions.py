@@ -58,14 +58,25 @@ def asks_for_fraction(pod: Pod) -> bool:
     return bool(annotations) and (any(map(annotations.get, FRACTION_ANNOTATIONS)) or bool(unsupported_annotation(pod)))
 
 
-def unsupported_annotation(pod: Pod) -> str:
-    """Return an annotation that asks for a GPU and gets no claim, unless the pod asks in another way too."""
+def is_gpu_request(key: str) -> bool:
+    """Whether an annotation of this name asks for a GPU."""
+    return key in {GPU_FRACTION, GPU_MEMORY} or _UNSUPPORTED.fullmatch(key) is not None
+
+
+def unserved_annotation(pod: Pod) -> str:
+    """Return an annotation that asks for a GPU and gets no claim."""
     annotations = pod.metadata.annotations
-    found = min((key for key in filter(_UNSUPPORTED.fullmatch, annotations) if annotations[key]), default="")
+    return min((key for key in filter(_UNSUPPORTED.fullmatch, annotations) if annotations[key]), default="")
+
+
+def unsupported_annotation(pod: Pod) -> str:
+    """Return the `unserved_annotation`, unless the pod asks in another way too."""
+    annotations, found = pod.metadata.annotations, unserved_annotation(pod)
     if not found or any(map(annotations.get, FRACTION_ANNOTATIONS)):
         return ""
     containers = (*pod.spec.containers, *pod.spec.init_containers)
-    names = (name for one in containers for name in (*one.resources.limits, *one.resources.requests))
+    asked = (item for one in containers for item in (*one.resources.limits.items(), *one.resources.requests.items()))
+    names = (name for name, amount in asked if amount.nano > 0)
     return "" if any(name.startswith((WHOLE_GPU, "nvidia.com/mig-")) for name in names) else found
 
 
