@@ -86,7 +86,7 @@ def test_each_experiment_on_the_generated_traces_ends_in_a_table():
     tables = quality.tables([result for one in chosen for result in one.run()])
 
     assert [row[1] for row in tables["quality-waits"].rows] == [*POLICIES, weeks.OURS]
-    assert [row[1] for row in tables["quality-queues"].rows] == [weeks.OURS]
+    assert [row[1] for row in tables["quality-queues"].rows] == [weeks.OURS, "eviction off"]
     assert [row[1] for row in tables["quality-starts"].rows] == ["exact", "limits"]
     assert [row[1] for row in tables["quality-failures"].rows] == list(failure_costs.SETTINGS)
     assert all(math.isfinite(float(row[1].split()[0])) for row in tables["quality-packing"].rows[:3])

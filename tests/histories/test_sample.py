@@ -38,6 +38,7 @@ ONCE_FAILED = {
     "it does not take and give up nodes in turn beside borrowers": 4143,
     "it keeps its nodes while borrowers fill its limit": 1004268,
     "a new driver waits while workers of a later job are on reserved nodes": 1003961,
+    "a gang keeps its quota in order to reclaim beside a new node": 1000809,
 }
 
 

@@ -21,11 +21,14 @@ from dra_bench.weeks import TRACE, Figures, Week, figures_of, objects_of, rows_o
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 MARKS = ("quality-packing", "quality-waits", "quality-queues", "quality-starts", "quality-failures")
 """The places of the tables in the page."""
 WEEKS = (2201, 9401, 3898)
 """The first rows of a hard, a middling and a mild week."""
+NO_EVICTION = "eviction off"
+WITHOUT_EVICTION = msgspec.structs.replace(DEFAULT_SETTINGS, eviction=EvictionSettings(mode=EvictionMode.OFF))
 FILES = ("alibaba-nodes.csv", *(f"alibaba-pods-{variant}.csv" for variant in VARIANTS), TRACE)
 SOURCES = (
     "The project does not contain the public traces. Put them into a folder, and name it by TRACES=folder:",
@@ -147,7 +150,9 @@ def _packed(draw: Callable[[], packing.Arrivals], variant: str, seed: int) -> li
 
 def _played(name: str, week: Week, policies: Sequence[str]) -> list[Played]:
     figures = (*(weeks.reference(week, policy) for policy in policies), figures_of(play(week.rows, objects_of(week))))
-    return [Played(f"{name}, {week.nodes} nodes", any(row.queue for row in week.rows), figures)]
+    if has_queues := any(row.queue for row in week.rows):
+        figures += (figures_of(play(week.rows, objects_of(week), WITHOUT_EVICTION), NO_EVICTION),)
+    return [Played(f"{name}, {week.nodes} nodes", has_queues, figures)]
 
 
 def _estimated(name: str, week: Week, *, is_exact: bool) -> list[Estimates]:

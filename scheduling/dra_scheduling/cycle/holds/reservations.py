@@ -55,7 +55,7 @@ from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.quota_times import QuotaTimes
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, PodEnd, RoomTimes
 from dra_scheduling.victims.search.room_with_new_nodes import room_with_new_nodes
-from dra_scheduling.victims.search.within_quota import node_within_quota
+from dra_scheduling.victims.search.within_quota import QuotaTrial
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 MOST_RESERVATIONS, MOST_WITH_QUEUES = 8, 32
@@ -421,7 +421,7 @@ class Reservations(LoopPart):
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
         with nullcontext() if quota.is_free else self._cluster.limits.waived():
             found = self._room(preemptor, times, counted, quota, is_free=is_free)
-            if found is None and job.is_gang and self._outdate_plans and self._cluster.inventory.pools:
+            if found is None and self._may_launch(preemptor):
                 found = room_with_new_nodes(self._cluster, preemptor, times, closed, current.now)
         if found is None:
             return self._without_room(first, preemptor, times, current)
@@ -459,12 +459,17 @@ class Reservations(LoopPart):
             return None
         node, ending = first.quota_node, [one.occupant.pod for one in awaited]
         if not is_known or node not in self._cluster.nodes:
-            node, steps = node_within_quota(self._occupants(), preemptor.pods, ending, self._eviction, current.now)
+            trial = QuotaTrial(self._occupants(), self._eviction, current.now, may_launch=self._may_launch(preemptor))
+            node = trial.node_of(preemptor.pods, ending)
             self._overdue.note_quota_node(first.uid, node, current.now)
-            current.steps += steps
+            current.steps += trial.steps
         kept = kept or _Kept(FreeRoom({node: 1}, {}, is_counted=False), (), (), has_nodes=False)
         kept = kept._replace(ceilings=ceilings, awaited=awaited, is_quota_first=True)
         return self._reserve(first, preemptor, kept, current) if node else None
+
+    def _may_launch(self, preemptor: Preemptor) -> bool:
+        """Whether the job may get new nodes for a part of its pods."""
+        return bool(preemptor.job.is_gang and self._outdate_plans and self._cluster.inventory.pools)
 
     def _with_quota(self, kept: _Kept, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Kept:
         """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
@@ -575,7 +580,7 @@ class Reservations(LoopPart):
             pod=first.uid,
             progress=progress,
             counted=counted,
-            needs_new_nodes=is_short,
+            needs_new_nodes=is_short or (kept.is_quota_first and self._may_launch(preemptor)),
             passers=passers,
             lends=lends,
         )

@@ -41,11 +41,13 @@ class NodesWithVictims:
         self._occupants, self._cluster, self._preemptor = occupants, occupants.cluster, preemptor
         self._settings, self._options, self._now = settings, options, now
         self._may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT
+        self._gone: Sequence[Occupant] = ()
         self.plans = 0
         self.retry_at: float | None = None
 
-    def run(self) -> ProvisioningResult | None:
-        """Return a plan with as many new nodes and as few victims as were found, None without one."""
+    def run(self, gone: Sequence[Occupant] = ()) -> ProvisioningResult | None:
+        """Return a plan with as many new nodes and as few victims as were found, once some pods are `gone` anyway."""
+        self._gone = gone
         if (refused := ineligible(self._preemptor, self._now)) is not None:
             self._retry(refused.retry_at)
             return None
@@ -132,7 +134,7 @@ class NodesWithVictims:
         return chosen, result
 
     def _plan_without(self, units: Sequence[Unit]) -> ProvisioningResult | None:
-        cluster, victims, pods = self._cluster, occupants_of(units), self._preemptor.pods
+        cluster, victims, pods = self._cluster, [*self._gone, *occupants_of(units)], self._preemptor.pods
         self.plans += 1
         with cluster.statement() as statement:
             for one in victims:
