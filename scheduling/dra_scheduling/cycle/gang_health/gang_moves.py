@@ -4,7 +4,8 @@ Its running members are evicted like those of a stale gang, and their new places
 Lost members whose replacements do not exist yet take part as stand-ins. `repair` decides when this runs.
 
 The innermost subgroups with a loss are tried first, then ever larger parts, so that as few pods move as possible. One
-that can be repaired where it runs stays. Only free room counts, and pods move only if their workload survives that.
+that can be repaired where it runs stays, even if that takes victims. Pods move only onto free room, and only if their
+workload survives that.
 """
 
 import math
@@ -20,7 +21,9 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, place_hold
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.cycle.gang_health.spare_search import terminating
 from dra_scheduling.cycle.holds.held_moves import is_moving
+from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import former_of, has_grown, is_alive, member_name, standing_in
 from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS, is_uncounted_loss
@@ -31,12 +34,18 @@ from dra_scheduling.jobs.staleness import stale_parts
 from dra_scheduling.model.crds import holds
 from dra_scheduling.model.crds.holds import COOLDOWN, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, HoldCharge
 from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Unschedulable
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, MARGIN_SECONDS, end_of
+from dra_scheduling.victims.search.victim_search import Victims
 
 SHOWN_NODES = 3
+MOST_SEARCHES = 8
+"""For so many subgroups of one gang, victims are sought that would let them stay."""
+VictimsFor = Callable[[Sequence[Pod], Sequence[Pod]], Victims | None]
+"""Finds victims for pending members together with the successors of moving ones."""
 
 
 class NewPlace(NamedTuple):
@@ -53,6 +62,8 @@ class Relocation(NamedTuple):
 
     pods: Sequence[Pod]
     places: Sequence[NewPlace]
+    victims: Victims | None = None
+    """Those that make room for the subgroups that stay."""
 
 
 def may_move(cluster: Cluster, job: Job) -> bool:
@@ -66,12 +77,14 @@ def may_move(cluster: Cluster, job: Job) -> bool:
     )
 
 
-def find_move(cluster: Cluster, job: Job, lost: Sequence[Hold], budget: SearchBudget) -> Relocation | None:
+def find_move(
+    cluster: Cluster, job: Job, lost: Sequence[Hold], budget: SearchBudget, victims_for: VictimsFor | None = None
+) -> Relocation | None:
     """Return the gang's new places, if there are any. `lost` are the holds of its lost members."""
     pending = list(filter(cluster.is_pending, cluster.jobs.members(job)))
     with standing_in(cluster, _not_replaced(cluster, job, lost, pending)) as stand_ins:
         own = [pod for pod in stand_ins if cluster.jobs.job_of(pod).key == job.key]
-        return find_relocation(cluster, job, [*pending, *own], budget)
+        return find_relocation(cluster, job, [*pending, *own], budget, victims_for)
 
 
 def move_request(job: Job, found: Relocation) -> EvictionRequest:
@@ -79,6 +92,13 @@ def move_request(job: Job, found: Relocation) -> EvictionRequest:
     nodes = in_short(sorted({one.place.node for one in found.places}), SHOWN_NODES)
     message = f"{job.key} has lost a member that cannot be replaced where it runs, and moves to {nodes}"
     return EvictionRequest(job.key, tuple(found.pods), message, EvictionCause.GANG_MOVED)
+
+
+def repaired_member(cluster: Cluster, job: Job, found: Relocation) -> ObjectKey:
+    """Return a lost member, or its replacement, of a subgroup that stays. There is one if the move has victims."""
+    leaves = {cluster.jobs.leaf_of(job, pod) for pod in found.pods}
+    names = (member_name(one.member) for one in found.places if one.subgroup not in leaves)
+    return ObjectKey(job.key.namespace, min(names))
 
 
 def move_holds(cluster: Cluster, job: Job, found: Relocation, now: float) -> list[Hold]:
@@ -110,7 +130,9 @@ def _hold_of(job: Job, new: NewPlace, until: float) -> Hold:
     return replace(hold, former_pod=member.key if member.spec.node_name else None, is_gang_move=True)
 
 
-def find_relocation(cluster: Cluster, job: Job, pending: Sequence[Pod], budget: SearchBudget) -> Relocation | None:
+def find_relocation(
+    cluster: Cluster, job: Job, pending: Sequence[Pod], budget: SearchBudget, victims_for: VictimsFor | None = None
+) -> Relocation | None:
     """Return the smallest move onto free room that gives the gang what it lacks. Nothing stays assumed.
 
     There is none if the `pending` members will fit beside the running ones, or if that is not known.
@@ -146,6 +168,8 @@ def find_relocation(cluster: Cluster, job: Job, pending: Sequence[Pod], budget: 
             return Relocation(pods, places) if is_whole else None
 
         found = next(filter(None, (_smallest_move(choice, moving) for choice in choices)), None)
+    if victims_for is not None and len({jobs.leaf_of(job, pod) for pod in pending}) > 1:
+        found = _move_with_victims(cluster, job, (choices[0], pending), found, victims_for) or found
     return found if found is not None and _has_retries(cluster, job, found.pods) else None
 
 
@@ -161,11 +185,72 @@ def _smallest_move(
     return found
 
 
-def _lift_holds(cluster: Cluster, job: Job, pods: Iterable[Pod]) -> None:
-    """Free the places that are held for the subgroups of these pods. The spares of other subgroups stay theirs."""
+def _move_with_victims(
+    cluster: Cluster,
+    job: Job,
+    pods: tuple[Sequence[Sequence[Pod]], Sequence[Pod]],
+    free: Relocation | None,
+    victims_for: VictimsFor,
+) -> Relocation | None:
+    """Return a smaller move than the `free` one, without the parts that victims repair. Large ones stay first."""
+    choice, pending = pods
+    found = None
+    # The empty part is for subgroups that cannot move, and so are no choice.
+    for part in [(), *sorted(choice, key=len, reverse=True)[:MOST_SEARCHES]]:
+        others = [one for one in choice if one is not part]
+        moving = [pod for one in others for pod in one]
+        if moving and (smaller := _among_victims(cluster, job, moving, pending, victims_for)):
+            choice = others
+            found = smaller if _may_combine(cluster, job, smaller) else found
+    return found if found is not None and (free is None or len(found.pods) < len(free.pods)) else None
+
+
+def _among_victims(
+    cluster: Cluster, job: Job, moving: Sequence[Pod], pending: Sequence[Pod], victims_for: VictimsFor
+) -> Relocation | None:
+    """Return the places that make the gang whole if these pods move, and victims may go anywhere."""
+    jobs, created = cluster.jobs, max(pod.metadata.creation_timestamp for pod in pending)
+    renewed = [replace(pod, metadata=replace(pod.metadata, creation_timestamp=created)) for pod in moving]
+    lifted = _lift_holds(cluster, job, (*pending, *moving))
+    try:
+        with cluster.reservations.waived(), terminating(cluster, moving), standing_in(cluster, renewed) as successors:
+            if any(jobs.job_of(pod).key != job.key for pod in successors) or not (
+                found := victims_for(pending, successors)
+            ):
+                return None
+            members = {new.key: old for new, old in zip((*pending, *successors), (*pending, *moving), strict=True)}
+            with cluster.statement() as trial:
+                for pod in (one.pod for one in found.pods if one.hold is None):
+                    trial.evict(pod, EvictedAs.GONE)
+                for place in found.assignments:
+                    trial.assume(place)
+                counts = jobs.tally(job).counts
+                is_whole = all(job.root.is_satisfied_above((jobs.leaf_of(job, pod),), counts) for pod in successors)
+                places = _new_places(cluster, job, members, found.assignments)
+            return Relocation(moving, places, found) if is_whole else None
+    finally:
+        cluster.holds.put(*lifted)
+
+
+def _may_combine(cluster: Cluster, job: Job, found: Relocation) -> bool:
+    """Whether the victims serve only subgroups that stay, and the budgets allow both evictions together."""
+    victims = [one for one in found.victims.pods if one.job.key != job.key] if found.victims else []
+    leaves = {cluster.jobs.leaf_of(job, pod) for pod in found.pods}
+    nodes = {one.place.node for one in found.places if one.subgroup in leaves}
+    running = (one.pod for one in victims if one.hold is None and one.pod.spec.node_name and not one.is_leaving)
+    return (
+        any(one.subgroup not in leaves for one in found.places)
+        and nodes.isdisjoint(one.node for one in victims)
+        and not budgets_left(cluster).refusals((*running, *found.pods))
+    )
+
+
+def _lift_holds(cluster: Cluster, job: Job, pods: Iterable[Pod]) -> list[Hold]:
+    """Free and return the places that are held for the subgroups of these pods. Other subgroups keep their spares."""
     others = {leaf.name for leaf in job.root.leaves()} - {cluster.jobs.leaf_of(job, pod) for pod in pods}
-    held = cluster.holds.held_for(job.key)
-    cluster.holds.lift([one for one in held if one.kind == REPLACEMENT and one.subgroup not in others])
+    held = [one for one in cluster.holds.held_for(job.key) if one.kind == REPLACEMENT and one.subgroup not in others]
+    cluster.holds.lift(held)
+    return held
 
 
 def _choices(
@@ -229,6 +314,12 @@ def _places(
         placed = {one.pod.key for one in found}
         is_whole = all(one.is_satisfied(cluster.jobs.tally(job).counts) for one in broken)
         left = [] if is_whole else [pod for pod in left if pod.key not in placed]
+    return _new_places(cluster, job, members, places)
+
+
+def _new_places(
+    cluster: Cluster, job: Job, members: Mapping[ObjectKey, Pod], places: Iterable[Assignment]
+) -> list[NewPlace]:
     return [
         NewPlace(members[one.pod.key], cluster.jobs.leaf_of(job, one.pod), one, charge_for(cluster, one.pod))
         for one in places

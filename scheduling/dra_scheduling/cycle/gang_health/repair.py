@@ -9,7 +9,7 @@ the places. A replacement that comes while the victims terminate is promised its
 """
 
 import math
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import groupby
 
@@ -19,7 +19,7 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.preempt import MAY_EVICT
-from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request
+from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request, repaired_member
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves
@@ -31,8 +31,9 @@ from dra_scheduling.gangs.lost_places import awaits_stuck_member, former_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import MOVE, Hold
+from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.eviction_events import EvictionCause, preempted_for_spare
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, is_leaving
 from dra_scheduling.victims.search.victim_search import Victims
@@ -172,7 +173,7 @@ class GangRepair(LoopPart):
                 self._reporter.failed(Phase.ALLOCATE, error, ())
             if is_moving(cluster, job.key):
                 self._moves_due[job.key] = (now + MOVE_RETRY_SECONDS, now + MOVE_RETRY_SECONDS)
-        return Decisions(stale=tuple(evictions))
+        return self._preemption.promises.added_to(Decisions(stale=tuple(evictions))) if evictions else NO_DECISIONS
 
     def _by_rank(self, gangs: Iterable[JobKey]) -> list[Job]:
         return sorted(filter(None, map(self._cluster.jobs.get, gangs)), key=lambda one: one.rank)
@@ -188,21 +189,25 @@ class GangRepair(LoopPart):
         if job.key not in self._replacements.wanting:
             return []
         spares, found = self._search.find(job, holds, self._budget, now, may_evict=may_evict)
-        evictions = [] if found is None else list(self._evict_for_spares(holds, found, now))
+        evictions: list[EvictionRequest] = []
+        if found is not None:
+            member = min(one.former_pod for one in holds if one.former_pod)
+            evictions += self._evict_for_spares(member, {one.id for one in holds}, found, now)
         # With places for only some members, the gang is searched for again, and finds those that it has.
         if any(cluster.holds.get(one.key) != one for one in spares):
             self._replacements.move(job.key, spares)
         return evictions
 
-    def _evict_for_spares(self, holds: Sequence[Hold], found: Victims, now: float) -> Iterator[EvictionRequest]:
-        cluster, lost = self._cluster, {one.id for one in holds}
+    def _evict_for_spares(
+        self, member: ObjectKey, lost: Container[str], found: Victims, now: float
+    ) -> Iterator[EvictionRequest]:
+        cluster = self._cluster
         cleared = self._preemption.promises.clear_way(found, now).pods
         running = [one for one in cleared if one.pod.spec.node_name and not is_leaving(cluster, one.uid)]
         running = sorted((one for one in running if one.uid not in lost), key=lambda one: (one.job.key, one.pod.key))
         for one in running:
             self._count_as_victim(one.uid, now + EVICTION_SECONDS + len(running) // EVICTIONS_A_SECOND)
         self._preemption.follow(found, now)
-        member = min(one.former_pod for one in holds if one.former_pod)
         message = preempted_for_spare(member, found.reason)
         for key, same in groupby(running, key=lambda one: one.job.key):
             yield EvictionRequest(key, tuple(one.pod for one in same), message, EvictionCause(found.reason), member)
@@ -212,12 +217,15 @@ class GangRepair(LoopPart):
         self._moves_due[job.key] = (now + MOVE_SECONDS, now + (size > SMALL_GANG) * size * SECONDS_A_MEMBER)
         if not (self._has_staleness(job) and may_move(cluster, job)):
             return
-        lost = self._replacements.reviewed(job.key)
+        lost, budget = self._replacements.reviewed(job.key), self._budget()
         if not awaits_stuck_member(cluster, job, lost, now) and (
-            found := find_move(cluster, job, lost, self._budget())
+            found := find_move(cluster, job, lost, budget, partial(self._search.beside_move, now=now, budget=budget))
         ):
             self._moves_due[job.key] = (now + MOVE_SECONDS, now + MOVE_SECONDS)
             if self._evictions.passes(request := move_request(job, found), now):
+                if found.victims is not None:
+                    own = {pod.metadata.uid for pod in found.pods}
+                    yield from self._evict_for_spares(repaired_member(cluster, job, found), own, found.victims, now)
                 cluster.holds.put(*move_holds(cluster, job, found, now))
                 yield request
 

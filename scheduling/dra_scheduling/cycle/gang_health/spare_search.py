@@ -6,7 +6,7 @@ preempt by themselves, or while a new node or the end of an abandoned bind would
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 
 from msgspec.structs import replace
 
@@ -21,13 +21,13 @@ from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import awaits_stuck_member, former_of, is_alive, is_doomed, standing_in
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
+from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.model.claims import AllocationResult
-from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Refused, Unschedulable
-from dra_scheduling.victims.preemptor import preemptor_of
+from dra_scheduling.victims.preemptor import preemptor_of, waiting_preemptor
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import Prefer
 
@@ -64,18 +64,9 @@ class SpareTrial:
             found = place_job(self._cluster, trial, self._pods, budget)
         return [one for one in found.refusals if isinstance(one, Refused)]
 
-    @contextmanager
-    def members_leaving(self) -> Iterator[None]:
+    def members_leaving(self) -> AbstractContextManager[None]:
         """Let the members that still run be terminating within the block. No statement may be open."""
-        at, running = self._cluster.placements, list(filter(is_alive, self._formers))
-        for pod in running:
-            leaving = replace(pod, metadata=replace(pod.metadata, deletion_timestamp=EVICTED_AT))
-            at.put(leaving, at.plan_of(pod.metadata.uid))
-        try:
-            yield
-        finally:
-            for pod in running:
-                at.put(pod, at.plan_of(pod.metadata.uid))
+        return terminating(self._cluster, list(filter(is_alive, self._formers)))
 
     def holds_at(self, places: Iterable[Assignment], awaited: Iterable[str]) -> list[Hold]:
         """Return the members' holds at these places, which the pods with the `awaited` UIDs have to leave."""
@@ -118,6 +109,25 @@ def spare_trial(cluster: Cluster, job: Job, holds: Sequence[Hold], now: float) -
         cluster.holds.put(*booked)
 
 
+@contextmanager
+def terminating(cluster: Cluster, running: Sequence[Pod]) -> Iterator[None]:
+    """Let these pods be terminating within the block. No statement may be open."""
+    at = cluster.placements
+    for pod in running:
+        leaving = replace(pod, metadata=replace(pod.metadata, deletion_timestamp=EVICTED_AT))
+        at.put(leaving, at.plan_of(pod.metadata.uid))
+    try:
+        yield
+    finally:
+        for pod in running:
+            at.put(pod, at.plan_of(pod.metadata.uid))
+
+
+def _needs_binder(found: Victims) -> bool:
+    """Whether it goes past a budget or takes claims from a group. Only the binder may, for a real replacement."""
+    return bool(found.violating) or any(claim.reserving_group for one in found.pods for claim in one.claims)
+
+
 def _devices(allocations: Iterable[AllocationResult]) -> list[DeviceID]:
     return sorted(one.device_id for one in only_devices(allocations).devices.results)
 
@@ -145,12 +155,29 @@ class SpareSearch:
             spares = trial.holds_at(found.assignments, (one.uid for one in found.pods if one.pod.spec.node_name))
         return spares, found
 
+    def beside_move(
+        self, pending: Sequence[Pod], successors: Sequence[Pod], *, now: float, budget: SearchBudget
+    ) -> Victims | None:
+        """Return the victims with which the replacements fit together with the successors of members that move."""
+        cluster = self._cluster
+        # A delay begins only when the replacements exist, and devices that are held briefly may do without victims.
+        is_early = cluster.jobs.job_of(pending[0]).preemption_delay and any(map(is_stand_in, pending))
+        if is_early or self._prefers_node or cluster.holds.count_of(COOLDOWN):
+            return None
+        preemptor = waiting_preemptor(cluster, [*pending, *successors])
+        found = None if preemptor is None else self.preemption.checked(preemptor, now, budget.is_late).victims
+        return None if found is None or _needs_binder(found) else found
+
+    @property
+    def _prefers_node(self) -> bool:
+        may_get_node = self._makes_nodes and bool(self._cluster.inventory.pools)
+        return may_get_node and self.preemption.settings.prefer is not Prefer.EVICT
+
     def _may_evict(self, job: Job, holds: Sequence[Hold], pending: Sequence[Pod], now: float) -> bool:
         """Whether members run, the loss is certain, and neither real replacements nor a new node come first."""
         cluster, tally = self._cluster, self._cluster.jobs.tally(job)
         formers = filter(None, (former_of(cluster, one) for one in holds))
         waiting = Counter(cluster.jobs.leaf_of(job, pod) for pod in pending)
-        may_get_node = self._makes_nodes and cluster.inventory.pools
         return (
             bool(tally.bound)
             and not tally.victims
@@ -158,7 +185,7 @@ class SpareSearch:
             and all(is_doomed(cluster, pod) for pod in formers if is_alive(pod))
             and not waiting >= Counter(one.subgroup for one in holds)
             and not awaits_stuck_member(cluster, job, holds, now)
-            and not (may_get_node and self.preemption.settings.prefer is not Prefer.EVICT)
+            and not self._prefers_node
         )
 
     def _victims(
@@ -175,9 +202,7 @@ class SpareSearch:
             result = None if preemptor is None else preemption.checked(preemptor, now, budget.is_late)
         if preemptor is not None and result is not None:
             if (found := result.victims) is not None:
-                # Only the binder may go past a budget or take claims from a group, for the real replacement.
-                of_groups = (claim.reserving_group for one in found.pods for claim in one.claims)
-                return None if found.violating or any(of_groups) else found
+                return None if _needs_binder(found) else found
             is_final &= not (result.searched or result.is_delayed)
         if is_final and trial.is_conclusive:
             cluster.repairs.set_blocked(trial.job.key, is_blocked=True)

@@ -188,7 +188,7 @@ def two_parts(restart="never", fleet="1:a 1:a 1:b 1:b 1:b 1:c 1:c", member=None,
     parts = [{"name": name, "minMember": 2, **RACK} for name in ("left", "right")]
     spec = {"minMember": None, "topologyConstraint": {"requiredTopologyLevel": ""}, "subGroups": parts}
     right = {**MEMBER, "by": "template", "group": "g/right", **(member or {})}
-    pods = {"r0": right | {"runs": "n2"}, "r1": right | {"runs": "n3"}}
+    pods = {"r0": right | {"runs": "n2"}, "r1": right | {"runs": "n3"}, **more.pop("pods", {})}
     left = {"group": "g/left", **(member or {})}
     return Broken(restart, fleet, member=left, groups={"g": {"spec": spec}}, pods=pods, **more), right
 
@@ -217,6 +217,55 @@ def test_a_subgroup_with_a_spare_stays_when_another_has_to_move(restart, exist):
     gang.assert_consistent()
 
 
+LOW = {"gpus": 1, "runs": "n4", "priority": 10}
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize("exist", [True, False], ids=["replaced", "still terminating"])
+@pytest.mark.parametrize("free", [2, 4], ids=["room for one", "room for both"])
+def test_a_subgroup_with_a_victim_stays_when_another_has_to_move(restart, exist, free):
+    gang, right = two_parts(restart, f"1:a 1:a 1:b 1:b 1:b {free}:c", pods={"low": LOW})
+    gang.cordon("n2")
+
+    def are_replaced():
+        gang.loses_member()
+        gang.ends("r0")
+        gang.adds("new-r0", **right)
+
+    are_replaced() if exist else gang.terminates("m1", "r0")
+    assert (set(gang.step(2)), gang.held) == ({"m0", "low"}, ["n4", "n5", "n5"])
+    gang.terminates("m0", "low")
+    assert gang.step(25) == []
+    if not exist:
+        are_replaced()
+    gang.ends("m0")
+    gang.adds("new0", **gang.member)
+    assert (gang.step(2), gang.placed) == ([], {})
+    gang.ends("low")
+    assert (gang.step(2), gang.placed, gang.held) == ([], {"new-r0": "n4", "new0": "n5", "new1": "n5"}, [])
+    gang.assert_consistent()
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        {"pods": {"low": LOW | {"priority": 50}}},
+        {"pods": {"low": LOW, "peer": LOW | {"runs": "n5", "priority": 50}}},
+        {"pods": {"low": LOW, "other": LOW | {"runs": "n5"}}},
+        {"pods": {"low": LOW | {"budget": "b"}}, "member": {"budget": "b"}, "budgets": {"b": 1}},
+    ],
+    ids=["no right", "no room to move", "no free room to move", "a budget for only one"],
+)
+def test_nobody_is_evicted_for_one_subgroup_unless_the_other_is_repaired_too(case):
+    gang, right = two_parts(**case)
+    gang.cordon("n2")
+    gang.loses_member()
+    gang.ends("r0")
+    gang.adds("new-r0", **right)
+    assert (gang.step(25), gang.victims, gang.held) == ([], [], [])
+    gang.assert_consistent()
+
+
 @pytest.mark.parametrize(
     ("limit", "failed", "is_gone", "evicted"),
     [(2, 1, True, ["m0"]), (1, 1, True, []), (2, 0, False, ["m0"]), (1, 0, False, [])],
@@ -234,3 +283,22 @@ def test_a_subgroup_moves_if_its_job_survives_that_though_not_the_loss_of_all_po
     found = gang.step(2)
     # Nobody has evicted the pod here, so a successor may ask again.
     assert found == evicted or (restart, found) == ("stored", 2 * evicted)
+
+
+@pytest.mark.parametrize("restart", RESTARTS)
+def test_the_replacements_preempt_by_themselves_if_the_victim_of_the_move_stays(restart):
+    pods = {"low": LOW, "other": LOW | {"runs": "n6", "priority": 20}}
+    gang, right = two_parts(restart, "1:a 1:a 1:b 1:b 1:b 2:c 1:b", pods=pods)
+    gang.cordon("n2")
+    gang.loses_member()
+    gang.ends("r0")
+    gang.adds("new-r0", **right)
+    assert set(gang.step(2)) == {"m0", "low"}
+    gang.terminates("m0")
+    assert gang.step(25) == []
+    gang.ends("m0")
+    gang.adds("new0", **gang.member)
+    assert (gang.step(2), gang.placed, len(set(gang.victims))) == ([], {}, 1)
+    gang.finish_evictions()
+    assert (gang.step(2), sorted(gang.placed)) == ([], ["new-r0", "new0", "new1"])
+    gang.assert_consistent()
