@@ -25,6 +25,8 @@ ONE = 1000
 """A whole device."""
 KEPT_MATCHES = 64
 MIG_SLICES = 7
+PARENT, UUID = "parentUUID", "uuid"
+"""The attributes by which NVIDIA's driver names the card of a fixed partition, and a card itself."""
 _MIG_RESOURCE = re.compile(r"nvidia\.com/mig-([1-7])g\.")
 
 
@@ -116,7 +118,7 @@ class PoolShares:
 
 def part_of_result(result: DeviceRequestAllocationResult, device: Device, totals: Mapping[CounterKey, int]) -> int:
     """Return how much an allocated device is, at most a whole one. A share that consumes nothing counts in full."""
-    size = min(sum(_by_card(charge_of(device), totals, max)), ONE) or ONE
+    size = min(sum(_by_card(charge_of(device), totals, max)), ONE) or part_of_profile(device)
     wholes = {full_name(name, result.driver): one.value.nano for name, one in device.capacity.items()}
     parts = [
         size * one.nano // whole
@@ -124,6 +126,12 @@ def part_of_result(result: DeviceRequestAllocationResult, device: Device, totals
         if one.nano > 0 and (whole := wholes.get(full_name(name, result.driver), 0)) > 0
     ]
     return min(max(*parts, 1), size) if parts else size
+
+
+def part_of_profile(device: Device) -> int:
+    """Return how much a device without counters is. Only the profile of a fixed MIG partition tells a part."""
+    profile = device.attributes.get("profile") if PARENT in device.attributes else None
+    return ONE if profile is None else part_of_resource(f"nvidia.com/mig-{profile.string}")
 
 
 def part_of_resource(name: str) -> int:

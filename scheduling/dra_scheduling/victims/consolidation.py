@@ -13,8 +13,9 @@ from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
+from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.free_devices import NO_PROFILE
-from dra_scheduling.devices.pool_shares import ONE, PoolShares, part_of_resource
+from dra_scheduling.devices.pool_shares import ONE, PoolShares, part_of_profile, part_of_resource
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter
@@ -68,12 +69,14 @@ class SpareDevices:
         return max([*parts, *map(part_of_resource, pod_class.extended)], default=0)
 
     def _part(self, ask: FlatRequest) -> int:
-        """Return what the request takes of a device on the first node that has parts for it."""
+        """Return what the request takes of the first matching device. Nodes with shares or counters come first."""
         cluster, criteria = self._occupants.cluster, ask.alternative.criteria
-        for node in sorted(node for node, most in self._on.items() if most == inf) if self.total == inf else ():
+        for node in sorted(self._on, key=lambda node: (self._on[node] < inf, node)):
             for pool in cluster.pools.on_node(cluster.nodes[node].place):
-                if pool.verdict(criteria).usable:
-                    return min(PoolShares(pool).taken(criteria, 1, pool.everything), ONE) or ONE
+                if usable := pool.verdict(criteria).usable:
+                    device = pool.device(next(iter(members(usable))))
+                    part = min(PoolShares(pool).taken(criteria, 1, pool.everything), ONE) or ONE
+                    return part if device.consumes_counters else max(part * part_of_profile(device) // ONE, 1)
         return ONE
 
     def _count(self, node: str) -> float:

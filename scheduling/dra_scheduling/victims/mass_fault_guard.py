@@ -15,6 +15,7 @@ from typing import NamedTuple
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.pool_shares import PARENT, UUID
 from dra_scheduling.devices.taints import BLOCKING_EFFECTS
 from dra_scheduling.model.device_faults import DeviceFault, GuardState
 from dra_scheduling.model.ids import DeviceID, PoolKey
@@ -25,8 +26,6 @@ WINDOW_SECONDS = 600.0
 """Taints that were added at most so long before or after one count as added together with it."""
 FEW_DEVICES = 2
 """So many are never too many, however small the cluster is."""
-PARENT, UUID = "parentUUID", "uuid"
-"""The attributes by which NVIDIA's driver names the card of a fixed partition, and a card itself."""
 MANY_FAULTS = "too many devices turned faulty at once"
 CALMING = "many devices were faulty less than a minute ago"
 

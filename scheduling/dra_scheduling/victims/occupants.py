@@ -16,7 +16,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
-from dra_scheduling.devices.pool_shares import ONE, part_of_resource, part_of_result
+from dra_scheduling.devices.pool_shares import ONE, PARENT, part_of_resource, part_of_result
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
@@ -185,7 +185,7 @@ class Occupant:
             device = pools.device(name)
             # Its slice may come back.
             self.is_outdated |= device is None
-            is_part = device is not None and (result.consumed_capacity or device.consumes_counters)
+            is_part = device and (result.consumed_capacity or device.consumes_counters or PARENT in device.attributes)
             weight += part_of_result(result, device, pools.counters(name.pool_key)) if device and is_part else ONE
         return weight
 

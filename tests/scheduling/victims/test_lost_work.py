@@ -6,14 +6,16 @@ import pytest
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
-from dra_cases.gpu_clusters import objects_of
+from dra_cases.gpu_clusters import cluster_of, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, RUN_TIME_ANNOTATION
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.actions import find_victims
+from dra_scheduling.victims.consolidation import SpareDevices
 from dra_scheduling.victims.occupants import Occupants
-from dra_scheduling.victims.preemptor import preemptor_of
+from dra_scheduling.victims.preemptor import preemptor_of, waiting_preemptor
 from dra_scheduling.victims.settings import DEFAULT_EVICTION
 
 
@@ -39,6 +41,24 @@ def test_a_gang_never_goes_where_one_pod_would_do(size: int, rights: str) -> Non
     world = VictimWorld(objects_of(gang_and_pod(size, size, rights)))
     world.run()
     assert world.victims == ["lone"]
+
+
+@pytest.mark.parametrize(
+    ("told", "part"),
+    [
+        ({"parentUUID": "card", "profile": "2g.20gb"}, 285),
+        ({"parentUUID": "card", "profile": "fast"}, 1000),
+        ({"profile": "2g.20gb"}, 1000),
+    ],
+)
+def test_a_fixed_partition_loses_and_gains_the_work_of_its_profile(told: Json, part: int) -> None:
+    pool = {"name": "n", "pool": "n", "node": "n", "devices": [{"name": "g0", "is": told}]}
+    pods = {"old": {"runs": "n", "gpus": 1}, "new": {"gpus": 1}}
+    cluster = cluster_of({"nodes": {"n": {"gpus": 1}}, "pods": pods}, {"slices": [pool]})
+    occupants = Occupants(cluster)
+    occupants.refresh(NOW)
+    (asking,) = waiting_preemptor(cluster, [cluster.pod(ObjectKey("default", "new"))]).classes
+    assert (occupants.on["n"][0].weight, SpareDevices(occupants).part_asked(asking)) == (part, part)
 
 
 def test_nor_does_a_gang_whose_surplus_is_of_no_use() -> None:
