@@ -97,7 +97,7 @@ def is_reserved_by(hold: Hold, entry: DeviceEntry) -> bool:
         return hold.is_whole_node
     pool = f"{entry.driver}/{entry.pool}"
     is_named = f"{pool}/{entry.device}" in room.devices if room.devices else pool in room.pools
-    return entry.driver in room.amounts or is_named
+    return room.is_emptied or entry.driver in room.amounts or is_named
 
 
 class DeviceTracker:

@@ -186,6 +186,8 @@ def awaited_use(view: DisruptionView, claim: NodeClaim, node: Node, now: float) 
     if view.awaits_slices(node.name):
         return "ResourceSlices are expected to be published again"
     holds = view.cluster.holds.on(node.name)
+    if holds and not view.moving_from(node.name):
+        holds = [one for one in holds if not (one.reservation and one.reservation.is_emptied)]
     places = (f"a place is held {one.reason}" for one in holds if one.pod or one.reservation)
     return next(places, "") or view.held_by_others(node.name)
 

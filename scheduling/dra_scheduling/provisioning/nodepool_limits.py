@@ -31,7 +31,16 @@ class Limits:
     the latter two count devices.
     """
 
-    __slots__ = ("_cluster", "_counts", "_left", "_sizes", "_without", "_without_nodes", "opened_sizes")
+    __slots__ = (
+        "_cluster",
+        "_counts",
+        "_left",
+        "_sizes",
+        "_without",
+        "_without_claims",
+        "_without_nodes",
+        "opened_sizes",
+    )
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -42,19 +51,22 @@ class Limits:
         """The sizes that the NodeClaims of limited pools could have when they were decided."""
         self._without: Limits | None = None
         self._without_nodes: frozenset[str] = frozenset()
+        self._without_claims: frozenset[str] = frozenset()
 
-    def without(self, nodes: frozenset[str]) -> "Limits":
-        """Return what the pools still may make if these nodes are gone: what stands in for them takes their place."""
+    def without(self, nodes: frozenset[str], claims: frozenset[str] = frozenset()) -> "Limits":
+        """Return what the pools still may make if these nodes and NodeClaims are gone: others take their place."""
         other = Limits(self._cluster)
         other._counts = self._counts
-        other._without, other._without_nodes = self, nodes
+        other._without, other._without_nodes, other._without_claims = self, nodes, claims
         return other
 
-    def within(self, template: PoolTemplate, table: MachineTable) -> int:
-        """Return the machines that the pool may still make."""
+    def within(self, template: PoolTemplate, table: MachineTable, kept: Counter[str] | None = None) -> int:
+        """Return the machines that the pool may still make, besides what is `kept` for somebody else."""
         if not template.limits:
             return table.everything
         left = self.left_of(template, table)
+        if kept:
+            left = {name: max(most - kept[name], min(most, 0)) for name, most in left.items()}
         return sum(
             1 << number
             for number, machine in enumerate(table.machines)
@@ -90,6 +102,10 @@ class Limits:
                 return types
         return host.types
 
+    def least_of(self, template: PoolTemplate, host: PlannedNode) -> dict[str, int]:
+        """Return what a new host takes of the pool's limits as its smallest type."""
+        return self._most_of(template, host.spec.table, self.no_larger(template, host, 0.0))
+
     def left_of(self, template: PoolTemplate, table: MachineTable) -> dict[str, int]:
         """Return how much of each limited resource is left, in base units."""
         left = self._left.get(template.name)
@@ -120,7 +136,8 @@ class Limits:
         return total
 
     def _is_to_count(self, template: PoolTemplate, claim: NodeClaim) -> bool:
-        if self._without is not None and claim.status.node_name not in self._without_nodes:
+        is_gone = claim.status.node_name in self._without_nodes or claim.name in self._without_claims
+        if self._without is not None and not is_gone:
             return False
         return claim.metadata.labels.get(NODE_POOL_LABEL) == template.name and not has_no_machine(claim)
 

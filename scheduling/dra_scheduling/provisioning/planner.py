@@ -168,8 +168,8 @@ class Planner:
         self._limits = limits if limits is not None else Limits(cluster)
         self._topology = self.hosts.context.topology
         self._existing = ExistingNodes(cluster, self._situation, self.hosts, options.budget)
-        self._known = KnownHosts(self.hosts)
         self.new_hosts = NewHosts(cluster, self.hosts, self._limits)
+        self._known = KnownHosts(self.hosts, self.new_hosts.reserved_limits)
         self._tried: dict[Hashable, TriedHosts] = {}
         self._opened: dict[str, PoolTemplate] = {}
         self._least: Mapping[str, int] = {}
@@ -359,7 +359,8 @@ class Planner:
                 return Nomination(pod=asked.pod, node=host.spec.name)
         if asked.pod.metadata.uid in self._parts and (found := self._with_its_part(asked, where.size)):
             return found
-        key = topology.group_of(asked), topology.state_for(asked), where.first_host
+        closed = self.new_hosts.reserved_limits.closed_to(asked.pod)
+        key = topology.group_of(asked), topology.state_for(asked), where.first_host, closed
         tried = self._tried.setdefault(key, TriedHosts(where.first_host or 0))
         self.hosts.context.journal.note_private(tried.setter())
         for number, variant in enumerate(asked.variants):

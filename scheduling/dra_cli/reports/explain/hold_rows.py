@@ -92,7 +92,9 @@ def what_is_held(hold: Hold) -> str:
     if hold.is_whole_node:
         return "the whole node"
     if hold.quota:
-        return f"room in queue {hold.quota.terms.queue}"
+        pools = [f"NodePool {one.name}" for one in hold.node_pools]
+        queues = [f"queue {hold.quota.terms.queue}"] if hold.quota.ceilings or not pools else []
+        return f"room in {', '.join(queues + pools)}"
     if hold.reservation:
         until = hold.reservation.terms.lent_until
         return "a reservation" + ("" if until is None else f", lent until {time_of(until)}")

@@ -50,6 +50,10 @@ def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     if own := reserved.of(job.key):
         when = "at an unknown time" if own.free_at is None else f"by {time_of(own.free_at)}"
         where = f"on {in_short(own.nodes, SHOWN_NODES)}" if own.nodes else "in its queue"
+        if (hold := reserved.quotas.get(job.key)) and hold.node_pools:
+            pools = f"in the limits of NodePool {', '.join(one.name for one in hold.node_pools)}"
+            where = f"{where} and {pools}" if own.nodes else pools
+            when = "once empty nodes are removed" if own.free_at is None and own.terms.is_end_known else when
         return f"room {where} is reserved for it, and is expected to be free {when}"
     # The gang's own reason comes before those of the nodes.
     if not job.is_gang or any(one.reason == NODE_RESERVED for one in outcome.reasons[: 1 + SHOWN_REASONS]):

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
 from dra_scheduling.volumes.pod_volumes import VOLUME_CHANGES
@@ -90,6 +91,7 @@ class PlanRefusals:
         """Each with the revision of the supply for which it holds."""
         for kept in state.values():
             self.keep(kept)
+        cluster.holds.watchers.append(self._hold_changed)
 
     def __bool__(self) -> bool:
         return bool(self._refusals)
@@ -119,6 +121,10 @@ class PlanRefusals:
         self._domains += ClusterEvent.DOMAINS in change
         self._charges += bool(change & (ClusterEvent.CHARGES | ClusterEvent.QUEUES))
         self._storage += bool(change & VOLUME_CHANGES)
+
+    def _hold_changed(self, before: Hold | None, now: Hold | None) -> None:
+        if before is not None and before.node_pools and before != now and not self._cluster.holds.is_in_trial:
+            self.changed(ClusterEvent.CHARGES)
 
     def _kept(self, kept: KeptRefusal, revision: tuple[int, ...]) -> KeptRefusal:
         return replace(kept, is_current=revision == self._revision_for(kept.refused))

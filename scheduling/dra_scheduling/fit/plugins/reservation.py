@@ -58,7 +58,7 @@ class Reservation(Rule[_Closed]):
         need = state and prepared.wanted.needs.on(state.offered, nodes.sources.classes)
         if state is None or not isinstance(need, ExtendedNeed):
             return None
-        if room.has_ports and prepared.wanted.ports:
+        if room.is_emptied or (room.has_ports and prepared.wanted.ports):
             return reserved_refusal(hold, room, MAY_PASS)
         if _shares_pool(nodes, need, room, state) and not _has_devices_left(nodes, need, room, state):
             return reserved_refusal(hold, room, MAY_PASS | ClusterEvent.DEVICES)

@@ -81,6 +81,8 @@ class ReservedRoom(Value, frozen=True, kw_only=True):
     """By `driver/pool/device`, the capacity of its shares, or nothing for the whole device. If empty, all `pools`."""
     passers: tuple[str, ...] = ()
     """The UIDs of the pods of other queues that have delayed the job on any node. Only its first node lists them."""
+    is_emptied: bool = False
+    """Whether the whole node is kept, to be removed once it is empty: the job needs its part of a NodePool's limits."""
 
 
 class ReservedCeiling(Value, frozen=True, kw_only=True):
@@ -95,12 +97,21 @@ class ReservedCeiling(Value, frozen=True, kw_only=True):
     """As in `StoredAmounts`."""
 
 
+class ReservedPool(Value, frozen=True, kw_only=True):
+    """What a reserving job will take of a NodePool's limits, in base units, once the `node_claims` are gone."""
+
+    name: str
+    amounts: dict[str, int] = {}
+    node_claims: tuple[str, ...] = ()
+
+
 class ReservedQuota(Value, frozen=True, kw_only=True):
-    """What a reserving job will take of its queues, once the pods with the UIDs in `awaited` have ended."""
+    """What a reserving job will take of queues and NodePools, once the pods with the UIDs in `awaited` have ended."""
 
     terms: ReservationTerms = ReservationTerms()
     awaited: tuple[str, ...] = ()
     ceilings: tuple[ReservedCeiling, ...] = ()
+    node_pools: tuple[ReservedPool, ...] = ()
 
 
 class Hold(Value, frozen=True, kw_only=True):
@@ -149,6 +160,11 @@ class Hold(Value, frozen=True, kw_only=True):
     def key(self) -> ObjectKey:
         """Its name among the pods, for rules and charges. No real name has a space."""
         return hold_key(self.kind, self.id, self.beneficiary.namespace)
+
+    @property
+    def node_pools(self) -> tuple[ReservedPool, ...]:
+        """What it keeps of the limits of NodePools."""
+        return self.quota.node_pools if self.quota else ()
 
     @property
     def abandoned_bind(self) -> str:

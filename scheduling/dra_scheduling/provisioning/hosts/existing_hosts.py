@@ -31,6 +31,7 @@ from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.queue_limits import planned_charges
+from dra_scheduling.provisioning.reserved_limits import TO_BE_EMPTIED, ReservedLimits
 from dra_scheduling.provisioning.topology.plan_topology import PlanTopology
 from dra_scheduling.state.node_state import NodeState, migrating_resources
 from dra_scheduling.template_devices import DeviceHostType, Published, TemplateAllocator
@@ -261,8 +262,8 @@ def host_of_node(state: NodeState, going: frozenset[str] | None = None) -> Plann
 class KnownHosts:
     """Finds the first host of a plan that takes a pod, without asking those again that are known to refuse it."""
 
-    def __init__(self, hosts: Hosts) -> None:
-        self._hosts = hosts
+    def __init__(self, hosts: Hosts, reserved: ReservedLimits | None = None) -> None:
+        self._hosts, self._reserved = hosts, reserved
         self._closed: dict[Hashable, int] = {}
 
     def find(self, asked: PendingPod, number: int, tried: TriedHosts) -> tuple[PlannedNode, HostPlacement] | None:
@@ -305,6 +306,8 @@ class KnownHosts:
         return place
 
     def _consider(self, host: PlannedNode, asked: PendingPod, variant: Variant) -> HostPlacement | Refusal:
+        if self._reserved and self._reserved.keeps_off(asked.pod, host.spec.node_pool, host.spec.name):
+            return TO_BE_EMPTIED
         context = self._hosts.context
         found = evaluate_host(host, asked, variant, context)
         has_devices = isinstance(found, HostPlacement) and (found.allotment is not None or context.of_node is not None)

@@ -7,6 +7,7 @@ import msgspec
 
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.plugins.reservation import MAY_PASS
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host, evaluate_new_host, unsuited
@@ -21,6 +22,7 @@ from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.reserved_capacity import LeftOffers, ReservedCapacity
+from dra_scheduling.provisioning.reserved_limits import ReservedLimits
 from dra_scheduling.provisioning.who_provisions import may_plan_in
 
 NO_INSTANCE_TYPE = Refusal(
@@ -44,6 +46,7 @@ class NewHosts:
         self._hosts = hosts
         self._limits = limits
         self._reserved = ReservedCapacity(cluster)
+        self.reserved_limits = ReservedLimits(cluster, limits)
 
     def left(self, template: PoolTemplate) -> LeftOffers:
         """Return what a new node of the pool may be, besides what is planned or on its way."""
@@ -111,7 +114,13 @@ class NewHosts:
         host.types = everything & ~within
         placement = evaluate_new_host(host, asked, variant, self._hosts.context)
         host.types = within
-        return refusal if isinstance(placement, Refusal) else LIMIT_REACHED
+        return refusal if isinstance(placement, Refusal) else self._limit_reached(host.spec.node_pool, asked.pod)
+
+    def _limit_reached(self, pool: str, pod: Pod) -> Refusal:
+        if pool not in self.reserved_limits.closed_to(pod):
+            return LIMIT_REACHED
+        message = self.reserved_limits.message(pool)
+        return msgspec.structs.replace(LIMIT_REACHED, message=message, wake=LIMIT_REACHED.wake | MAY_PASS)
 
     def _with_backoffs(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
         """Return the refusal with the types that would serve the pod if they had not failed lately."""
@@ -139,13 +148,14 @@ class NewHosts:
             backoffs=self._hosts.backoffs(self._cluster.inventory.table(template)),
             used_up=used_up,
         )
-        types = self._limits.within(template, table) if table.everything else 0
+        kept = self.reserved_limits.kept_from(asked.pod, template)
+        types = self._limits.within(template, table, kept) if table.everything else 0
         is_left = bool(places) and template.requirements.conflict(places) is None
         requirements = template.requirements.narrowed(places) if is_left else template.requirements
         host = PlannedNode(spec, requirements, types, {})
         if types:
             return host
-        nothing = LIMIT_REACHED if table.everything else NO_INSTANCE_TYPE
+        nothing = self._limit_reached(template.name, asked.pod) if table.everything else NO_INSTANCE_TYPE
         return unsuited(host, asked, variant, self._hosts.context) or nothing
 
     def _free_name(self, template: PoolTemplate, pod: Pod) -> str:

@@ -70,11 +70,11 @@ def _first_served(
     count = bisect_left(range(len(steps)), 1, key=is_served)
     nodes, leaving = Counter(one.node for one in plans[count]), dict(steps[:count])
     awaited = {node: leaving.get(node, ()) for node in nodes}
-    assignments = _placed(cluster, plans[count], [one for some in awaited.values() for one in some])
+    assignments = placed_after(cluster, plans[count], [one for some in awaited.values() for one in some])
     return FreeRoom(dict(nodes), awaited, assignments, is_counted=False) if assignments else None
 
 
-def _placed(cluster: Cluster, planned: Sequence[Nomination], leaving: Sequence[PodEnd]) -> tuple[Assignment, ...]:
+def placed_after(cluster: Cluster, planned: Sequence[Nomination], leaving: Sequence[PodEnd]) -> tuple[Assignment, ...]:
     """Return what the pods take of their nodes; nothing if the rules refuse one."""
     found = []
     with cluster.statement() as statement:

@@ -1,0 +1,211 @@
+"""Finds the room in NodePools' limits that a job gets once other nodes have run empty and disruption has removed them.
+
+Nothing is launched, removed or evicted here. `provisioning/reserved_limits.py` keeps other pods from that room.
+"""
+
+from bisect import bisect_left
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from math import inf
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.disruption.candidates import consolidate_after
+from dra_scheduling.disruption.do_not_disrupt import asks_to_stay, is_protected
+from dra_scheduling.disruption.methods import EMPTY
+from dra_scheduling.disruption.nodepool_budgets import Tally, allowed
+from dra_scheduling.disruption.view import held_nodes
+from dra_scheduling.gangs.gang_search import PLACEMENT_STEPS
+from dra_scheduling.inventory import PoolTemplate
+from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.jobs.run_times import end_of, endless_from
+from dra_scheduling.model.crds.holds import ReservedPool
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.pods import NODE_POOL_LABEL
+from dra_scheduling.nodeclaims.conditions import is_own
+from dra_scheduling.nodeclaims.termination import is_drained_from
+from dra_scheduling.provisioning import PlanOptions
+from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
+from dra_scheduling.provisioning.nodepool_limits import Limits
+from dra_scheduling.provisioning.pending_changes import PendingChanges
+from dra_scheduling.provisioning.planner import Planner
+from dra_scheduling.provisioning.result import Nomination
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.room_times import TRIAL_STEPS, FreeRoom, PodEnd, RoomTimes
+from dra_scheduling.victims.search.room_with_new_nodes import placed_after
+from dra_scheduling.victims.search.trials import EVICTION_STEPS
+
+LONGEST_REMOVAL_SECONDS = 3_600.0
+"""A node is not counted on if it has to stand empty for longer, or if its deletion has taken longer."""
+
+
+class _Step(NamedTuple):
+    """At that time the `awaited` pods have left a node. With a `claim` the node is removed, otherwise it is used."""
+
+    time: float
+    node: str
+    awaited: Sequence[PodEnd] = ()
+    claim: NodeClaim | None = None
+
+
+class _Plan(NamedTuple):
+    on_nodes: list[Nomination]
+    amounts: dict[str, Counter[str]]
+
+
+class PoolRoom:
+    """The search for one job at one time. In the room that it finds, nodes that are to go take none of its pods."""
+
+    def __init__(self, cluster: Cluster, preemptor: Preemptor, times: RoomTimes, now: float) -> None:
+        self._cluster, self._preemptor, self._times, self._now = cluster, preemptor, times, now
+        self._templates = {one.name: one for one in cluster.inventory.templates() if one.limits}
+        self._limits, hold = Limits(cluster), cluster.reservations.quotas.get(preemptor.job.key)
+        self.is_kept = bool(hold and hold.node_pools)
+        """Whether the job has such room. It keeps it after the nodes have gone, until it has new ones."""
+
+    def soonest(self, closed: Collection[str]) -> FreeRoom | None:
+        """Return the room that is free first without the `closed` nodes, None if no limit is what the job waits for."""
+        job = self._preemptor.job
+        if not self._templates or (job.is_gang and awaits_nodes(self._cluster, job)):
+            return None
+        removals = [one for one in self._removals() if one.node not in closed]
+        if not removals and not self.is_kept:
+            return None
+        own, tried = {one.node for one in self._cluster.reservations.holds_of(job.key)}, list[list[_Step]]()
+        for steps in self._ways(removals, closed):
+            steps.sort(key=lambda one: (one.time, one.node not in own, len(one.awaited), one.node))
+            if steps not in tried and (found := self._first_served(steps, closed)):
+                return found
+            tried.append(steps)
+        return None
+
+    def with_limits(self, room: FreeRoom, closed: Collection[str]) -> FreeRoom:
+        """Return a gang's room with the free part of the limits that its new nodes need, unless that is taken."""
+        steps = [_Step(room.time, node, some) for node, some in room.awaited.items()]
+        if not self._templates or (plan := self._plan(steps, closed)) is None:
+            return room
+        pools = (ReservedPool(name=name, amounts=dict(amounts)) for name, amounts in sorted(plan.amounts.items()))
+        found = room._replace(node_pools=tuple(pools))
+        return room if self.is_taken(found) else found
+
+    def is_taken(self, room: FreeRoom) -> bool:
+        """Whether another job has reserved in one of the room's NodePools. Two would keep each other out."""
+        names, key = {one.name for one in room.node_pools}, self._preemptor.job.key
+        others = (hold for job, hold in self._cluster.reservations.quotas.items() if job != key)
+        return any(one.name in names for hold in others for one in hold.node_pools)
+
+    def _ways(self, removals: list[_Step], closed: Collection[str]) -> Iterator[list[_Step]]:
+        """Yield what may free room. A gang rather uses a node than has it removed. Counting misjudges shares."""
+        times, whole = self._times, list[_Step]()
+        if self._preemptor.count > 1:
+            slots = {node: some for node, some in times.slots().items() if some and node not in closed}
+            useless = [one for one in removals if one.node not in slots]
+            yield useless + [_Step(one.time, node, one.awaited) for node, some in slots.items() for one in some]
+            ends = {node: times.ends_on(node) for node in slots}
+            whole = [_Step(some[-1].time, node, tuple(some)) for node, some in ends.items() if some]
+            yield useless + whole
+        removed = {one.node for one in removals}
+        yield removals + [one for one in whole if one.node not in removed]
+
+    def _removals(self) -> Iterator[_Step]:
+        cluster, now = self._cluster, self._now
+        shrinking = {name for name in self._templates if _removes_empty_nodes(cluster.inventory.pools[name], now)}
+        held = held_nodes(cluster) if shrinking else {}
+        for _, claim in sorted(cluster.inventory.claims.items()):
+            if claim.metadata.labels.get(NODE_POOL_LABEL) not in shrinking or not is_own(claim):
+                continue
+            if is_to_go(claim):
+                if now <= (seconds_of(claim.metadata.deletion_timestamp) or now) + LONGEST_REMOVAL_SECONDS:
+                    yield _Step(-inf, claim.status.node_name, (), claim)
+            elif claim.status.node_name not in held and (step := self._emptied(claim)):
+                yield step
+
+    def _emptied(self, claim: NodeClaim) -> _Step | None:
+        """Return when the pods that are on a node or wait for it have ended, None if it will stay."""
+        cluster, now, node = self._cluster, self._now, claim.status.node_name
+        state = cluster.nodes.get(node)
+        if is_protected(claim.metadata) or (state and is_protected(state.node.metadata)):
+            return None
+        awaited = [one for one in self._times.ends_on(node) if is_drained_from(one.occupant.pod)] if state else []
+        leaving, ends = {one.occupant.uid for one in awaited}, [one.time for one in awaited]
+        for pod in cluster.placements.pods_on(node) if state else ():
+            if pod.metadata.uid not in leaving and (is_drained_from(pod) or asks_to_stay(pod, now)):
+                return None
+        for pod in filter(cluster.is_pending, cluster.nominated_pods(claim)):
+            end, is_member = end_of(cluster.jobs, pod, now), cluster.jobs.job_of(pod).key == self._preemptor.job.key
+            if is_member or (end is None and endless_from(cluster.jobs, pod, now) < now):
+                return None
+            ends.append(end.time if end else inf)
+        return _Step(max(ends, default=-inf), node, awaited, claim)
+
+    def _first_served(self, steps: Sequence[_Step], closed: Collection[str]) -> FreeRoom | None:
+        plans: dict[int, _Plan | None] = {}
+
+        def is_served(count: int) -> bool:
+            plans[count] = self._plan(steps[:count], closed)
+            return plans[count] is not None
+
+        count = bisect_left(range(len(steps)), 1, key=is_served) if is_served(len(steps)) else len(steps)
+        return self._room(plan, steps[:count]) if (plan := plans[count]) else None
+
+    def _plan(self, steps: Sequence[_Step], closed: Collection[str]) -> _Plan | None:
+        cluster, pods = self._cluster, self._preemptor.pods
+        claims = frozenset(one.claim.name for one in steps if one.claim)
+        shut = {node for node in (*closed, *(one.node for one in steps if one.claim)) if node in cluster.nodes}
+        ends = [end for some in {one.node: one.awaited for one in steps}.values() for end in some]
+        options = PlanOptions(now=time_of(self._now // 1), budget=SearchBudget(steps=TRIAL_STEPS))
+        with cluster.statement() as statement:
+            for end in ends:
+                end.occupant.evict(statement)
+            for node in sorted(shut):
+                statement.close(node)
+            known = PendingChanges.of(cluster, may_exceed=False)
+            flying = tuple(one for one in known.in_flight if one.name not in claims)
+            known = replace(known, closed=known.closed | shut, in_flight=flying)
+            planner = Planner(cluster, options, known, self._limits.without(frozenset(), claims))
+            result, amounts = planner.run(pods), dict[str, Counter[str]]()
+            for host in planner.opened:
+                if template := self._templates.get(host.spec.node_pool):
+                    amounts.setdefault(template.name, Counter()).update(self._limits.least_of(template, host))
+        self._times.steps += result.search_steps + EVICTION_STEPS * len(ends) + PLACEMENT_STEPS * result.questions
+        is_served = len(result.nominations) >= self._preemptor.count
+        return _Plan([one for one in result.nominations if one.node], amounts) if is_served else None
+
+    def _room(self, plan: _Plan, steps: Sequence[_Step]) -> FreeRoom | None:
+        cluster, leaving = self._cluster, {one.node: one.awaited for one in steps}
+        pods, pools = dict(Counter(one.node for one in plan.on_nodes)), list[ReservedPool]()
+        for name, amounts in sorted(plan.amounts.items()):
+            going = self._needed(self._templates[name], amounts, [one.claim for one in steps if one.claim])
+            names = tuple(sorted(one.name for one in going))
+            pools.append(ReservedPool(name=name, amounts=dict(amounts), node_claims=names))
+            nodes = (one.status.node_name for one in going if not is_to_go(one))
+            pods |= {node: 0 for node in nodes if node in cluster.nodes}
+        if not pools or not (self.is_kept or (pods and any(one.node_claims for one in pools))):
+            return None
+        awaited = {node: leaving.get(node, ()) for node in pods}
+        placed = placed_after(cluster, plan.on_nodes, [one for some in awaited.values() for one in some])
+        found = FreeRoom(pods, awaited, placed, is_counted=False, node_pools=tuple(pools))
+        return found if len(placed) == len(plan.on_nodes) else None
+
+    def _needed(self, template: PoolTemplate, amounts: Counter[str], claims: Sequence[NodeClaim]) -> list[NodeClaim]:
+        """Return those of the NodeClaims that have to go for these amounts. The last ones are spared first."""
+        spare, found = self._limits.total_of(template, claims), list[NodeClaim]()
+        spare.update(self._limits.left_of(template, self._cluster.inventory.table(template)))
+        spare.subtract(amounts)
+        for claim in reversed(claims):
+            size = self._limits.total_of(template, (claim,))
+            if all(amount <= spare[name] for name, amount in size.items()):
+                spare.subtract(size)
+            else:
+                found.append(claim)
+        return found
+
+
+def _removes_empty_nodes(pool: NodePool, now: float) -> bool:
+    after = consolidate_after(pool)
+    return after is not None and after <= LONGEST_REMOVAL_SECONDS and allowed(pool, EMPTY, Tally(1), now) > 0
