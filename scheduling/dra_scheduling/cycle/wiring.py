@@ -108,6 +108,7 @@ class Wiring:
             known.reserve,
             reporter=reporter,
             outdate_plans=None if self.provisioner is None else self.provisioner.outdate,
+            removes_nodes=self.provisioner is not None and self.disruptor is not None,
             eviction=eviction,
         )
         self.attempts = JobAttempts(

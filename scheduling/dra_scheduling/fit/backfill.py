@@ -134,19 +134,20 @@ class ReservedNodes:
 
     def closed_to(self, pod: Pod) -> list[int]:
         """Return the numbers of the reservations that keep the pod out, sorted."""
-        return sorted({self.terms[key].number for key in self._closed_to(pod, self.terms)})
+        return sorted({self.terms[key].number for key in self.closed_among(pod, self.terms)})
 
     def quotas_closed_to(self, pod: Pod) -> list[Hold]:
         """Return the holds of room in queues that the pod may not use."""
         terms = {key: one.quota.terms for key, one in self.quotas.items() if one.quota}
-        return [self.quotas[key] for key in sorted(self._closed_to(pod, terms))] if terms else []
+        return [self.quotas[key] for key in sorted(self.closed_among(pod, terms))] if terms else []
 
     def keeps_quota(self, job: _Key) -> bool:
         """Whether the job keeps room in its queue's quota from all pods."""
         hold = self.quotas.get(job)
         return bool(hold and hold.quota and any(one.is_quota for one in hold.quota.ceilings))
 
-    def _closed_to(self, pod: Pod, reservations: Mapping[_Key, ReservationTerms]) -> list[_Key]:
+    def closed_among(self, pod: Pod, reservations: Mapping[_Key, ReservationTerms]) -> list[_Key]:
+        """Return the jobs whose reservations, on these terms, keep the pod out."""
         if self._is_waived:
             return []
         job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)

@@ -42,6 +42,7 @@ def holds_for(
         if old is not None and set(awaited) <= set(old.awaited) and old.terms == terms:
             # The end of a pod is not worth a write.
             awaited = old.awaited
+        old = old if room.pods[node] else ReservedRoom(is_emptied=True)
         taken = _taken_by(placed[node], terms) if node in placed or old is None else old
         reserved = replace(taken, terms=terms, awaited=awaited, passers=passers if node == first else ())
         yield Hold(kind=RESERVATION, id=node, node=node, reason=f"for {key}", beneficiary=job, reservation=reserved)

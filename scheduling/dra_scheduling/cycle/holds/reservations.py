@@ -23,6 +23,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
+from dra_scheduling.cycle.holds.pool_room import PoolRoom
 from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open, lent_until_end_of
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
@@ -151,9 +152,11 @@ class Reservations(LoopPart):
         reporter: CycleReporter,
         outdate_plans: Callable[[ClusterEvent], None] | None = None,
         eviction: EvictionSettings = _NO_EVICTION,
+        removes_nodes: bool = False,
     ) -> None:
         """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
         self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
+        self._removes_nodes = removes_nodes
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
         self._overdue = OverduePods(cluster, seconds, state.refused)
@@ -227,6 +230,8 @@ class Reservations(LoopPart):
         if wake & _CHANGES_NODES or (change.is_removed and isinstance(change.value, Node)):
             self._invalidate()
         elif wake & _FREES and (self._jobs or self._called):
+            self._due = 0.0
+        if wake & ClusterEvent.SUPPLY and any(one.node_pools for one in self._reserved.quotas.values()):
             self._due = 0.0
 
     def note(self, outcome: Outcome | Nominated, now: float) -> None:
@@ -421,12 +426,12 @@ class Reservations(LoopPart):
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
         with nullcontext() if quota.is_free else self._cluster.limits.waived():
             found = self._room(preemptor, times, counted, quota, is_free=is_free)
-            if found is None and job.is_gang and self._outdate_plans and self._cluster.inventory.pools:
-                found = room_with_new_nodes(self._cluster, preemptor, times, closed, current.now)
+            found, otherwise = (found, _Review.CANNOT) if found else self._new_room(preemptor, times, closed, current)
         if found is None:
-            return self._without_room(first, preemptor, times, current)
+            return self._without_room(first, preemptor, times, current) or otherwise
         along = quota.along_with(found)
-        if along is not None and job.key in self._reserved.quotas and times.assume_reserved(found.pods):
+        may_lend = along is not None and any(found.pods.values())
+        if may_lend and job.key in self._reserved.quotas and times.assume_reserved(found.pods):
             # Borrowers count as gone on reserved nodes, so the next review might give these up again.
             return self._choose(first, preemptor, times, current)
         kept = _Kept(found, quota.reserved(current.ceilings), needed if along is None else along, along is not None)
@@ -434,12 +439,30 @@ class Reservations(LoopPart):
         sooner = self._await_quota(first, preemptor, kept, times, current)
         return sooner or self._reserve(first, preemptor, kept, current)
 
-    def _without_room(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Review:
+    def _new_room(
+        self, preemptor: Preemptor, times: RoomTimes, closed: Collection[str], current: _Round
+    ) -> tuple[FreeRoom | None, _Review]:
+        """Return the room with which new nodes serve the job, and what becomes of the job without any."""
+        if not self._outdate_plans or not self._cluster.inventory.pools:
+            return None, _Review.CANNOT
+        pools = PoolRoom(self._cluster, preemptor, times, current.now)
+        found = pools.soonest(closed) if self._removes_nodes and pools.is_kept else None
+        if found is None and preemptor.job.is_gang:
+            found = room_with_new_nodes(self._cluster, preemptor, times, closed, current.now)
+            found = pools.with_limits(found, closed) if found else None
+        if found is None and self._removes_nodes and not pools.is_kept:
+            found = pools.soonest(closed)
+        is_behind = pools.is_taken(found) if found else bool(self._removes_nodes and closed and pools.soonest(()))
+        return (None, _Review.WAITS) if is_behind else (found, _Review.CANNOT)
+
+    def _without_room(
+        self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round
+    ) -> _Review | None:
         """Review a job for which the end of no pods makes room."""
         job, known = preemptor.job, self._jobs.get(preemptor.job.key)
         if known and known.needs_new_nodes and awaits_nodes(self._cluster, job):
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS)
-        return self._await_quota(first, preemptor, None, times, current) or _Review.CANNOT
+        return self._await_quota(first, preemptor, None, times, current)
 
     def _await_quota(
         self, first: RefusedPod, preemptor: Preemptor, kept: _Kept | None, times: RoomTimes, current: _Round
@@ -558,7 +581,8 @@ class Reservations(LoopPart):
         former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
         last = self._jobs.get(key)
         lends = last is None or (last.lends and not _has_failed(last, preemptor, kept, now))
-        terms = replace(terms, takes_back=lends and self._may_evict and ineligible(preemptor, now) is None)
+        may_evict = self._may_evict and not any(one.node_claims for one in room.node_pools)
+        terms = replace(terms, takes_back=lends and may_evict and ineligible(preemptor, now) is None)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
         passers = last.passers if last else ()
         holds = holds_for(key, room, terms, before, passers)
@@ -590,20 +614,22 @@ class Reservations(LoopPart):
 
     def _keep_quota(self, key: JobKey, kept: _Kept, terms: ReservationTerms) -> None:
         before = self._reserved.quotas.get(key)
-        if not kept.ceilings:
+        pools = kept.room.node_pools if kept.has_nodes else ()
+        if not kept.ceilings and not pools:
             self._book.end(*filter(None, (before,)))
             return
         awaited = tuple(sorted(one.occupant.uid for one in kept.awaited))
         old = before.quota.awaited if before and before.quota else ()
         # The end of a pod is not worth a write.
         awaited = old if tuple(filter(self._cluster.placements.takes_room, old)) == awaited else awaited
+        nodes = kept.room.pods
         hold = Hold(
             kind=QUOTA,
             id=f"{key.kind} {key.name}",
-            node=before.node if before and before.node in self._cluster.nodes else min(kept.room.pods),
+            node=before.node if before and (before.node in self._cluster.nodes or not nodes) else min(nodes),
             reason=f"for {key}",
             beneficiary=Beneficiary(*key),
-            quota=ReservedQuota(terms=terms, awaited=awaited, ceilings=kept.ceilings),
+            quota=ReservedQuota(terms=terms, awaited=awaited, ceilings=kept.ceilings, node_pools=pools),
         )
         if hold != before:
             self._book.put(hold)
