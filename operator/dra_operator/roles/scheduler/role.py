@@ -66,12 +66,27 @@ from dra_scheduling.wire import KubernetesObject
 CACHE_SECONDS = 120.0
 UNWRITTEN = "BindRequestNotWritten"
 NODE_CLAIM_UNWRITTEN = "NodeClaimNotWritten"
+_CLOCK_SLEW = 0.1
+_CLOCK_NOISE_SECONDS = 0.001
 
 
 def steady_wall_clock() -> Clock:
-    """Return a clock that shows the time of day, and that nobody can set while it runs."""
-    offset = wall_time() - monotonic()
-    return lambda: offset + monotonic()
+    """Return a clock that shows the time of day, and never jumps or goes back. It is for one thread.
+
+    Its times are compared with those in objects, so it runs faster or slower while it differs from the machine's.
+    """
+    read_at = monotonic()
+    offset = wall_time() - read_at
+
+    def read() -> float:
+        nonlocal offset, read_at
+        before, read_at = read_at, monotonic()
+        error, most = wall_time() - read_at - offset, _CLOCK_SLEW * (read_at - before)
+        if abs(error) > _CLOCK_NOISE_SECONDS:
+            offset += max(-most, min(error, most))
+        return offset + read_at
+
+    return read
 
 
 class SchedulerRole:
