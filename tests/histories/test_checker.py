@@ -63,6 +63,10 @@ LEADER = [
     *bound("v", 0),
 ]
 WORKERS = [ev.Created(f"v{index}", "v", "v", 1, "worker") for index in (1, 2)]
+STAGE_LEAVES = [*LEADER[:3], *WORKERS, ev.Deleted("v1")]
+ELASTIC = [A, B, *pending("p", gpus=5, queue="b"), *running("v", queue="a")]
+SPARE = ev.Created("v1", "v", "v", 1)
+GIVES_WAY = [*evicted("v0", reason=ev.MOVED), ev.Gone("v0"), ev.Stopped()]
 HOSTS = [ev.Submitted("v"), *(ev.Created(f"v{index}", "v", "v", 1, "", f"r{index // 2}", 2) for index in range(4))]
 DEVICES = [ev.NodeSet("n", 4, has_dra=True), *pending("v", 2, minimum=1), ev.Bound("v0", "n", ("gpu-0",))]
 YOUNG = [A._replace(preempt_after=100), *running("v", 2, minimum=1, queue="a")]
@@ -193,7 +197,25 @@ CASES = {
     "the history does not end": ("rest", [ev.Stopped(is_at_rest=False)]),
     "a moved pod returns": ("", [A, B, *MOVED, ev.Created("v1", "v", "v", 1), *bound("v", 1), ev.Stopped()]),
     "it stays pending": ("moved", [A, B, *MOVED, *bound("p", 0), ev.Created("v1", "v", "v", 1), ev.Stopped()]),
-    "its workload fails": ("moved failure", [A, B, *MOVED, FAILS]),
+    "a waiting member takes its new place at once": ("", [*ELASTIC, SPARE, 10, *bound("v", 1), *GIVES_WAY]),
+    "that member is smaller": ("moved", [*ELASTIC, SPARE._replace(gpus=0), 10, *bound("v", 1), *GIVES_WAY]),
+    "it had a place of its own": (
+        "moved",
+        [*ELASTIC, SPARE, ev.Nominated("v1", "n"), 10, *bound("v", 1), *GIVES_WAY],
+    ),
+    "it started together with the moved pod": ("moved", [*ELASTIC[:-1], SPARE, *bound("v", 0, 1), *GIVES_WAY]),
+    "it started before the move was decided": (
+        "moved",
+        [*ELASTIC, SPARE, 10, *bound("v", 1), *pending("q", gpus=4, queue="b"), *GIVES_WAY],
+    ),
+    "a later stage awaits the replacement of its terminating pod": ("", [*STAGE_LEAVES, ev.Stopped()]),
+    "the replacement exists": ("start", [*STAGE_LEAVES, WORKERS[0]._replace(pod="v3"), ev.Stopped()]),
+    "the terminating pod is gone": ("start", [*STAGE_LEAVES, ev.Gone("v1"), ev.Stopped()]),
+    "it is of the first stage": (
+        "start",
+        [*LEADER[:3], ev.Deleted("v0"), LEADER[2]._replace(pod="v3"), ev.Stopped()],
+    ),
+    "a moved workload fails": ("moved failure", [A, B, *MOVED, FAILS]),
     "a stranger takes the place of a failed pod": (
         "place",
         [A, B, *CRASHED, *running("p", queue="b"), 70, *stale("v0")],

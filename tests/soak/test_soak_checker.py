@@ -147,11 +147,12 @@ def test_an_earlier_minimum_counts_only_if_the_fault_can_have_hidden_the_edit(fa
 
 
 @pytest.mark.parametrize(
-    ("fault_at", "why"), [(95, ""), (150, "g-1 is evicted (Preempt) within the min-runtime of its queue")]
+    ("fault_at", "earlier", "is_surplus"), [(95, {"": 1}, True), (150, {"": 1}, False), (95, {"init": 1}, False)]
 )
-def test_a_new_member_is_surplus_only_if_a_fault_can_have_hidden_the_new_minimum(fault_at: int, why: str) -> None:
+def test_a_member_is_surplus_only_beyond_a_minimum_whose_edit_a_fault_can_have_hidden(fault_at, earlier, is_surplus):
+    why = "" if is_surplus else "g-1 is evicted (Preempt) within the min-runtime of its queue"
     first = [QueueSet("a", 2, preempt_after=600), NodeSet("n", 2), Submitted("g", "a"), Submitted("high", "a", 75)]
-    first += [Needs("g", {"": 1}), Created("g-0", "g", "g", 1), Bound("g-0", "n")]
+    first += [Needs("g", earlier), Created("g-0", "g", "g", 1), Bound("g-0", "n")]
     scaled = [Needs("g", {"": 2}), Created("g-1", "g", "g", 1), Bound("g-1", "n"), Created("high", "high", "high", 1)]
     history, books, trouble = [*((0, one) for one in first), *((100, one) for one in scaled)], Books(), Trouble()
     for _, one in history:

@@ -1,10 +1,11 @@
 """Follows whole workloads within their quota that were moved, or of which a pod failed: they must run again."""
 
+from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Gang, gpus
+from dra_histories.checker.books import Books, Gang, Member, gpus
 
 POD_FAILURES = frozenset({"crash", "delete"})
 HARMLESS = frozenset({"submit", "restart", "finish", "cancel", "uncordon", "repair"})
@@ -29,6 +30,8 @@ class Places:
         self._debts: dict[tuple[str, str], Debt] = {}
         self._moved: set[str] = set()
         """The workloads that were moved, and that nothing else has harmed since."""
+        self._placed: set[Member] = set()
+        """The pods that the latest decision has bound, and that had no place before it."""
 
     def evicting(self, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:
         books = self._books
@@ -47,6 +50,7 @@ class Places:
                 self._forgive(name)
 
     def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
+        self._follow_decision(event)
         match event:
             case ev.Acted(verb, pod) if verb in POD_FAILURES:
                 gang = self._books.pods[pod].gang
@@ -87,11 +91,17 @@ class Places:
     def _is_down(self) -> bool:
         return self._books.now <= self._books.down_until
 
+    def _follow_decision(self, event: ev.Event) -> None:
+        if not isinstance(event, ev.Bound | ev.Nominated):
+            self._placed.clear()
+        elif isinstance(event, ev.Bound) and not (pod := self._books.pods[event.pod]).is_nominated:
+            self._placed.add(pod)
+
     def _has_arrived(self, gang: Gang, evicted: list[ev.Evicted]) -> bool:
-        """Whether members that were waiting have taken the new places at once. Their binds are told first."""
-        victims = {one.pod for one in evicted if self._books.pods[one.pod].gang is gang}
-        arrived = {one.made.pod for one in gang.running if one.bound_at == self._books.now}
-        return len(arrived - victims) >= len(victims)
+        """Whether the same decision has bound an equal, waiting member for each victim. Binds are told first."""
+        victims = {pod for one in evicted if (pod := self._books.pods[one.pod]).gang is gang}
+        arrived = {one for one in self._placed if one.gang is gang and one.bound_at == self._books.now}
+        return arrived.isdisjoint(victims) and _shapes(arrived) >= _shapes(victims)
 
     def _forget_unseen(self, key: tuple[str, str]) -> None:
         """Forgive the place of a gang that ends as a whole between two schedulers: no object shows where it was."""
@@ -113,6 +123,10 @@ class Places:
     def _forgive(self, workload: str) -> None:
         self._moved.discard(workload)
         self._debts = {key: one for key, one in self._debts.items() if key[0] != workload}
+
+
+def _shapes(pods: set[Member]) -> Counter[tuple[str, float]]:
+    return Counter((one.made.part, one.made.gpus) for one in pods)
 
 
 def _lost(key: tuple[str, str], debt: Debt) -> tuple[str, str]:

@@ -6,7 +6,7 @@ from math import inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Member
+from dra_histories.checker.books import Books, Member, has
 from dra_histories.checker.rights import Evictions
 from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.plans import LONGEST_SKEW
@@ -59,7 +59,7 @@ class EvictionRights:
         parts = [one for one in self._promises.values() if one.decision == promise.decision]
         victims = {name: one for one in (*parts, promise) for name in one.victims.values()}
         first, since = "", self._trouble.oldest_view(promise.time)
-        earlier = self._earlier_needs(pod.gang.name, since)
+        earlier = self._earlier_needs(pod.gang.name, since, promise.time)
         for books in moments(self._history, self._books, since):
             if _runs(books, pod.made):
                 evicted = [
@@ -74,10 +74,10 @@ class EvictionRights:
                     first = first or fault
         return first or f"{pod.made.pod} is evicted for {promise.preemptor}, though it never ran beside that pod"
 
-    def _earlier_needs(self, gang: str, since: float) -> list[ev.Needs]:
-        """Return the minimums that were replaced since then. A scheduler may see new pods before their PodGroup."""
+    def _earlier_needs(self, gang: str, since: float, decided_at: float) -> list[ev.Needs]:
+        """Return the minimums that held between these times and were replaced. A PodGroup may lag behind pods."""
         edits = [(time, one) for time, one in self._history if isinstance(one, ev.Needs) and one.gang == gang]
-        return [needs for (_, needs), (until, _) in pairwise(edits) if until >= since]
+        return [needs for (begin, needs), (until, _) in pairwise(edits) if begin <= decided_at and until >= since]
 
 
 def announces_terms(value: dict) -> bool:
@@ -119,9 +119,11 @@ def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:
 
 
 def _had_right(books: Books, evicted: list[ev.Evicted], name: str, needs: ev.Needs) -> bool:
-    """Whether this one of the victims may be evicted if its gang has these needs."""
-    gang = books.pods[name].gang
-    actual, gang.needs = gang.needs, needs
+    """Whether this one of the victims may be evicted as the surplus of this minimum."""
+    gang, victims = books.pods[name].gang, {one.pod for one in evicted}
+    if not has([one for one in gang.running if one.made.pod not in victims], needs.minimum):
+        return False
+    actual, gang.needs = gang.needs, gang.needs._replace(minimum=needs.minimum)
     try:
         return not _fault(books, evicted, name)
     finally:
