@@ -78,6 +78,15 @@ CASES = {
         *(Wish(name, "Spark", "a", head_gpus=2, warm_up=100, run_time=300) for name in ("first", "second")),
         queues=LIMITED,
     ),
+    **{
+        f"nor the GPUs of the cluster, from queues a and {queue}, with a warm-up of {seconds}": plan(
+            Wish("first", "Spark", "a", head_gpus=1, warm_up=seconds, run_time=300),
+            Wish("second", "Spark", queue, head_gpus=1, warm_up=seconds, run_time=300),
+            nodes=(ev.NodeSet("n0", 2, has_dra=True),),
+            queues=(ev.QueueSet("a", 1), ev.QueueSet("b", 2)),
+        )
+        for queue, seconds in (("a", 100), ("b", 100), ("b", 1))
+    },
     "the back-off does not count evictions that were of use": plan(
         Wish("low", "Deployment", priority="low", gpus=4, size=2),
         SMALL._replace(size=9, run_time=100),

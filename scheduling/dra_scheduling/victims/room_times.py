@@ -98,7 +98,7 @@ class RoomTimes:
         occupants.refresh()
         cluster, demand, job = occupants.cluster, preemptor.demands[0], preemptor.job
         self._occupants, self._cluster, self._preemptor = occupants, cluster, preemptor
-        self._now, self._staying, self._since = now, staying, since
+        self.now, self._staying, self._since = now, staying, since
         self._counts = DemandRooms(occupants, demand).helpful(cluster.nodes)
         self._own = {one.node for one in cluster.holds.held_for(job.key) if one.quota is None}
         members = cluster.jobs.tally(job).nodes.values() if job.is_gang else ()
@@ -209,7 +209,7 @@ class RoomTimes:
 
     def _slots_on(self, node: str, counts: NodeCounts) -> list[RoomSlot]:
         table, job = (self._kept_for_job, self._job) if node in self._special else (self._kept, None)
-        if (kept := table.get(node)) and self._now <= kept.until and kept.job in {job, self._job}:
+        if (kept := table.get(node)) and self.now <= kept.until and kept.job in {job, self._job}:
             return kept.slots
         every = list(map(self._end_if_lent if node in self._own else self._end, self._occupants.on[node]))
         ends, free, count = _leaving(every), dict(counts.free), self._preemptor.count
@@ -231,11 +231,11 @@ class RoomTimes:
         terms = reserved.terms.get(self._preemptor.job.key)
         is_exempt = one.hold is not None or one.is_leaving or one.attributes.is_infrastructure
         time, end = inf if terms is None or is_exempt else reserved.evictable_from(one.pod, terms), self._end(one)
-        return PodEnd(time, one, self._now) if time < end.time else end
+        return PodEnd(time, one, self.now) if time < end.time else end
 
     def _end(self, one: Occupant) -> PodEnd:
         """Return when an occupant leaves by itself."""
-        jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self._now
+        jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self.now
         if one.hold is not None:
             # The job's own places are lent to it for its attempt.
             return PodEnd(-inf if tuple(one.hold.beneficiary) == job.key else inf, one)
@@ -259,13 +259,13 @@ class RoomTimes:
 
     def _unknown_end(self, one: Occupant, until: float) -> PodEnd:
         """Return the end of a pod that has no time to go by `until` then. It is awaited only if it may end soon."""
-        meta, endless = one.pod.metadata, endless_from(self._cluster.jobs, one.pod, self._now)
+        meta, endless = one.pod.metadata, endless_from(self._cluster.jobs, one.pod, self.now)
         if meta.is_deleting:
             return PodEnd(inf, one, until)
-        if self._now > endless > -inf:
+        if self.now > endless > -inf:
             self._aged.add(one.node)
-            endless = endless_from(self._cluster.jobs, one.pod, self._now, self._since)
-        if MIRROR in meta.annotations or self._now > endless:
+            endless = endless_from(self._cluster.jobs, one.pod, self.now, self._since)
+        if MIRROR in meta.annotations or self.now > endless:
             return PodEnd(inf, one, until, stays=True)
         return PodEnd(inf, one, min(until, endless))
 

@@ -7,12 +7,10 @@ only one while these are short for longer than the nodes. A reservation that no 
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from contextlib import nullcontext
 from enum import Enum, auto
 from functools import partial
 from itertools import chain, count
 from math import inf
-from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -23,13 +21,12 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
-from dra_scheduling.cycle.holds.pool_room import PoolRoom
 from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open, lent_until_end_of
+from dra_scheduling.cycle.holds.room_choice import KeptRoom, NoRoom, ReservingJob, RoomChoice, RoomMeans
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
-from dra_scheduling.fit.backfill import BRIEF_SECONDS
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of
@@ -47,16 +44,12 @@ from dra_scheduling.model.crds.holds import (
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
-from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
 from dra_scheduling.victims.actions import ineligible
 from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
-from dra_scheduling.victims.quota_times import QuotaTimes
-from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, PodEnd, RoomTimes
-from dra_scheduling.victims.search.room_with_new_nodes import room_with_new_nodes
-from dra_scheduling.victims.search.within_quota import QuotaTrial
+from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTimes
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 MOST_RESERVATIONS, MOST_WITH_QUEUES = 8, 32
@@ -71,25 +64,6 @@ JOB_STEPS = 100
 _NO_EVICTION = EvictionSettings(mode=EvictionMode.OFF)
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
 _FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
-
-
-class ReservingJob(Value, frozen=True, kw_only=True):
-    """What is remembered of a reservation beside its holds. `pod` is the UID of the pod that was reviewed."""
-
-    job: JobKey
-    pod: str
-    progress: float
-    """When an awaited pod last ended, or the nodes were chosen."""
-    counted: dict[str, int] = msgspec.field(default_factory=dict)
-    """The pods by node that the rules have confirmed. While counting proposes the same, they are not asked again."""
-    releasing: tuple[ObjectKey, ...] = ()
-    """The claims of the pods that have left its nodes since the last review."""
-    released: float = 0.0
-    needs_new_nodes: bool = False
-    passers: tuple[str, ...] = ()
-    """The UIDs of the pods of other queues that were placed on its nodes, and do not end in time."""
-    lends: bool = True
-    """False once the job has failed to take its room back."""
 
 
 class ReserveState(Value, frozen=True, kw_only=True):
@@ -122,20 +96,6 @@ class _Round(msgspec.Struct):
     ceilings: list[ReservedCeiling] = []
 
 
-class _Kept(NamedTuple):
-    """What a job reserves: `room` on nodes, and room below `ceilings` once the `awaited` pods have ended."""
-
-    room: FreeRoom
-    ceilings: tuple[ReservedCeiling, ...]
-    awaited: Sequence[PodEnd]
-    has_nodes: bool = True
-    """Otherwise the `room` only shows that the job can fit."""
-    is_in_quota: bool = False
-    """As in `ReservationTerms`."""
-    is_quota_first: bool = False
-    """Whether the job will start once its quota is free, which is therefore lent only until then."""
-
-
 class Reservations(LoopPart):
     """The part that makes, moves and ends reservations. With negative `seconds` it only ends those that it finds."""
 
@@ -156,7 +116,6 @@ class Reservations(LoopPart):
     ) -> None:
         """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
         self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
-        self._removes_nodes = removes_nodes
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
         self._overdue = OverduePods(cluster, seconds, state.refused)
@@ -170,7 +129,8 @@ class Reservations(LoopPart):
         """
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
-        self._eviction = replace(eviction, consolidation=False, steps=REVIEW_STEPS)
+        by_trial = replace(eviction, consolidation=False, steps=REVIEW_STEPS)
+        self._means = RoomMeans(by_trial, launches_nodes=outdate_plans is not None, removes_nodes=removes_nodes)
         self._may_evict, self._reserved.is_protected = eviction.mode is EvictionMode.ON, partial(is_protected, cluster)
         cluster.jobs.watchers.append(self._regrouped)
         cluster.jobs.time_watchers.append(self._retimed)
@@ -408,125 +368,26 @@ class Reservations(LoopPart):
             current.steps += times.steps
 
     def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Review:
-        job, pod = preemptor.job, preemptor.pods[0]
-        closed, known = self._closed(first, preemptor, current), self._jobs.get(job.key)
-        counted, quota = times.counted(closed), QuotaTimes(self._occupants(), preemptor, times)
-        needed = () if quota.is_free else quota.soonest()
-        if needed is None or quota.is_behind(current.ceilings):
-            return _Review.CANNOT if needed is None else _Review.WAITS
-        if not counted and closed and times.counted():
-            return self._await_quota(first, preemptor, None, times, current) or _Review.WAITS
-        is_free = bool(counted) and counted[0][0].time == -inf and all(one.time == -inf for one in needed)
-        if not is_free:
-            self._called.pop(first.uid, None)
-        elif not self._called.get(first.uid):
-            # Its attempt costs less than a trial, and usually ends the matter.
-            self._called[first.uid] = False
-            self._queue.retry((pod,), current.now)
-            return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
-        with nullcontext() if quota.is_free else self._cluster.limits.waived():
-            found = self._room(preemptor, times, counted, quota, is_free=is_free)
-            found, otherwise = (found, _Review.CANNOT) if found else self._new_room(preemptor, times, closed, current)
-        if found is None:
-            return self._without_room(first, preemptor, times, current) or otherwise
-        along = quota.along_with(found)
-        may_lend = along is not None and any(found.pods.values())
-        if may_lend and job.key in self._reserved.quotas and times.assume_reserved(found.pods):
-            # Borrowers count as gone on reserved nodes, so the next review might give these up again.
-            return self._choose(first, preemptor, times, current)
-        kept = _Kept(found, quota.reserved(current.ceilings), needed if along is None else along, along is not None)
-        kept = self._with_quota(kept, preemptor, times, current)
-        sooner = self._await_quota(first, preemptor, kept, times, current)
-        return sooner or self._reserve(first, preemptor, kept, current)
-
-    def _new_room(
-        self, preemptor: Preemptor, times: RoomTimes, closed: Collection[str], current: _Round
-    ) -> tuple[FreeRoom | None, _Review]:
-        """Return the room with which new nodes serve the job, and what becomes of the job without any."""
-        if not self._outdate_plans or not self._cluster.inventory.pools:
-            return None, _Review.CANNOT
-        pools = PoolRoom(self._cluster, preemptor, times, current.now)
-        found = pools.soonest(closed) if self._removes_nodes and pools.is_kept else None
-        if found is None and preemptor.job.is_gang:
-            found = room_with_new_nodes(self._cluster, preemptor, times, closed, current.now)
-            found = pools.with_limits(found, closed) if found else None
-        if found is None and self._removes_nodes and not pools.is_kept:
-            found = pools.soonest(closed)
-        is_behind = pools.is_taken(found) if found else bool(self._removes_nodes and closed and pools.soonest(()))
-        return (None, _Review.WAITS) if is_behind else (found, _Review.CANNOT)
-
-    def _without_room(
-        self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round
-    ) -> _Review | None:
-        """Review a job for which the end of no pods makes room."""
-        job, known = preemptor.job, self._jobs.get(preemptor.job.key)
-        if known and known.needs_new_nodes and awaits_nodes(self._cluster, job):
-            return self._keep(job.key, current, current.now + OVERDUE_SECONDS)
-        return self._await_quota(first, preemptor, None, times, current)
-
-    def _await_quota(
-        self, first: RefusedPod, preemptor: Preemptor, kept: _Kept | None, times: RoomTimes, current: _Round
-    ) -> _Review | None:
-        """Reserve the queue's quota if later jobs have taken it, and it gives room sooner than what is `kept`."""
-        job, is_known = preemptor.job, current.now < first.quota_until
-        ends = chain(*kept.room.awaited.values()) if kept else ()
-        others = max((one.time for one in ends if one.occupant.job.queue != job.queue), default=-inf) if kept else inf
-        if len(self._cluster.queues) <= 1 or others <= current.now or (is_known and not first.quota_node):
-            return None
-        quota = QuotaTimes(self._occupants(), preemptor, times, with_quota=True)
-        ceilings = quota.reserved(current.ceilings)
-        awaited = quota.soonest() if any(one.is_quota for one in ceilings) else None
-        if awaited is None or (others < inf and any(one.time >= others for one in awaited)):
-            return None
-        if not self._reserved.keeps_quota(job.key) and all(one.occupant.started <= first.since for one in awaited):
-            return None
-        node, ending = first.quota_node, [one.occupant.pod for one in awaited]
-        if not is_known or node not in self._cluster.nodes:
-            trial = QuotaTrial(self._occupants(), self._eviction, current.now, may_launch=self._may_launch(preemptor))
-            node = trial.node_of(preemptor.pods, ending)
-            self._overdue.note_quota_node(first.uid, node, current.now)
-            current.steps += trial.steps
-        kept = kept or _Kept(FreeRoom({node: 1}, {}, is_counted=False), (), (), has_nodes=False)
-        kept = kept._replace(ceilings=ceilings, awaited=awaited, is_quota_first=True)
-        return self._reserve(first, preemptor, kept, current) if node else None
-
-    def _may_launch(self, preemptor: Preemptor) -> bool:
-        """Whether the job may get new nodes for a part of its pods."""
-        return bool(preemptor.job.is_gang and self._outdate_plans and self._cluster.inventory.pools)
-
-    def _with_quota(self, kept: _Kept, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Kept:
-        """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
-        key = preemptor.job.key
-        is_kept, known = self._reserved.keeps_quota(key), self._jobs.get(key)
-        if not is_kept and not (known and known.passers):
-            return kept
-        quota = QuotaTimes(self._occupants(), preemptor, times, with_quota=True)
-        ceilings = quota.reserved(current.ceilings)
-        if (quota.is_free and not is_kept) or not any(one.is_quota for one in ceilings):
-            return kept
-        if (awaited := quota.soonest()) is None:
-            return kept
-        ends = [one.time for some in kept.room.awaited.values() for one in some if one.time < inf]
-        until = max([current.now + BRIEF_SECONDS, *ends])
-        awaited += quota.ending_by(max(ends, default=-inf), awaited)
-        return kept._replace(ceilings=ceilings, awaited=awaited, is_in_quota=all(one.time <= until for one in awaited))
-
-    def _room(
-        self,
-        preemptor: Preemptor,
-        times: RoomTimes,
-        counted: Sequence[tuple[FreeRoom, Collection[str]]],
-        quota: QuotaTimes,
-        *,
-        is_free: bool,
-    ) -> FreeRoom | None:
-        """Return the room on present nodes that is free first. The rules are not asked again about the same room."""
-        known = self._jobs.get(preemptor.job.key)
-        best = counted[0][0] if counted and not is_free else None
-        is_same = known is not None and best is not None and known.counted == best.pods
-        if best and is_same and (self._reserved.holds_of(preemptor.job.key) or quota.along_with(best) is None):
-            return best
-        return times.soonest(counted, may_search=True)
+        known, now = self._jobs.get(key := preemptor.job.key), current.now
+        choice = RoomChoice(self._occupants(), preemptor, times, known, self._means)
+        lack = choice.count(self._closed(first, preemptor, current), current.ceilings)
+        if lack is None:
+            if not choice.is_free:
+                self._called.pop(first.uid, None)
+            elif not self._called.get(first.uid):
+                # Its attempt costs less than a trial, and usually ends the matter.
+                self._called[first.uid] = False
+                self._queue.retry(preemptor.pods[:1], now)
+                return self._keep(key, current, now + OVERDUE_SECONDS) if known else _Review.WAITS
+        found = choice.with_quota_first(lack or choice.confirm(), first, self._overdue)
+        match found:
+            case KeptRoom():
+                return self._reserve(first, preemptor, found, current)
+            case NoRoom.COUNT_AGAIN:
+                return self._choose(first, preemptor, times, current)
+            case NoRoom.NODES_COMING:
+                return self._keep(key, current, now + OVERDUE_SECONDS)
+        return _Review.WAITS if found in {NoRoom.NODES_TAKEN, NoRoom.LIMIT_TAKEN} else _Review.CANNOT
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
         """Return the nodes of the reservations that the job does not displace."""
@@ -577,7 +438,7 @@ class Reservations(LoopPart):
         self._due = min(self._due, until)
         return _Review.RESERVED
 
-    def _reserve(self, first: RefusedPod, preemptor: Preemptor, kept: _Kept, current: _Round) -> _Review:
+    def _reserve(self, first: RefusedPod, preemptor: Preemptor, kept: KeptRoom, current: _Round) -> _Review:
         key, now = preemptor.job.key, current.now
         room = kept.room if kept.has_nodes else FreeRoom({}, {})
         before = {one.node: one for one in self._reserved.holds_of(key)}
@@ -604,7 +465,7 @@ class Reservations(LoopPart):
             pod=first.uid,
             progress=progress,
             counted=counted,
-            needs_new_nodes=is_short or (kept.is_quota_first and self._may_launch(preemptor)),
+            needs_new_nodes=is_short or kept.may_launch,
             passers=passers,
             lends=lends,
         )
@@ -617,7 +478,7 @@ class Reservations(LoopPart):
         again = (terms.lent_until if is_ahead and terms.lent_until else now) + OVERDUE_SECONDS + 1
         return self._keep(key, current, min(again, self._lapses_at(job, first)))
 
-    def _keep_quota(self, key: JobKey, kept: _Kept, terms: ReservationTerms) -> None:
+    def _keep_quota(self, key: JobKey, kept: KeptRoom, terms: ReservationTerms) -> None:
         before = self._reserved.quotas.get(key)
         pools = kept.room.node_pools if kept.has_nodes else ()
         if not kept.ceilings and not pools:
@@ -641,7 +502,7 @@ class Reservations(LoopPart):
         if before is not None and hold != before:
             self._book.wake(ClusterEvent.CHARGES)
 
-    def _terms(self, preemptor: Preemptor, kept: _Kept) -> ReservationTerms:
+    def _terms(self, preemptor: Preemptor, kept: KeptRoom) -> ReservationTerms:
         job, room = preemptor.job, kept.room
         used = {terms.number for key, terms in self._reserved.terms.items() if key != job.key}
         own = self._reserved.terms.get(job.key)
@@ -670,7 +531,7 @@ def may_add_reservation(queue: str, reserving: Collection[str]) -> bool:
     return len(reserving) < (MOST_RESERVATIONS if queue in reserving else MOST_WITH_QUEUES)
 
 
-def _has_failed(job: ReservingJob, preemptor: Preemptor, kept: _Kept, now: float) -> bool:
+def _has_failed(job: ReservingJob, preemptor: Preemptor, kept: KeptRoom, now: float) -> bool:
     """Whether the job was refused although all that it needs counts as free. New nodes get the time to come."""
     is_due = sum(kept.room.pods.values()) >= preemptor.count or now >= job.progress + OVERDUE_SECONDS
     return is_due and kept.room.time == -inf and all(one.time == -inf for one in kept.awaited)

@@ -1,0 +1,204 @@
+"""Chooses what one overdue job reserves: room on nodes, in its queues and in NodePools. No hold changes here.
+
+Counting proposes the nodes that are free first, and a trial confirms them. If no present nodes will do, new ones are
+planned by trial. The queue's quota is kept as well where other jobs would otherwise pass the job for ever.
+"""
+
+from collections.abc import Collection, Sequence
+from contextlib import nullcontext
+from enum import Enum, auto
+from itertools import chain
+from math import inf
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
+from dra_scheduling.cycle.holds.pool_room import PoolRoom
+from dra_scheduling.fit.backfill import BRIEF_SECONDS
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import (
+    ReservedCeiling,
+)
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.quota_times import QuotaTimes
+from dra_scheduling.victims.room_times import FreeRoom, PodEnd, RoomTimes
+from dra_scheduling.victims.search.room_with_new_nodes import room_with_new_nodes
+from dra_scheduling.victims.search.within_quota import QuotaTrial
+from dra_scheduling.victims.settings import EvictionSettings
+
+
+class ReservingJob(Value, frozen=True, kw_only=True):
+    """What is remembered of a reservation beside its holds. `pod` is the UID of the pod that was reviewed."""
+
+    job: JobKey
+    pod: str
+    progress: float
+    """When an awaited pod last ended, or the nodes were chosen."""
+    counted: dict[str, int] = msgspec.field(default_factory=dict)
+    """The pods by node that the rules have confirmed. While counting proposes the same, they are not asked again."""
+    releasing: tuple[ObjectKey, ...] = ()
+    """The claims of the pods that have left its nodes since the last review."""
+    released: float = 0.0
+    needs_new_nodes: bool = False
+    passers: tuple[str, ...] = ()
+    """The UIDs of the pods of other queues that were placed on its nodes, and do not end in time."""
+    lends: bool = True
+    """False once the job has failed to take its room back."""
+
+
+class KeptRoom(NamedTuple):
+    """What a job reserves: `room` on nodes, and room below `ceilings` once the `awaited` pods have ended."""
+
+    room: FreeRoom
+    ceilings: tuple[ReservedCeiling, ...]
+    awaited: Sequence[PodEnd]
+    has_nodes: bool = True
+    """Otherwise the `room` only shows that the job can fit."""
+    is_in_quota: bool = False
+    """As in `ReservationTerms`."""
+    is_quota_first: bool = False
+    """Whether the job will start once its quota is free, which is therefore lent only until then."""
+    may_launch: bool = False
+    """Whether it may then need new nodes as well."""
+
+
+class NoRoom(Enum):
+    """Why nothing was chosen. What is *taken* is reserved for a job that comes earlier."""
+
+    NO_NODES = auto()
+    NODES_TAKEN = auto()
+    NODES_COMING = auto()
+    OVER_LIMIT = auto()
+    LIMIT_TAKEN = auto()
+    COUNT_AGAIN = auto()
+    """Borrowers count as gone on reserved nodes, so the next review might give up the nodes that were found."""
+
+
+class RoomMeans(NamedTuple):
+    """How the scheduler can make room, besides waiting."""
+
+    eviction: EvictionSettings
+    launches_nodes: bool
+    removes_nodes: bool
+
+
+class RoomChoice:
+    """The choice for one job in one review: `count`, then `confirm`. The work counts among the steps of `times`."""
+
+    def __init__(
+        self, occupants: Occupants, preemptor: Preemptor, times: RoomTimes, known: ReservingJob | None, means: RoomMeans
+    ) -> None:
+        self._occupants, self._cluster, self._reserved = occupants, occupants.cluster, occupants.cluster.reservations
+        self._preemptor, self._job, self._times, self._now = preemptor, preemptor.job, times, times.now
+        self._known, self._means = known, means
+        self._has_pools = means.launches_nodes and bool(self._cluster.inventory.pools)
+        self._limits = QuotaTimes(occupants, preemptor, times)
+        self._needed = [] if self._limits.is_free else self._limits.soonest()
+        self._closed: Collection[str] = ()
+        self._earlier: Sequence[ReservedCeiling] = ()
+        self._counted: Sequence[tuple[FreeRoom, Collection[str]]] = ()
+
+    def count(self, closed: Collection[str], earlier: Sequence[ReservedCeiling]) -> NoRoom | None:
+        """Count the room beside the nodes and ceilings of earlier jobs; return why there is none, if that is clear."""
+        self._closed, self._earlier, self._counted = closed, earlier, self._times.counted(closed)
+        if self._needed is None:
+            return NoRoom.OVER_LIMIT
+        if self._limits.is_behind(earlier):
+            return NoRoom.LIMIT_TAKEN
+        return NoRoom.NODES_TAKEN if not self._counted and closed and self._times.counted() else None
+
+    @property
+    def is_free(self) -> bool:
+        """Whether all that the job needs counts as free now."""
+        is_counted = bool(self._counted) and self._counted[0][0].time == -inf
+        return is_counted and all(one.time == -inf for one in self._needed or ())
+
+    def confirm(self) -> KeptRoom | NoRoom:
+        """Return the room that the rules accept."""
+        limits, known = self._limits, self._known
+        with nullcontext() if limits.is_free else self._cluster.limits.waived():
+            found = self._on_present_nodes() or self._with_new_nodes()
+        if isinstance(found, NoRoom):
+            is_coming = known and known.needs_new_nodes and awaits_nodes(self._cluster, self._job)
+            return NoRoom.NODES_COMING if is_coming else found
+        along = limits.along_with(found)
+        may_lend = along is not None and any(found.pods.values())
+        if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(found.pods):
+            return NoRoom.COUNT_AGAIN
+        awaited = (self._needed or ()) if along is None else along
+        return self._with_quota(KeptRoom(found, limits.reserved(self._earlier), awaited, along is not None))
+
+    def with_quota_first(self, found: KeptRoom | NoRoom, first: RefusedPod, overdue: OverduePods) -> KeptRoom | NoRoom:
+        """Keep the queue's quota if later jobs have taken it, and it gives the job room sooner than what was found."""
+        others, is_known = self._others_end(found), self._now < first.quota_until
+        if len(self._cluster.queues) <= 1 or others <= self._now or (is_known and not first.quota_node):
+            return found
+        quota = QuotaTimes(self._occupants, self._preemptor, self._times, with_quota=True)
+        ceilings = quota.reserved(self._earlier)
+        awaited = quota.soonest() if any(one.is_quota for one in ceilings) else None
+        if awaited is None or (others < inf and any(one.time >= others for one in awaited)):
+            return found
+        is_overtaken = any(one.occupant.started > first.since for one in awaited)
+        if not is_overtaken and not self._reserved.keeps_quota(self._job.key):
+            return found
+        node, may_launch = first.quota_node, self._has_pools and self._job.is_gang
+        if not is_known or node not in self._cluster.nodes:
+            trial = QuotaTrial(self._occupants, self._means.eviction, self._now, may_launch=may_launch)
+            node = trial.node_of(self._preemptor.pods, [one.occupant.pod for one in awaited])
+            overdue.note_quota_node(first.uid, node, self._now)
+            self._times.steps += trial.steps
+        if not node:
+            return found
+        if isinstance(found, NoRoom):
+            found = KeptRoom(FreeRoom({node: 1}, {}, is_counted=False), (), (), has_nodes=False)
+        return found._replace(ceilings=ceilings, awaited=awaited, is_quota_first=True, may_launch=may_launch)
+
+    def _others_end(self, found: KeptRoom | NoRoom) -> float:
+        """Return until when other queues may be in the job's way."""
+        if isinstance(found, NoRoom):
+            return inf if found in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN} else -inf
+        ends = chain(*found.room.awaited.values())
+        return max((one.time for one in ends if one.occupant.job.queue != self._job.queue), default=-inf)
+
+    def _on_present_nodes(self) -> FreeRoom | None:
+        """Return the room that is free first. The rules are not asked again about the same room."""
+        best = self._counted[0][0] if self._counted and not self.is_free else None
+        is_same = self._known is not None and best is not None and self._known.counted == best.pods
+        if best and is_same and (self._reserved.holds_of(self._job.key) or self._limits.along_with(best) is None):
+            return best
+        return self._times.soonest(self._counted, may_search=True)
+
+    def _with_new_nodes(self) -> FreeRoom | NoRoom:
+        if not self._has_pools:
+            return NoRoom.NO_NODES
+        pools, closed = PoolRoom(self._cluster, self._preemptor, self._times, self._now), self._closed
+        removes = self._means.removes_nodes
+        found = pools.soonest(closed) if removes and pools.is_kept else None
+        if found is None and self._job.is_gang:
+            found = room_with_new_nodes(self._cluster, self._preemptor, self._times, closed, self._now)
+            found = pools.with_limits(found, closed) if found else None
+        if found is None and removes and not pools.is_kept:
+            found = pools.soonest(closed)
+        is_behind = pools.is_taken(found) if found else bool(removes and closed and pools.soonest(()))
+        return NoRoom.NODES_TAKEN if is_behind else found or NoRoom.NO_NODES
+
+    def _with_quota(self, kept: KeptRoom) -> KeptRoom:
+        """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
+        is_kept = self._reserved.keeps_quota(self._job.key)
+        if not is_kept and not (self._known and self._known.passers):
+            return kept
+        quota = QuotaTimes(self._occupants, self._preemptor, self._times, with_quota=True)
+        ceilings = quota.reserved(self._earlier)
+        if (quota.is_free and not is_kept) or not any(one.is_quota for one in ceilings):
+            return kept
+        if (awaited := quota.soonest()) is None:
+            return kept
+        ends = [one.time for some in kept.room.awaited.values() for one in some if one.time < inf]
+        until = max([self._now + BRIEF_SECONDS, *ends])
+        awaited += quota.ending_by(max(ends, default=-inf), awaited)
+        return kept._replace(ceilings=ceilings, awaited=awaited, is_in_quota=all(one.time <= until for one in awaited))
