@@ -131,6 +131,7 @@ class DriverAdmission:
         capacity.refresh()
         reader.estimator.shares.revise()
         needed = _room_needed(_taken(reader, (pod,)), _taken(reader, idle), weight)
+        short = list(needed)
         for some in chain([tuple(counted)], ((node,) for node in nodes if node not in counted and is_usable(node))):
             counted.update((node, nodes[node]) for node in some)
             capacity.touch(Reach(frozenset(some)))

@@ -387,7 +387,10 @@ class Reservations(LoopPart):
                 return self._choose(first, preemptor, times, current)
             case NoRoom.NODES_COMING:
                 return self._keep(key, current, now + OVERDUE_SECONDS)
-        return _Review.WAITS if found in {NoRoom.NODES_TAKEN, NoRoom.LIMIT_TAKEN} else _Review.CANNOT
+            case NoRoom.NODES_TAKEN | NoRoom.LIMIT_TAKEN:
+                return _Review.WAITS
+            case NoRoom.NO_NODES | NoRoom.OVER_LIMIT:
+                return _Review.CANNOT
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
         """Return the nodes of the reservations that the job does not displace."""
@@ -516,7 +519,7 @@ class Reservations(LoopPart):
             priority=job.priority,
             demand=dict(demand),
             is_in_quota=kept.is_in_quota,
-            may_reclaim=self._reserved.fits_quota(job.queue, whole_amounts(demand), ending),
+            may_reclaim=self._reserved.fits_quota(job.queue, whole_amounts(dict(demand)), ending),
         )
         return lent_until_end_of(terms, awaited)
 
