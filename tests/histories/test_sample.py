@@ -39,6 +39,7 @@ ONCE_FAILED = {
     "it keeps its nodes while borrowers fill its limit": 1004268,
     "a new driver waits while workers of a later job are on reserved nodes": 1003961,
     "a gang keeps its quota in order to reclaim beside a new node": 1000809,
+    "a job that a kept quota holds back reserves no nodes": 1001264,
 }
 
 

@@ -199,7 +199,8 @@ class ReservedNodes:
         tree = self.sources.tree
         if tree.refusal(queue) is not None or tree.refusal(terms.queue) is not None:
             return False
-        side, own = tree.terms(tree.diverging_ancestors(terms.queue, queue)[1]), self._charges.demand((pod,))
+        side = tree.terms(tree.diverging_ancestors(terms.queue, queue)[1])
+        own = self._charges.demand((pod,)) or self._charges.held_by((pod,))
         return any(own.get(one, 0) > side.allowance(one).quota for one in terms.demand if one not in NODE_RESOURCES)
 
     def fits_quota(self, queue: str, demand: Amounts, ending: Sequence[Pod]) -> bool:

@@ -7,6 +7,7 @@ planned by trial. The queue's quota is kept as well where other jobs would other
 from collections.abc import Collection, Sequence
 from contextlib import nullcontext
 from enum import Enum, auto
+from functools import cached_property
 from itertools import chain
 from math import inf
 from typing import NamedTuple
@@ -108,9 +109,14 @@ class RoomChoice:
         self._closed, self._earlier, self._counted = closed, earlier, self._times.counted(closed)
         if self._needed is None:
             return NoRoom.OVER_LIMIT
-        if self._limits.is_behind(earlier):
+        is_kept = any(one.is_quota and one.queue == self._job.queue for one in earlier)
+        if (self._quota if is_kept else self._limits).is_behind(earlier):
             return NoRoom.LIMIT_TAKEN
         return NoRoom.NODES_TAKEN if not self._counted and closed and self._times.counted() else None
+
+    @cached_property
+    def _quota(self) -> QuotaTimes:
+        return QuotaTimes(self._occupants, self._preemptor, self._times, with_quota=True)
 
     @property
     def is_free(self) -> bool:
@@ -138,8 +144,7 @@ class RoomChoice:
         others, is_known = self._others_end(found), self._now < first.quota_until
         if len(self._cluster.queues) <= 1 or others <= self._now or (is_known and not first.quota_node):
             return found
-        quota = QuotaTimes(self._occupants, self._preemptor, self._times, with_quota=True)
-        ceilings = quota.reserved(self._earlier)
+        quota, ceilings = self._quota, self._quota.reserved(self._earlier)
         awaited = quota.soonest() if any(one.is_quota for one in ceilings) else None
         if awaited is None or (others < inf and any(one.time >= others for one in awaited)):
             return found
@@ -192,8 +197,7 @@ class RoomChoice:
         is_kept = self._reserved.keeps_quota(self._job.key)
         if not is_kept and not (self._known and self._known.passers):
             return kept
-        quota = QuotaTimes(self._occupants, self._preemptor, self._times, with_quota=True)
-        ceilings = quota.reserved(self._earlier)
+        quota, ceilings = self._quota, self._quota.reserved(self._earlier)
         if (quota.is_free and not is_kept) or not any(one.is_quota for one in ceilings):
             return kept
         if (awaited := quota.soonest()) is None:
