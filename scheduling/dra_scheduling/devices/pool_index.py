@@ -11,6 +11,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.close_attributes import CloseAttributes
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
 from dra_scheduling.basics.requirements import matches
+from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.indexed_slice import (
     EVERY_NODE,
     NO_NODE,
@@ -48,6 +49,8 @@ class PoolIndex:
         self._ignored: dict[str, tuple[NodeSelector, ...]] = {}
         self._on_node: dict[str, tuple[PoolOnNode, ...]] = {}
         self._layouts: dict[str, tuple[tuple[PoolOnNode, ...], DeviceLayout | None]] = {}
+        self.parts_asked: dict[DeviceCriteria, int] = {}
+        """A cache of how much of a device such a request takes. It is emptied when a pool or a node changes."""
 
     @old_arguments(piece="indexed_slice")
     def apply(self, indexed_slice: ResourceSlice) -> Reach:
@@ -155,11 +158,13 @@ class PoolIndex:
 
     def forget_node(self, name: str) -> None:
         """Drop what is kept for a node that went or whose labels changed."""
+        self.parts_asked.clear()
         self._on_node.pop(name, None)
         self._layouts.pop(name, None)
 
     def forget_answers(self) -> None:
         """Forget what selectors have said of devices, where many have."""
+        self.parts_asked.clear()
         for indexed_slice in self._slices.values():
             indexed_slice.forget_answers()
         for views in self._on_node.values():
@@ -302,6 +307,7 @@ class PoolIndex:
         return touched
 
     def _forget(self, touched: Reach) -> None:
+        self.parts_asked.clear()
         if touched.is_everywhere:
             self._on_node.clear()
         for node in touched.nodes:

@@ -177,13 +177,16 @@ def consolidation(
 ) -> Decision | str:
     """Return how these nodes can go for less money than they cost, or in words why they cannot.
 
-    There are no words where that may change by itself: a pod would go to a node that is not initialized yet, or
-    keep one of the `idle` ones for no less money, which go without an eviction.
+    There are no words where that may change by itself: a pod would go to a node that is not initialized yet or is
+    reserved, or keep one of the `idle` ones for no less money, which go without an eviction.
     """
     with simulation(view, [one.node.name for one in group], options) as scenario:
         if not scenario.is_possible:
             return scenario.obstacle if scenario.stuck else ""
         taken = {move.node for move in scenario.moves}
+        # Who passes a reservation changes with time and shares. A replacement that does not gets a new node again.
+        if any(map(view.cluster.reservations.on, taken)):
+            return ""
         used = [one for one in idle if one.node.name in taken]
         kept = _total(used)
         if kept is None or (used and kept >= (_total(group) or 0.0)):

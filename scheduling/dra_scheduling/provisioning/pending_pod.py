@@ -178,7 +178,9 @@ def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> Pen
     A pod that has a node is asked as it will be without one: its claims that are planned anew have no devices then.
     """
     if pod.spec.node_name:
-        return _asked(cluster, replace(pod, spec=replace(pod.spec, node_name="")), _anew(cluster, pod, replanning))
+        # Its replacement has the whole run time ahead, which decides whether it passes a reservation.
+        unplaced = replace(pod, spec=replace(pod.spec, node_name=""), status=replace(pod.status, start_time=""))
+        return _asked(cluster, unplaced, _anew(cluster, pod, replanning))
     return _asked(cluster, pod, usable_claims(cluster, pod))
 
 

@@ -31,6 +31,7 @@ from dra_scheduling.victims.search.bounds import DemandRooms
 
 GAINED_SECONDS = 3_600.0
 """How much earlier a job is taken to start by a move, unless run times say that it is less."""
+KEPT_PARTS = 1024
 NO_PLACE = "without another place"
 NOT_WORTH = "with more work to lose than a move gains"
 TOO_DEAR = Refusal(
@@ -69,6 +70,14 @@ class SpareDevices:
         return max([*parts, *map(part_of_resource, pod_class.extended)], default=0)
 
     def _part(self, ask: FlatRequest) -> int:
+        known, criteria = self._occupants.cluster.pools.parts_asked, ask.alternative.criteria
+        if criteria not in known:
+            if len(known) >= KEPT_PARTS:
+                known.clear()
+            known[criteria] = self._first_part(ask)
+        return known[criteria]
+
+    def _first_part(self, ask: FlatRequest) -> int:
         """Return what the request takes of the first matching device. Nodes with shares or counters come first."""
         cluster, criteria = self._occupants.cluster, ask.alternative.criteria
         for node in sorted(self._on, key=lambda node: (self._on[node] < inf, node)):

@@ -61,6 +61,18 @@ def test_a_fixed_partition_loses_and_gains_the_work_of_its_profile(told: Json, p
     assert (occupants.on["n"][0].weight, SpareDevices(occupants).part_asked(asking)) == (part, part)
 
 
+def test_the_part_asked_is_sought_again_only_when_devices_change() -> None:
+    pool = {"name": "n", "pool": "n", "node": "n"}
+    pool["devices"] = [{"name": "g0", "is": {"parentUUID": "card", "profile": "2g.20gb"}}]
+    cluster = cluster_of({"nodes": {"n": {"gpus": 1}}, "pods": {"new": {"gpus": 1}}}, {"slices": [pool]})
+    occupants, without_nodes = Occupants(cluster), Occupants(cluster)
+    occupants.refresh(NOW)
+    (asking,) = waiting_preemptor(cluster, [cluster.pod(ObjectKey("default", "new"))]).classes
+    assert [SpareDevices(one).part_asked(asking) for one in (occupants, without_nodes)] == [285, 285]
+    cluster.pools.remove("n")
+    assert SpareDevices(occupants).part_asked(asking) == 1000
+
+
 def test_nor_does_a_gang_whose_surplus_is_of_no_use() -> None:
     said = gang_and_pod(20, 20, "preemption")
     said["pods"]["spare"] = {"runs": "far", "group": "g", "started": 0, "budget": "b"}

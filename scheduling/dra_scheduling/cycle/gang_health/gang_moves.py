@@ -33,11 +33,12 @@ from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.jobs.staleness import stale_parts
 from dra_scheduling.model.crds import holds
 from dra_scheduling.model.crds.holds import COOLDOWN, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, HoldCharge
-from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.eviction_events import EvictionCause, preempted_by, preempted_for_spare
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Unschedulable
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
+from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, MARGIN_SECONDS, end_of
 from dra_scheduling.victims.search.victim_search import Victims
 
@@ -62,8 +63,12 @@ class Relocation(NamedTuple):
 
     pods: Sequence[Pod]
     places: Sequence[NewPlace]
-    victims: Victims | None = None
-    """Those that make room for the subgroups that stay."""
+
+
+class CombinedMove(Relocation):
+    """A move with `victims`, which make room for the subgroups that stay."""
+
+    victims: Victims
 
 
 def may_move(cluster: Cluster, job: Job) -> bool:
@@ -87,18 +92,21 @@ def find_move(
         return find_relocation(cluster, job, [*pending, *own], budget, victims_for)
 
 
-def move_request(job: Job, found: Relocation) -> EvictionRequest:
+def move_request(cluster: Cluster, job: Job, found: Relocation) -> EvictionRequest:
     """Return the eviction of the members that move."""
-    nodes = in_short(sorted({one.place.node for one in found.places}), SHOWN_NODES)
+    leaves = {cluster.jobs.leaf_of(job, pod) for pod in found.pods}
+    places = [one for one in found.places if one.subgroup in leaves] or found.places
+    nodes = in_short(sorted({one.place.node for one in places}), SHOWN_NODES)
     message = f"{job.key} has lost a member that cannot be replaced where it runs, and moves to {nodes}"
     return EvictionRequest(job.key, tuple(found.pods), message, EvictionCause.GANG_MOVED)
 
 
-def repaired_member(cluster: Cluster, job: Job, found: Relocation) -> ObjectKey:
-    """Return a lost member, or its replacement, of a subgroup that stays. There is one if the move has victims."""
+def repaired_member(cluster: Cluster, job: Job, found: CombinedMove) -> tuple[ObjectKey, str]:
+    """Return a lost member, or its replacement, of a subgroup that stays, and the message for the victims."""
     leaves = {cluster.jobs.leaf_of(job, pod) for pod in found.pods}
-    names = (member_name(one.member) for one in found.places if one.subgroup not in leaves)
-    return ObjectKey(job.key.namespace, min(names))
+    pod, _, place, _ = min((one for one in found.places if one.subgroup not in leaves), key=lambda one: one.member.key)
+    key, reason = ObjectKey(job.key.namespace, member_name(pod)), found.victims.reason
+    return key, preempted_for_spare(key, reason) if is_stand_in(pod) else preempted_by(pod, place.node, reason)
 
 
 def move_holds(cluster: Cluster, job: Job, found: Relocation, now: float) -> list[Hold]:
@@ -169,7 +177,7 @@ def find_relocation(
 
         found = next(filter(None, (_smallest_move(choice, moving) for choice in choices)), None)
     if victims_for is not None and len({jobs.leaf_of(job, pod) for pod in pending}) > 1:
-        found = _move_with_victims(cluster, job, (choices[0], pending), found, victims_for) or found
+        found = _move_with_victims(cluster, job, (choices[0], pending), found, victims_for, budget) or found
     return found if found is not None and _has_retries(cluster, job, found.pods) else None
 
 
@@ -191,6 +199,7 @@ def _move_with_victims(
     pods: tuple[Sequence[Sequence[Pod]], Sequence[Pod]],
     free: Relocation | None,
     victims_for: VictimsFor,
+    budget: SearchBudget,
 ) -> Relocation | None:
     """Return a smaller move than the `free` one, without the parts that victims repair. Large ones stay first."""
     choice, pending = pods
@@ -199,15 +208,20 @@ def _move_with_victims(
     for part in [(), *sorted(choice, key=len, reverse=True)[:MOST_SEARCHES]]:
         others = [one for one in choice if one is not part]
         moving = [pod for one in others for pod in one]
-        if moving and (smaller := _among_victims(cluster, job, moving, pending, victims_for)):
+        if moving and (smaller := _among_victims(cluster, job, moving, pending, victims_for, budget)):
             choice = others
             found = smaller if _may_combine(cluster, job, smaller) else found
     return found if found is not None and (free is None or len(found.pods) < len(free.pods)) else None
 
 
 def _among_victims(
-    cluster: Cluster, job: Job, moving: Sequence[Pod], pending: Sequence[Pod], victims_for: VictimsFor
-) -> Relocation | None:
+    cluster: Cluster,
+    job: Job,
+    moving: Sequence[Pod],
+    pending: Sequence[Pod],
+    victims_for: VictimsFor,
+    budget: SearchBudget,
+) -> CombinedMove | None:
     """Return the places that make the gang whole if these pods move, and victims may go anywhere."""
     jobs, created = cluster.jobs, max(pod.metadata.creation_timestamp for pod in pending)
     renewed = [replace(pod, metadata=replace(pod.metadata, creation_timestamp=created)) for pod in moving]
@@ -218,23 +232,59 @@ def _among_victims(
                 found := victims_for(pending, successors)
             ):
                 return None
+            found = _off_victims(cluster, job, found, {jobs.leaf_of(job, pod) for pod in moving}, budget)
             members = {new.key: old for new, old in zip((*pending, *successors), (*pending, *moving), strict=True)}
             with cluster.statement() as trial:
-                for pod in (one.pod for one in found.pods if one.hold is None):
-                    trial.evict(pod, EvictedAs.GONE)
+                _take_away(trial, found.pods)
                 for place in found.assignments:
                     trial.assume(place)
                 counts = jobs.tally(job).counts
                 is_whole = all(job.root.is_satisfied_above((jobs.leaf_of(job, pod),), counts) for pod in successors)
-                places = _new_places(cluster, job, members, found.assignments)
-            return Relocation(moving, places, found) if is_whole else None
+                move = CombinedMove(moving, _new_places(cluster, job, members, found.assignments))
+            move.victims = found
+            return move if is_whole else None
     finally:
         cluster.holds.put(*lifted)
 
 
-def _may_combine(cluster: Cluster, job: Job, found: Relocation) -> bool:
+def _off_victims(cluster: Cluster, job: Job, found: Victims, leaves: set[str], budget: SearchBudget) -> Victims:
+    """Return the same victims, with the moving `leaves` on other nodes than theirs if there is free room."""
+    nodes = {one.node for one in found.pods if one.job.key != job.key}
+    moved = {one.pod.key: one for one in found.assignments if cluster.jobs.leaf_of(job, one.pod) in leaves}
+    staying = [one for one in found.assignments if one.pod.key not in moved]
+    if not staying or nodes.isdisjoint(one.node for one in moved.values()):
+        return found
+    nodes.update(one.node for one in found.moves.values())
+    with cluster.statement() as trial:
+        _take_away(trial, found.pods)
+        for place in staying:
+            trial.assume(place)
+        # Not `trial.close`: the members on these nodes still count for topology and affinity.
+        others = sorted(cluster.nodes.keys() - nodes)
+        places = place_job(cluster, trial, [one.pod for one in moved.values()], budget, others).assignments
+    is_good = len(places) == len(moved) and _are_all_needed(cluster, found, budget)
+    return replace(found, assignments=(*staying, *places)) if is_good else found
+
+
+def _are_all_needed(cluster: Cluster, found: Victims, budget: SearchBudget) -> bool:
+    """Whether the gang is known not to fit if any one unit of the victims stays."""
+    pods = [one.pod for one in found.assignments]
+    for unit in found.units:
+        with cluster.statement() as trial:
+            _take_away(trial, (one for one in found.pods if one not in unit.occupants))
+            if not isinstance(place_job(cluster, trial, pods, budget).refusal, Unschedulable):
+                return False
+    return True
+
+
+def _take_away(trial: Statement, victims: Iterable[Occupant]) -> None:
+    for pod in (one.pod for one in victims if one.hold is None):
+        trial.evict(pod, EvictedAs.GONE)
+
+
+def _may_combine(cluster: Cluster, job: Job, found: CombinedMove) -> bool:
     """Whether the victims serve only subgroups that stay, and the budgets allow both evictions together."""
-    victims = [one for one in found.victims.pods if one.job.key != job.key] if found.victims else []
+    victims = [one for one in found.victims.pods if one.job.key != job.key]
     leaves = {cluster.jobs.leaf_of(job, pod) for pod in found.pods}
     nodes = {one.place.node for one in found.places if one.subgroup in leaves}
     running = (one.pod for one in victims if one.hold is None and one.pod.spec.node_name and not one.is_leaving)

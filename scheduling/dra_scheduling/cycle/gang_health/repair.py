@@ -19,7 +19,14 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.preempt import MAY_EVICT
-from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request, repaired_member
+from dra_scheduling.cycle.gang_health.gang_moves import (
+    CombinedMove,
+    find_move,
+    may_move,
+    move_holds,
+    move_request,
+    repaired_member,
+)
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves
@@ -199,7 +206,7 @@ class GangRepair(LoopPart):
         return evictions
 
     def _evict_for_spares(
-        self, member: ObjectKey, lost: Container[str], found: Victims, now: float
+        self, member: ObjectKey, lost: Container[str], found: Victims, now: float, message: str = ""
     ) -> Iterator[EvictionRequest]:
         cluster = self._cluster
         cleared = self._preemption.promises.clear_way(found, now).pods
@@ -208,7 +215,7 @@ class GangRepair(LoopPart):
         for one in running:
             self._count_as_victim(one.uid, now + EVICTION_SECONDS + len(running) // EVICTIONS_A_SECOND)
         self._preemption.follow(found, now)
-        message = preempted_for_spare(member, found.reason)
+        message = message or preempted_for_spare(member, found.reason)
         for key, same in groupby(running, key=lambda one: one.job.key):
             yield EvictionRequest(key, tuple(one.pod for one in same), message, EvictionCause(found.reason), member)
 
@@ -222,10 +229,11 @@ class GangRepair(LoopPart):
             found := find_move(cluster, job, lost, budget, partial(self._search.beside_move, now=now, budget=budget))
         ):
             self._moves_due[job.key] = (now + MOVE_SECONDS, now + MOVE_SECONDS)
-            if self._evictions.passes(request := move_request(job, found), now):
-                if found.victims is not None:
+            if self._evictions.passes(request := move_request(cluster, job, found), now):
+                if isinstance(found, CombinedMove):
                     own = {pod.metadata.uid for pod in found.pods}
-                    yield from self._evict_for_spares(repaired_member(cluster, job, found), own, found.victims, now)
+                    member, message = repaired_member(cluster, job, found)
+                    yield from self._evict_for_spares(member, own, found.victims, now, message)
                 cluster.holds.put(*move_holds(cluster, job, found, now))
                 yield request
 

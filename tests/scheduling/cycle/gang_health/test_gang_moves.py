@@ -10,6 +10,7 @@ from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, OWNER, RESTARTS, RestartedWorld
 from dra_loop.ports import Raising
 from dra_scheduling.cycle.gang_health import repair
+from dra_scheduling.cycle.gang_health.gang_moves import Relocation
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Node
@@ -217,14 +218,19 @@ def test_a_subgroup_with_a_spare_stays_when_another_has_to_move(restart, exist):
     gang.assert_consistent()
 
 
+def test_a_relocation_unpacks_into_pods_and_places():
+    assert tuple(Relocation(["pod"], ["place"])) == (["pod"], ["place"])
+
+
 LOW = {"gpus": 1, "runs": "n4", "priority": 10}
 
 
 @pytest.mark.parametrize("restart", RESTARTS)
 @pytest.mark.parametrize("exist", [True, False], ids=["replaced", "still terminating"])
 @pytest.mark.parametrize("free", [2, 4], ids=["room for one", "room for both"])
-def test_a_subgroup_with_a_victim_stays_when_another_has_to_move(restart, exist, free):
-    gang, right = two_parts(restart, f"1:a 1:a 1:b 1:b 1:b {free}:c", pods={"low": LOW})
+@pytest.mark.parametrize("freed", [1, 3], ids=["a small victim", "a victim with room for both"])
+def test_a_subgroup_with_a_victim_stays_when_another_has_to_move(restart, exist, free, freed):
+    gang, right = two_parts(restart, f"1:a 1:a 1:b 1:b {freed}:b {free}:c", pods={"low": LOW | {"gpus": freed}})
     gang.cordon("n2")
 
     def are_replaced():
@@ -234,6 +240,9 @@ def test_a_subgroup_with_a_victim_stays_when_another_has_to_move(restart, exist,
 
     are_replaced() if exist else gang.terminates("m1", "r0")
     assert (set(gang.step(2)), gang.held) == ({"m0", "low"}, ["n4", "n5", "n5"])
+    preemptor = "pod default/new-r0 on node n4" if exist else "the replacement of pod default/r0"
+    assert gang.reasons[0] == f"Preempt: Preempted by {preemptor} (reason: Preempt)"
+    assert gang.reasons[1].endswith("and moves to n5")
     gang.terminates("m0", "low")
     assert gang.step(25) == []
     if not exist:
@@ -242,7 +251,9 @@ def test_a_subgroup_with_a_victim_stays_when_another_has_to_move(restart, exist,
     gang.adds("new0", **gang.member)
     assert (gang.step(2), gang.placed) == ([], {})
     gang.ends("low")
-    assert (gang.step(2), gang.placed, gang.held) == ([], {"new-r0": "n4", "new0": "n5", "new1": "n5"}, [])
+    # Replacements that wait for the victim anyway may take what it leaves over.
+    left = "n5" if freed == 1 else "n4"
+    assert (gang.step(2), gang.placed, gang.held) == ([], {"new-r0": "n4", "new0": left, "new1": left}, [])
     gang.assert_consistent()
 
 
@@ -253,8 +264,9 @@ def test_a_subgroup_with_a_victim_stays_when_another_has_to_move(restart, exist,
         {"pods": {"low": LOW, "peer": LOW | {"runs": "n5", "priority": 50}}},
         {"pods": {"low": LOW, "other": LOW | {"runs": "n5"}}},
         {"pods": {"low": LOW | {"budget": "b"}}, "member": {"budget": "b"}, "budgets": {"b": 1}},
+        {"pods": {"low": LOW | {"gpus": 3}}, "fleet": "1:a 1:a 1:b 1:b 3:b 1:c"},
     ],
-    ids=["no right", "no room to move", "no free room to move", "a budget for only one"],
+    ids=["no right", "no room to move", "no free room to move", "a budget for only one", "only the victim's room"],
 )
 def test_nobody_is_evicted_for_one_subgroup_unless_the_other_is_repaired_too(case):
     gang, right = two_parts(**case)
