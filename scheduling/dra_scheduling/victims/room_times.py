@@ -14,7 +14,6 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.gangs.node_counts import NodeCounts, pods_within
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of, endless_from, run_time_of, start_of
-from dra_scheduling.model.crds.holds import ReservedPool
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.occupants import Occupant, Occupants
@@ -71,8 +70,6 @@ class FreeRoom(NamedTuple):
     assignments: tuple[Assignment, ...] = ()
     is_counted: bool = True
     """Whether counting alone finds this room."""
-    node_pools: tuple[ReservedPool, ...] = ()
-    """What the job's new nodes take of limits. The nodes with 0 `pods` have to go for that."""
 
     @property
     def time(self) -> float:

@@ -44,6 +44,13 @@ LONGEST_REMOVAL_SECONDS = 3_600.0
 """A node is not counted on if it has to stand empty for longer, or if its deletion has taken longer."""
 
 
+class RoomAndLimits(NamedTuple):
+    """Room on nodes, and what the job's new nodes take of limits. The nodes with 0 `pods` have to go for that."""
+
+    room: FreeRoom
+    node_pools: tuple[ReservedPool, ...] = ()
+
+
 class _Step(NamedTuple):
     """At that time the `awaited` pods have left a node. With a `claim` the node is removed, otherwise it is used."""
 
@@ -68,7 +75,7 @@ class PoolRoom:
         self.is_kept = bool(hold and hold.node_pools)
         """Whether the job has such room. It keeps it after the nodes have gone, until it has new ones."""
 
-    def soonest(self, closed: Collection[str]) -> FreeRoom | None:
+    def soonest(self, closed: Collection[str]) -> RoomAndLimits | None:
         """Return the room that is free first without the `closed` nodes, None if no limit is what the job waits for."""
         job = self._preemptor.job
         if not self._templates or (job.is_gang and awaits_nodes(self._cluster, job)):
@@ -84,16 +91,20 @@ class PoolRoom:
             tried.append(steps)
         return None
 
-    def with_limits(self, room: FreeRoom, closed: Collection[str]) -> FreeRoom:
+    def with_limits(self, room: FreeRoom, closed: Collection[str]) -> RoomAndLimits:
         """Return a gang's room with the free part of the limits that its new nodes need, unless that is taken."""
         steps = [_Step(room.time, node, some) for node, some in room.awaited.items()]
         if not self._templates or (plan := self._plan(steps, closed)) is None:
-            return room
+            return RoomAndLimits(room)
         pools = (ReservedPool(name=name, amounts=dict(amounts)) for name, amounts in sorted(plan.amounts.items()))
-        found = room._replace(node_pools=tuple(pools))
-        return room if self.is_taken(found) else found
+        found = RoomAndLimits(room, tuple(pools))
+        return RoomAndLimits(room) if self.is_taken(found) else found
 
-    def is_taken(self, room: FreeRoom) -> bool:
+    def is_free(self, closed: Collection[str]) -> bool:
+        """Whether a plan serves the job although no pod ends and no node goes."""
+        return self._plan((), closed) is not None
+
+    def is_taken(self, room: RoomAndLimits) -> bool:
         """Whether another job has reserved in one of the room's NodePools. Two would keep each other out."""
         names, key = {one.name for one in room.node_pools}, self._preemptor.job.key
         others = (hold for job, hold in self._cluster.reservations.quotas.items() if job != key)
@@ -143,7 +154,7 @@ class PoolRoom:
             ends.append(end.time if end else inf)
         return _Step(max(ends, default=-inf), node, awaited, claim)
 
-    def _first_served(self, steps: Sequence[_Step], closed: Collection[str]) -> FreeRoom | None:
+    def _first_served(self, steps: Sequence[_Step], closed: Collection[str]) -> RoomAndLimits | None:
         plans: dict[int, _Plan | None] = {}
 
         def is_served(count: int) -> bool:
@@ -176,7 +187,7 @@ class PoolRoom:
         is_served = len(result.nominations) >= self._preemptor.count
         return _Plan([one for one in result.nominations if one.node], amounts) if is_served else None
 
-    def _room(self, plan: _Plan, steps: Sequence[_Step]) -> FreeRoom | None:
+    def _room(self, plan: _Plan, steps: Sequence[_Step]) -> RoomAndLimits | None:
         cluster, leaving = self._cluster, {one.node: one.awaited for one in steps}
         pods, pools = dict(Counter(one.node for one in plan.on_nodes)), list[ReservedPool]()
         for name, amounts in sorted(plan.amounts.items()):
@@ -189,7 +200,7 @@ class PoolRoom:
             return None
         awaited = {node: leaving.get(node, ()) for node in pods}
         placed = placed_after(cluster, plan.on_nodes, [one for some in awaited.values() for one in some])
-        found = FreeRoom(pods, awaited, placed, is_counted=False, node_pools=tuple(pools))
+        found = RoomAndLimits(FreeRoom(pods, awaited, placed, is_counted=False), tuple(pools))
         return found if len(placed) == len(plan.on_nodes) else None
 
     def _needed(self, template: PoolTemplate, amounts: Counter[str], claims: Sequence[NodeClaim]) -> list[NodeClaim]:

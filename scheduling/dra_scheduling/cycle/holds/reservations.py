@@ -197,7 +197,7 @@ class Reservations(LoopPart):
     def note(self, outcome: Outcome | Nominated, now: float) -> None:
         """Follow a pod's outcome. Only a pod that gets neither a place, nor victims, nor a new node may reserve."""
         uid = outcome.pod.metadata.uid
-        if isinstance(outcome, Nominated) and self._keeps_nodes(outcome.pod):
+        if isinstance(outcome, Nominated) and self._keeps_room(outcome.pod):
             return
         if self._jobs and isinstance(outcome, Assignment):
             self._placed(outcome, now)
@@ -209,10 +209,15 @@ class Reservations(LoopPart):
         elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
 
-    def _keeps_nodes(self, pod: Pod) -> bool:
-        """Whether the pod's gang has reserved nodes that it needs besides new ones, for as long as these take."""
+    def _keeps_room(self, pod: Pod) -> bool:
+        """Whether the pod's job has reserved room that it needs besides new nodes, for as long as these take."""
         known = self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
-        return known is not None and known.needs_new_nodes and self._cluster.is_pending(pod)
+        if known is None or not self._cluster.is_pending(pod):
+            return False
+        hold = self._reserved.quotas.get(known.job)
+        has_limit = hold and hold.quota and not all(one.is_quota for one in hold.quota.ceilings)
+        # Until it is bound the job is not charged, so pods on present nodes would take its queue's room.
+        return known.needs_new_nodes or bool(has_limit and nominated_nodeclaim(self._cluster, pod))
 
     def before_attempt(self, pod: Pod, now: float) -> None:
         """Let the next job reserve as soon as one has started, before later jobs take the room that is free."""
@@ -450,7 +455,7 @@ class Reservations(LoopPart):
         former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
         last = self._jobs.get(key)
         lends = last is None or (last.lends and not _has_failed(last, preemptor, kept, now))
-        may_evict = self._may_evict and not any(one.node_claims for one in room.node_pools)
+        may_evict = self._may_evict and not (kept.has_nodes and any(one.node_claims for one in kept.node_pools))
         terms = replace(terms, takes_back=lends and may_evict and ineligible(preemptor, now) is None)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
         passers = last.passers if last else ()
@@ -483,7 +488,7 @@ class Reservations(LoopPart):
 
     def _keep_quota(self, key: JobKey, kept: KeptRoom, terms: ReservationTerms) -> None:
         before = self._reserved.quotas.get(key)
-        pools = kept.room.node_pools if kept.has_nodes else ()
+        pools = kept.node_pools if kept.has_nodes else ()
         if not kept.ceilings and not pools:
             self._book.end(*filter(None, (before,)))
             return

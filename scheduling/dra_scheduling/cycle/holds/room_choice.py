@@ -15,14 +15,16 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
-from dra_scheduling.cycle.holds.pool_room import PoolRoom
+from dra_scheduling.cycle.holds.pool_room import PoolRoom, RoomAndLimits
 from dra_scheduling.fit.backfill import BRIEF_SECONDS
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import (
     ReservedCeiling,
+    ReservedPool,
 )
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
@@ -59,13 +61,15 @@ class KeptRoom(NamedTuple):
     ceilings: tuple[ReservedCeiling, ...]
     awaited: Sequence[PodEnd]
     has_nodes: bool = True
-    """Otherwise the `room` only shows that the job can fit."""
+    """Otherwise the `room` only shows that the job can fit, or names a node to store the hold on."""
     is_in_quota: bool = False
     """As in `ReservationTerms`."""
     is_quota_first: bool = False
     """Whether the job will start once its quota is free, which is therefore lent only until then."""
     may_launch: bool = False
     """Whether it may then need new nodes as well."""
+    node_pools: tuple[ReservedPool, ...] = ()
+    """As in `RoomAndLimits`."""
 
 
 class NoRoom(Enum):
@@ -127,17 +131,45 @@ class RoomChoice:
     def confirm(self) -> KeptRoom | NoRoom:
         """Return the room that the rules accept."""
         limits, known = self._limits, self._known
+        if self._awaits_only_launches() and (kept := self._only_ceilings()):
+            return kept
         with nullcontext() if limits.is_free else self._cluster.limits.waived():
-            found = self._on_present_nodes() or self._with_new_nodes()
+            present = self._on_present_nodes()
+            found = RoomAndLimits(present) if present else self._with_new_nodes()
         if isinstance(found, NoRoom):
-            is_coming = known and known.needs_new_nodes and awaits_nodes(self._cluster, self._job)
-            return NoRoom.NODES_COMING if is_coming else found
-        along = limits.along_with(found)
-        may_lend = along is not None and any(found.pods.values())
-        if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(found.pods):
+            if known and known.needs_new_nodes and awaits_nodes(self._cluster, self._job):
+                return NoRoom.NODES_COMING
+            kept = self._only_ceilings() if found is NoRoom.NO_NODES else None
+            return kept if kept and self._could_launch() else found
+        room, along = found.room, limits.along_with(found.room)
+        may_lend = along is not None and any(room.pods.values())
+        if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(room.pods):
             return NoRoom.COUNT_AGAIN
         awaited = (self._needed or ()) if along is None else along
-        return self._with_quota(KeptRoom(found, limits.reserved(self._earlier), awaited, along is not None))
+        kept = KeptRoom(room, limits.reserved(self._earlier), awaited, along is not None, node_pools=found.node_pools)
+        return self._with_quota(kept)
+
+    def _only_ceilings(self) -> KeptRoom | None:
+        """Return the room in its queues for a job that gets new nodes, if it lacks that room or has waited for it."""
+        hold, ceilings = self._reserved.quotas.get(self._job.key), self._limits.reserved(self._earlier)
+        if not self._has_pools or not ceilings or (self._limits.is_free and hold is None):
+            return None
+        node = min(self._cluster.nodes, default=hold.node if hold else "")
+        room = FreeRoom({node: 0}, {}, is_counted=False)
+        return KeptRoom(room, ceilings, self._needed or (), has_nodes=False, may_launch=True) if node else None
+
+    def _awaits_only_launches(self) -> bool:
+        """Whether new nodes are coming, and the job needs nothing else of what it has reserved."""
+        key = self._job.key
+        if not self._has_pools or key not in self._reserved.quotas:
+            return False
+        coming = sum(nominated_nodeclaim(self._cluster, pod) is not None for pod in self._preemptor.pods)
+        has_more = self._reserved.holds_of(key) or self._reserved.keeps_quota(key)
+        return coming >= (self._preemptor.count if has_more else 1)
+
+    def _could_launch(self) -> bool:
+        with self._cluster.limits.waived():
+            return PoolRoom(self._cluster, self._preemptor, self._times, self._now).is_free(self._closed)
 
     def with_quota_first(self, found: KeptRoom | NoRoom, first: RefusedPod, overdue: OverduePods) -> KeptRoom | NoRoom:
         """Keep the queue's quota if later jobs have taken it, and it gives the job room sooner than what was found."""
@@ -178,15 +210,15 @@ class RoomChoice:
             return best
         return self._times.soonest(self._counted, may_search=True)
 
-    def _with_new_nodes(self) -> FreeRoom | NoRoom:
+    def _with_new_nodes(self) -> RoomAndLimits | NoRoom:
         if not self._has_pools:
             return NoRoom.NO_NODES
         pools, closed = PoolRoom(self._cluster, self._preemptor, self._times, self._now), self._closed
         removes = self._means.removes_nodes
         found = pools.soonest(closed) if removes and pools.is_kept else None
         if found is None and self._job.is_gang:
-            found = room_with_new_nodes(self._cluster, self._preemptor, self._times, closed, self._now)
-            found = pools.with_limits(found, closed) if found else None
+            room = room_with_new_nodes(self._cluster, self._preemptor, self._times, closed, self._now)
+            found = pools.with_limits(room, closed) if room else None
         if found is None and removes and not pools.is_kept:
             found = pools.soonest(closed)
         is_behind = pools.is_taken(found) if found else bool(removes and closed and pools.soonest(()))

@@ -17,12 +17,13 @@ BIG = "big,360,3600,8,a,3600"
 STREAM = [f"small-{number},{1_800 * number},3600,1,a,3600" for number in range(8)]
 TURNOVER = 1_500
 """Two launches of 3 minutes, 10 minutes of standing empty, and up to two rounds of disruption."""
+AFTER_TWO_LAUNCHES = pytest.approx(180 + HOUR + 180, abs=30)
 
 
-def cluster(limit=8, present=0, sizes=(1, 8), queue_limit=-1, **spec):
-    pool = merged(node_pool(limits={GPU: str(limit)}), {"spec": spec})
+def cluster(limit=8, present=0, sizes=(1, 8), queue_limit=-1, quota=16, **spec):
+    pool = merged(node_pool(limits={GPU: str(limit)} if limit else {}), {"spec": spec})
     types = (machine(f"g{size}", size, size) for size in sizes)
-    return nodes(present, pool, team("a", 16, queue_limit), team("b", 16), *types)
+    return nodes(present, pool, team("a", quota, queue_limit), team("b", 16), *types)
 
 
 @pytest.fixture(params=[(), range(500, 9_000, 500)], ids=["steady", "restarts"])
@@ -37,8 +38,8 @@ def play(request, tmp_path, monkeypatch):
             seen.says.setdefault(key.name, set()).add(getattr(one, "message", ""))
         return found
 
-    def run(rows, objects, *flags):
-        (file := tmp_path / "jobs.csv").write_text(table(*rows, more="team,time_limit_s"))
+    def run(rows, objects, *flags, more="team,time_limit_s"):
+        (file := tmp_path / "jobs.csv").write_text(table(*rows, more=more))
         (result,) = runs(str(file), objects, *flags)
         assert not result["evictions"]
         assert not seen.holds
@@ -109,16 +110,63 @@ def test_nothing_is_reserved_in_vain(play, spec):
     assert not seen.amounts
 
 
+@pytest.mark.parametrize("gpus", [8, 16], ids=["pod", "gang"])
+@pytest.mark.parametrize(("limit", "disruption"), [(1_000, "true"), (None, "true"), (1_000, "false")])
+def test_a_job_at_its_queues_limit_keeps_it_until_its_new_nodes_are_up(play, gpus, limit, disruption):
+    rows = [f"big,360,3600,{gpus},a,3600", *STREAM[:3], "during-launch,3900,3600,1,a,3600"]
+    seen = play(rows, cluster(limit, queue_limit=gpus), f"--disruption={disruption}")
+    assert seen.starts["big"] == AFTER_TWO_LAUNCHES
+    assert min(seen.starts["small-1"], seen.starts["during-launch"]) >= seen.starts["big"] + HOUR
+    assert not seen.amounts
+
+
+def test_a_job_that_is_not_preemptible_keeps_its_quota_for_new_nodes(play):
+    rows = [f"{row},100" for row in (BIG, *STREAM[:4])]
+    assert play(rows, cluster(None, quota=8), more="team,time_limit_s,priority").starts["big"] == AFTER_TWO_LAUNCHES
+
+
+def test_the_queues_room_outlasts_the_node_on_which_it_is_stored(play):
+    objects = cluster(None, queue_limit=8, disruption={"consolidateAfter": "0s"})
+    starts = play([BIG, *STREAM[:4]], objects, "--launch-time=12m", "--disruption-interval=1m").starts
+    assert starts["big"] == pytest.approx(HOUR + 2 * 720, abs=30)
+    assert starts["small-1"] >= starts["big"] + HOUR
+
+
+def test_a_job_keeps_its_queues_limit_if_a_service_stays_on_the_only_large_node(play):
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "web", "controller": True}
+    service = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "web", "ownerReferences": [owner]},
+        "spec": {"nodeName": "n0", "containers": [{"name": "web", "resources": {"requests": {"cpu": "8"}}}]},
+    }
+    rows = [f"{BIG},12", *(f"{row},1" for row in STREAM[:4])]
+    objects = [*cluster(present=1, queue_limit=8), service]
+    starts = play(rows, objects, "--keep-pods", more="team,time_limit_s,cpus").starts
+    assert starts["big"] == pytest.approx(HOUR + 180, abs=30)
+
+
+@pytest.mark.parametrize(("limit", "disruption"), [(7, "true"), (8, "false")])
+def test_a_job_that_gets_no_node_does_not_keep_its_queues_limit(play, limit, disruption):
+    starts = play([BIG, *STREAM[:2]], cluster(limit, queue_limit=8), f"--disruption={disruption}").starts
+    assert starts["big"] is None
+    assert starts["small-1"] < 2_100
+
+
+@pytest.mark.parametrize("has_queue_limit", [False, True])
 @pytest.mark.parametrize("seed", range(sample_size(12)))
-def test_the_wait_behind_a_random_stream_is_bounded(play, seed):
+def test_the_wait_behind_a_random_stream_is_bounded(play, seed, has_queue_limit):
     random = Random(seed)
     limit, present = random.choice((8, 9, 12, 16)), random.randrange(2)
     sizes, is_timed = (1, *random.sample((2, 4), random.randrange(3)), 8), random.random() < 0.7
-    rows = [f"big,900,600,{8 * (limit // 8 + present)},a,600", *["first,0,3600,8,a,3600"] * present]
+    gpus, queue_limit = 8 * (limit // 8 + present), -1
+    rows = [f"big,900,600,{gpus},a,600", *["first,0,3600,8,a,3600"] * present]
     for submit in range(0, 4 * HOUR, random.choice((500, 800))):
         seconds = random.randrange(900, HOUR)
         rows.append(f"small-{submit},{submit},{seconds},{random.choice((1, 1, 2))},a,{seconds if is_timed else ''}")
-    starts = play(rows, cluster(limit, present, sizes)).starts
+    if has_queue_limit:
+        queue_limit, limit = gpus + random.choice((0, 1, 4)), random.choice((limit, limit + 8, 1_000, None))
+    starts = play(rows, cluster(limit, present, sizes, queue_limit)).starts
     assert None not in starts.values()
     # It is overdue after 15 minutes, and what runs by then ends within an hour.
     assert starts["big"] <= 900 + 900 + HOUR + TURNOVER
