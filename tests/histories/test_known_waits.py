@@ -87,6 +87,11 @@ CASES = {
         )
         for queue, seconds in (("a", 100), ("b", 100), ("b", 1))
     },
+    "nor the limit of a NodePool": plan(
+        *(Wish(f"app{n}", "Spark", head_gpus=2, warm_up=100, run_time=300) for n in range(4)),
+        nodes=(ev.NodeSet("n0", 2),),
+        machines=1,
+    ),
     "the back-off does not count evictions that were of use": plan(
         Wish("low", "Deployment", priority="low", gpus=4, size=2),
         SMALL._replace(size=9, run_time=100),

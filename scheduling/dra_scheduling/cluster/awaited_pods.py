@@ -1,6 +1,6 @@
 """The pods that reservations await, for those who have to know what these need in order to end."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from math import inf
 
 from dra_scheduling.fit.backfill import ReservedNodes
@@ -18,7 +18,7 @@ class AwaitedPods:
     def __init__(self, reserved: ReservedNodes, changes: ChangeLog) -> None:
         self._reserved, self._changes = reserved, changes
         self._jobs, self._placements = reserved.sources.jobs, reserved.sources.placements
-        self._kin: set[Kin] = set()
+        self._kin: dict[Kin, tuple[JobKey, ...]] = {}
         self._kin_at: int | None = None
         self._jobs.relatives.awaited = self._needed
         if reserved.sources.holds is not None:
@@ -32,24 +32,30 @@ class AwaitedPods:
     def _of_hold(self, hold: Hold | None) -> Iterator[tuple[Pod, str]]:
         if hold is None or (kept := hold.reservation or hold.quota) is None:
             return
-        key = JobKey(*hold.beneficiary)
+        if (since := self._created(JobKey(*hold.beneficiary))) is not None:
+            yield from ((pod, since) for pod in filter(None, map(self._placements.pod_with, kept.awaited)))
+
+    def _created(self, key: JobKey) -> str | None:
         lone = self._placements.pods.get(ObjectKey(key.namespace, key.name))
-        if holder := self._jobs.get(key) or (self._jobs.job_of(lone) if lone else None):
-            yield from ((pod, holder.created) for pod in filter(None, map(self._placements.pod_with, kept.awaited)))
+        holder = self._jobs.get(key) or (self._jobs.job_of(lone) if lone else None)
+        return holder.created if holder else None
 
     def _needed_by(self, pod: Pod, since: str) -> Collection[Kin]:
         # A gang says itself what it needs.
         is_free = pod.is_finished or pod.metadata.is_deleting or self._jobs.job_of(pod).is_gang
         return () if is_free else tuple(self._jobs.relatives.needed_by(pod, since))
 
-    def _needed(self) -> Collection[Kin]:
+    def _needed(self) -> Mapping[Kin, tuple[JobKey, ...]]:
         if self._kin_at != self._changes.end:
-            self._kin, self._kin_at = set(), self._changes.end
-            for key, terms in self._reserved.terms.items():
-                for pod, since in self.by(JobKey(*key)):
+            self._kin, self._kin_at = {}, self._changes.end
+            terms = self._reserved.terms
+            by_age = tuple(sorted((JobKey(*key) for key in terms), key=lambda key: (self._created(key) or "", key)))
+            for place, key in enumerate(by_age):
+                for pod, since in self.by(key):
                     # Borrowers leave in any case, and new ones keep coming.
-                    if not self._reserved.is_borrower(pod, terms):
-                        self._kin.update(self._needed_by(pod, since))
+                    if not self._reserved.is_borrower(pod, terms[key]):
+                        for kin in self._needed_by(pod, since):
+                            self._kin.setdefault(kin, by_age[:place])
         return self._kin
 
     def _changed(self, before: Hold | None, now: Hold | None) -> None:

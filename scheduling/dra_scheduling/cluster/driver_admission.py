@@ -6,7 +6,9 @@ devices, so a burst of applications starts in waves. Nothing is held: the answer
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import chain
+from typing import Protocol
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.capacity import Capacity
@@ -31,6 +33,16 @@ PATIENCE_SECONDS = 12 * 3_600.0
 _MAY_START = ClusterEvent.MEMBERS | ClusterEvent.ROOM | ClusterEvent.NODE | ClusterEvent.QUEUES
 
 
+class NodesToCome(Protocol):
+    """What NodePools can still launch."""
+
+    def revision(self) -> Hashable:
+        """Return a value that changes with the supply."""
+
+    def cover(self, pod: Pod, own: Amounts, lacking: Amounts, measure: DeviceMeasure) -> bool:
+        """Whether they bring what is `lacking`, in machines that suit a pod which takes `own`."""
+
+
 class DriverAdmission:
     """The refusals of drivers that would start without any executor."""
 
@@ -40,6 +52,7 @@ class DriverAdmission:
         self._known: dict[Hashable, Refusal | None] = {}
         self._known_at: Hashable = None
         self._awaited = AwaitedPods(reserved, changes)
+        self.to_come: NodesToCome | None = None
 
     def refusal(self, pod: Pod) -> Refusal | None:
         """Return why a pending driver has to wait; None for any other pod."""
@@ -72,7 +85,8 @@ class DriverAdmission:
     def _crowded(self, pod: Pod, job: Job) -> Refusal | None:
         if self._changes.journal.is_open:
             return self._counted(pod, job)
-        if self._known_at != (now := (self._changes.end, self._sources.tree.revision, self._reserved.now)):
+        supply = self.to_come.revision() if self.to_come else None
+        if self._known_at != (now := (self._changes.end, self._sources.tree.revision, self._reserved.now, supply)):
             self._known, self._known_at = {}, now
         spec = pod.spec
         nodes = repr((spec.node_selector, spec.affinity.node_affinity, spec.tolerations))
@@ -89,11 +103,11 @@ class DriverAdmission:
         # Drivers that never get an executor are not to stop other queues or higher priorities altogether.
         if not any(one.queue == job.queue and one.priority >= job.priority for one in map(jobs.job_of, idle)):
             weight, rule = 1, "it may take only half of what those without one leave of"
-            idle = [one for one in idle if self._holds_back_first(one, job)]
+            idle = list(self._beyond_reclaim(pod, job, [one for one in idle if self._holds_back_first(one, job)]))
         if (what := next(self._of_queues(pod, job, idle, weight), None) or self._of_nodes(pod, idle, weight)) is None:
             return None
         message = f"waiting until other drivers have an executor: {rule} {what}"
-        return Refusal(reason=TOO_MANY_DRIVERS, message=message, wake=_MAY_START)
+        return Refusal(reason=TOO_MANY_DRIVERS, message=message, wake=_MAY_START | ClusterEvent.SUPPLY)
 
     def _holds_back_first(self, driver: Pod, job: Job) -> bool:
         """Whether an idle driver counts for the first one of a queue or priority, whose executors may preempt."""
@@ -102,6 +116,24 @@ class DriverAdmission:
             other.is_preemptible or not (other.preemptibility or self._sources.tree)
         )
         return not gives_way and now <= start_of(driver, now) + PATIENCE_SECONDS
+
+    def _beyond_reclaim(self, pod: Pod, job: Job, idle: Sequence[Pod]) -> Iterator[Pod]:
+        """Yield the idle drivers whose room neither the pod nor an executor of its size could reclaim by quota."""
+        tree, charges = self._sources.tree, self._charges
+        own, total, taken = charges.demand((pod,)), charges.total(), charges.held_by(idle)
+        # If it starts beside them, it is the executor that has to reclaim.
+        is_beside = all(amount + taken.get(name, 0) <= total.get(name, 0) for name, amount in own.items())
+        may_reclaim = self._reserved.fits_quota(job.queue, plus(own, own) if is_beside else own, ())
+        left: dict[str, Amounts] = {}
+        for driver in sorted(idle, key=lambda one: one.rank, reverse=True):
+            other = self._jobs.job_of(driver)
+            if may_reclaim and other.is_preemptible and other.queue != job.queue and tree.refusal(other.queue) is None:
+                side, held = tree.diverging_ancestors(job.queue, other.queue)[1], charges.held_by((driver,))
+                used = left.get(side, charges.staying(side))
+                if any(used.get(name, 0) > tree.terms(side).allowance(name).quota for name in own if name in held):
+                    left[side] = plus(used, held, -1)
+                    continue
+            yield driver
 
     def _of_queues(self, pod: Pod, job: Job, idle: Sequence[Pod], weight: int) -> Iterator[str]:
         """Yield the limits and quotas that are below the `_room_needed`."""
@@ -114,7 +146,7 @@ class DriverAdmission:
                     yield f"the {name} that queue {queue} may use"
 
     def _of_nodes(self, pod: Pod, idle: Sequence[Pod], weight: int) -> str | None:
-        """Return a resource of which the nodes that this driver can use have less than the `_room_needed`."""
+        """Return a resource of which the nodes that this driver can use or get have less than the `_room_needed`."""
         sources, checks = self._sources, prepare(NODE_RULES, BarePod(pod)).checks
         nodes, at = sources.nodes, sources.placements
 
@@ -130,7 +162,8 @@ class DriverAdmission:
         reader = EntryReader(sources, measure, Estimator(measure, sources.classes, capacity))
         capacity.refresh()
         reader.estimator.shares.revise()
-        needed = _room_needed(_taken(reader, (pod,)), _taken(reader, idle), weight)
+        own = _taken(reader, (pod,))
+        needed = _room_needed(own, _taken(reader, idle), weight)
         short = list(needed)
         for some in chain([tuple(counted)], ((node,) for node in nodes if node not in counted and is_usable(node))):
             counted.update((node, nodes[node]) for node in some)
@@ -141,6 +174,9 @@ class DriverAdmission:
             needed = {name: amount + staying.get(name, 0) for name, amount in needed.items()}
             if not (short := [name for name, amount in needed.items() if amount > capacity.total.get(name, 0)]):
                 return None
+        lacking = {name: needed[name] - capacity.total.get(name, 0) for name in short}
+        if self.to_come and self.to_come.cover(pod, own, lacking, measure):
+            return None
         return f"the {short[0]} that services leave on its nodes"
 
 

@@ -152,7 +152,7 @@ class ReservedNodes:
             return []
         job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
         ends, is_ahead = end.time if end else inf, self._is_ahead
-        is_needed = self.sources.jobs.is_needed_by_running_job(pod)
+        unpassed = self.sources.jobs.unpassed_if_needed(pod)
         return [
             key
             for key, terms in reservations.items()
@@ -164,7 +164,7 @@ class ReservedNodes:
                 terms,
                 terms.lent_until,
                 partial(is_ahead, job, pod, terms),
-                is_needed=is_needed,
+                is_needed=unpassed is not None and key not in unpassed,
                 is_borrower=partial(self.is_borrower, pod, terms),
             )
         ]

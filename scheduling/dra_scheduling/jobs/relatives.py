@@ -1,19 +1,22 @@
 """Pods that may need each other in order to end, although none is known as the driver of the others.
 
-That is only a guess, so such a pod passes reservations only while one of them awaits a relative.
+That is only a guess, so such a pod passes reservations only while one of them awaits a relative, and only that one
+and those of younger jobs. The oldest thus waits for no other, and no stream that others need can starve it.
 """
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator, Mapping
 
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.jobs.families.built_in import COMPLETION_INDEX
 from dra_scheduling.jobs.families.spark import EXECUTOR, SPARK_ROLE
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.owners.owner_kinds import owner_kind
 from dra_scheduling.jobs.pod_replacements import BatchJobs, batch_job_of
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
-DASK_CLUSTER = "dask.org/cluster-name"
+DASK_CLUSTER, DASK_COMPONENT = "dask.org/cluster-name", "dask.org/component"
+_DASK_HEADS = ("job-runner", "scheduler")
 Kin = tuple[str, str, str]
 """What relatives have in common: a namespace, and a label with its value or a controller's kind with its name."""
 
@@ -25,8 +28,8 @@ class Relatives:
         self._jobs = jobs
         self._kin: dict[ObjectKey, Kin] = {}
         self.pending: dict[Kin, set[ObjectKey]] = {}
-        self.awaited: Callable[[], Collection[Kin]] = frozenset
-        """Returns what is `needed_by` the pods that reservations await."""
+        self.awaited: Callable[[], Mapping[Kin, tuple[JobKey, ...]]] = dict
+        """Returns what is `needed_by` the pods that reservations await, each with the jobs that are `unpassed`."""
         self.on_needed: Callable[[list[Pod], float], object] = lambda _pods, _now: None
         """Gets the pending pods of which a relative is newly awaited, and the time."""
 
@@ -36,9 +39,9 @@ class Relatives:
         if kin or self._kin:
             move_member(self.pending, key, exchange(self._kin, key, kin), kin)
 
-    def is_needed(self, pod: Pod) -> bool:
-        """Whether a reservation awaits a pod that may need this one."""
-        return (kin := self._kin_of(pod)) is not None and kin in self.awaited()
+    def unpassed(self, pod: Pod) -> tuple[JobKey, ...] | None:
+        """Return the reserving jobs that are older than all that await a relative of the pod; None if none does."""
+        return None if (kin := self._kin_of(pod)) is None else self.awaited().get(kin)
 
     def needed_by(self, pod: Pod, since: str) -> Iterator[Kin]:
         """Yield what a pod may need that is awaited by a job created at `since`."""
@@ -49,7 +52,11 @@ class Relatives:
         yield meta.namespace, SPARK_ROLE, EXECUTOR
         if kin := self._kin_of(pod):
             # Of a stream only the older pods count, or each that has passed would let the next one pass.
-            is_bounded = DASK_CLUSTER in meta.labels or batch_job_of(pod, self._jobs) is not None
+            is_bounded = (
+                meta.labels.get(DASK_COMPONENT) in _DASK_HEADS
+                if DASK_CLUSTER in meta.labels
+                else batch_job_of(pod, self._jobs) is not None
+            )
             if is_bounded or meta.creation_timestamp <= since:
                 yield kin
 

@@ -86,7 +86,7 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
         meta, spec = pod.metadata, pod.spec
         across = meta.namespace, meta.labels, owner and owner.uid, spec.affinity, spec.topology_spread_constraints
     # Such a pod passes reservations.
-    needed = (True,) if cluster.jobs.is_needed_by_running_job(pod) else ()
+    needed = () if (unpassed := cluster.jobs.unpassed_if_needed(pod)) is None else (True, *unpassed)
     return digest_of((cluster.pod_classes.lasting_key(pod, resolved), across, cluster.jobs.leaf_of(job, pod), *needed))
 
 

@@ -218,8 +218,9 @@ class _Forecaster:
         """Return the reserved nodes that the attempt may not use now, by the rule Reservation for whole nodes."""
         end, job, pod = attempt.run_time.end(self._time), attempt.job, attempt.pods[0]
         closed: _Nodes = frozenset()
-        is_needed = bool(self._reserved) and self._cluster.jobs.is_needed_by_running_job(pod)
+        unpassed = self._cluster.jobs.unpassed_if_needed(pod) if self._reserved else None
         for other, nodes, lent_until, _ in self._reserved.values():
+            is_needed = unpassed is not None and other.job.key not in unpassed
             is_ahead = partial(self._is_ahead, attempt, other)
             passes = (
                 other is attempt

@@ -115,3 +115,48 @@ a step that waited among equal pods before the reservation passes:
     - {wait: 5}
     - {add: {pods: {other: {gpus: 1, count: 3}, step: *step}}, wait: 30, reserved: {a: big}}
     - {end: [x], wait: 1, started: {step: a}}
+
+an idle driver above its quota gives way at once:
+  nodes: {a: {cpu: 64, gpus: 4}}
+  quotas: {p: 0, q: 1}
+  pods: {d1: {<<: *d1, gpus: 4, queue: p, runs: a, started: 0}}
+  steps:
+    - {wait: 1}
+    - {add: {pods: {d2: {<<: *d2, gpus: 1, queue: q}}}, evicts: [d1]}
+    - {end: [d1], started: {d2: a}}
+
+a driver takes the last GPU only if its executor can reclaim:
+  nodes: {a: {cpu: 64, gpus: 2}}
+  quotas: {p: 0, q: 1, r: 2}
+  pods: {d2: {<<: *d2, gpus: 1, queue: p, runs: a, started: 0}}
+  steps:
+    - {add: {pods: {d3: {<<: *d3, gpus: 1, queue: q}}}, says: {d3: "other drivers"}}
+    - {delete: [d3], add: {pods: {d1: {<<: *d1, gpus: 1, queue: r}}}, started: {d1: a}}
+    - {add: {pods: {e1: {<<: *e1, gpus: 1, queue: r}}}, evicts: [d2]}
+
+a Dask worker that has passed does not let the next one pass:
+  nodes: {a: {gpus: 2}}
+  pods:
+    s1: {<<: &worker {gpus: 1, labels: {dask.org/cluster-name: c, dask.org/component: worker}}, runs: a}
+    big: {gpus: 2}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {s2: *worker}}, wait: 5, started: {s2: a}}
+    - {end: [s1], wait: 20, reserved: {a: big}}
+    - {add: {pods: {s3: *worker}}, wait: 5}
+    - {end: [s2], wait: 1, started: {big: a}}
+
+of two reservations that keep out what the other needs, only the younger is passed:
+  pods:
+    daemon: {<<: *step, runs: b}
+    peer: {<<: *worker, runs: a}
+    old: {gpus: 2, spec: &on_a {nodeSelector: {kubernetes.io/hostname: a}}}
+  steps:
+    - {wait: 1}
+    - add: {pods: {new: {gpus: 2, spec: &on_b {nodeSelector: {kubernetes.io/hostname: b}}}}}
+      wait: 16
+      reserved: {a: old, b: new}
+    - {add: {pods: {step: {<<: *step, spec: *on_a}, worker: {<<: *worker, spec: *on_b}}}, wait: 1, started: {worker: b}}
+    - {end: [peer, worker], wait: 1, started: {old: a}}
+    - {end: [old], wait: 1, started: {step: a}}
+    - {end: [step, daemon], wait: 1, started: {new: b}}

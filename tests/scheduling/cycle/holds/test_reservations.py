@@ -289,6 +289,24 @@ def test_a_new_leader_lets_no_more_drivers_start(name):
     assert world.started == step["started"]
 
 
+@pytest.mark.parametrize("restart", RESTARTS)
+@pytest.mark.parametrize(
+    ("pool", "launched"),
+    [({}, 1), ({"limits": {"nodes": 3}}, 1), ({"limits": {"nodes": 2}}, 0), ({"taints": ["other:NoSchedule"]}, 0)],
+)
+def test_what_a_pool_can_launch_is_room_for_drivers(pool, launched, restart):
+    pods = {"d1": aged(0, spark("driver")), "d2": {"gpus": 1, "metadata": spark("driver", "second")}}
+    types = {"one": {"devices": {"a": 1}}}
+    world = Waiting({"nodes": {"a": {"gpus": 1}}, "pools": {}, "types": types, "pods": pods}, restart)
+    assert "other drivers" in world.says.pop("d2")
+    world.put(*objects({"pools": {"default": pool}}))
+    for _ in range(2):
+        world.wait(20)
+        assert len(world.cluster.inventory.claims) == launched
+        assert ("other drivers" in world.says.get("d2", "")) == (not launched)
+        world.start_anew(world.settings) if restart == "stored" else world.replace_scheduler()
+
+
 def test_pods_with_any_run_time_share_two_classes():
     world = Waiting(LONE)
     world.wait(900)

@@ -1,0 +1,78 @@
+"""What NodePools can still launch, as room for drivers and their executors."""
+
+from collections.abc import Hashable, Iterator
+
+from dra_scheduling.basics.mappings import plus
+from dra_scheduling.charges.capacity import Capacity
+from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices import PoolIndex
+from dra_scheduling.fit.plugins.taint_toleration import untolerated
+from dra_scheduling.fit.rules import NODE_RULES, BarePod, demands, prepare
+from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.inventory import Machine, PoolTemplate
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, NodeStatus, Pod
+from dra_scheduling.provisioning.nodepool_limits import Limits
+from dra_scheduling.provisioning.pod_requirements import variants
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.state.node_state import NodeState
+
+_UNLIMITED_NODES = 1_000_000
+
+
+class LaunchableRoom:
+    """The `NodesToCome` of a cluster: those on their way, and those that the limits of its NodePools allow."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster, self._inventory = cluster, cluster.inventory
+
+    def revision(self) -> Hashable:
+        """Return a value that changes with the pools, their types and the number of NodeClaims."""
+        return len(self._inventory.claims), *map(self._inventory.table, self._inventory.templates())
+
+    def cover(self, pod: Pod, own: Amounts, lacking: Amounts, measure: DeviceMeasure) -> bool:
+        """Whether they bring what is `lacking`, in machines that suit a pod which takes `own`."""
+        claims, nodes = self._inventory.claims, self._cluster.nodes
+        coming = frozenset(name for name, one in claims.items() if one.status.node_name not in nodes)
+        limits = Limits(self._cluster).without(frozenset(), coming)
+        for pool in self._inventory.templates():
+            most = dict.fromkeys(lacking, 0)
+            for machine, count in self._machines(pod, pool, limits):
+                size = self._size_of(machine, measure)
+                if all(amount <= size.get(name, 0) for name, amount in own.items()):
+                    most = {name: max(amount, count * size.get(name, 0)) for name, amount in most.items()}
+                    if all(amount <= most[name] for name, amount in lacking.items()):
+                        return True
+            lacking = plus(lacking, most, -1)
+        return False
+
+    def _machines(self, pod: Pod, pool: PoolTemplate, limits: Limits) -> Iterator[tuple[Machine, int]]:
+        """Yield the types that the pod may use, each with how many of it the pool's limits allow."""
+        if any(untolerated(pool.taints, pod)):
+            return
+        table, known = self._inventory.table(pool), pool.requirements
+        wishes = {one.requirements for one in variants(pod, demands(prepare(NODE_RULES, BarePod(pod)).checks))}
+        allowed = [known.narrowed(one) for one in wishes if one is not None and known.conflict(one) is None]
+        left = limits.left_of(pool, table)
+        spec = NodeClaimSpec(node_class_ref=pool.pool.spec.template.spec.node_class_ref, requirements=())
+        for machine in table.members(limits.within(pool, table)):
+            may_serve = machine.devices.devices.pools or not pod.spec.resource_claims
+            if may_serve and any(machine.price_within(one) is not None for one in allowed):
+                labels = {NODE_POOL_LABEL: pool.name, INSTANCE_TYPE_LABEL: machine.name}
+                taken = +Limits(self._cluster).total_of(
+                    pool, [NodeClaim(metadata=ObjectMeta(labels=labels), spec=spec)]
+                )
+                yield machine, min((left[name] // amount for name, amount in taken.items()), default=_UNLIMITED_NODES)
+
+    def _size_of(self, machine: Machine, measure: DeviceMeasure) -> Amounts:
+        if (expanded := self._inventory.expanded(machine.instance_type)) is None:
+            return NO_AMOUNTS
+        node = Node(ObjectMeta(name="node"), status=NodeStatus(allocatable=expanded.offered))
+        pools = PoolIndex(self._cluster.features)
+        for published in expanded.slices_for_node(node.name, node_uid=""):
+            pools.apply(published)
+        capacity = Capacity(measure, {node.name: NodeState(node, {})}, pools, self._cluster.classes)
+        capacity.refresh()
+        return capacity.total | measure.of_requests(machine.allocatable.items())
