@@ -40,6 +40,8 @@ ONCE_FAILED = {
     "a new driver waits while workers of a later job are on reserved nodes": 1003961,
     "a gang keeps its quota in order to reclaim beside a new node": 1000809,
     "a job that a kept quota holds back reserves no nodes": 1001264,
+    "a gang awaits small jobs beside a service that it may reclaim": 1002014,
+    "it leaves the launch of its new node to others": 1001611,
 }
 
 

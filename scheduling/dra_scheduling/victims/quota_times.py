@@ -55,7 +55,7 @@ class QuotaTimes:
         found += self.ending_by(max((time for time in awaited.values() if time < inf), default=-inf), found)
         # Beside free nodes, the pods that are found are borrowers.
         is_in_time = room.time > -inf or bool(found)
-        has_room = self.is_free or (is_in_time and all(self._fits(one, found) for one in self._ceilings))
+        has_room = self.is_free or (is_in_time and self.fits_without(found))
         return found if has_room else None
 
     def soonest(self) -> list[PodEnd] | None:
@@ -68,6 +68,10 @@ class QuotaTimes:
                 return None
             found |= dict.fromkeys(needed)
         return [*found, *self.ending_by(max((one.time for one in found if one.time < inf), default=-inf), found)]
+
+    def fits_without(self, ends: Sequence[PodEnd]) -> bool:
+        """Whether there is room once these pods have ended."""
+        return self.is_free or all(self._fits(one, ends) for one in self._ceilings)
 
     def ending_by(self, time: float, besides: Iterable[PodEnd]) -> list[PodEnd]:
         """Return the other pods of the queues that end by then anyway."""

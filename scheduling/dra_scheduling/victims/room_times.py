@@ -104,6 +104,7 @@ class RoomTimes:
         """It ends only after the job's pods have run."""
         self._special = self._own.union(*members, (cluster.placements.node_of(driver.key),) if driver else ())
         self._job = job.key, since
+        self._victims: frozenset[str] = frozenset()
         self._aged: set[str] = set()
         """The nodes with old pods, whose ends depend on how long the job has waited."""
         self._kept: dict[str, _KeptSlots] = occupants.table((RoomSlot, demand, staying))
@@ -123,6 +124,14 @@ class RoomTimes:
         self._own, self._special = set(nodes), self._special.union(nodes)
         # What follows from an assumption is not kept for the next review.
         self._slots, self._kept_for_job = {}, {}
+        return True
+
+    def assume_evicted(self, uids: Collection[str]) -> bool:
+        """Count these pods as gone in place of those of the last call; return whether they are others."""
+        if self._victims == (victims := frozenset(uids)):
+            return False
+        self._special |= {one.node for one in map(self._occupants.by_uid.get, victims) if one}
+        self._victims, self._slots, self._kept_for_job = victims, {}, {}
         return True
 
     def slots(self) -> Mapping[str, Sequence[RoomSlot]]:
@@ -233,9 +242,9 @@ class RoomTimes:
     def _end(self, one: Occupant) -> PodEnd:
         """Return when an occupant leaves by itself."""
         jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self.now
-        if one.hold is not None:
+        if one.hold is not None or one.uid in self._victims:
             # The job's own places are lent to it for its attempt.
-            return PodEnd(-inf if tuple(one.hold.beneficiary) == job.key else inf, one)
+            return PodEnd(-inf if one.hold is None or tuple(one.hold.beneficiary) == job.key else inf, one)
         is_own = one.uid == self._driver or (job.is_gang and one.job.key == job.key)
         if one.uid in self._staying or (is_own and not pod.metadata.is_deleting):
             return PodEnd(inf, one, stays=True)

@@ -16,6 +16,7 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.victims.search.later_attempt import LaterPlace
 
 FIRST_PAUSE, LONGEST_PAUSE = 30.0, 900.0
 SPARE_ENTRIES = 100
@@ -31,9 +32,9 @@ class RefusedPod(Value, frozen=True, kw_only=True):
     pauses: int = 0
     line: str = ""
     turn: JobSortKey | None = None
-    quota_node: str = ""
-    """A node that its job would get within its queue's quota. The answer stands `quota_until` then."""
-    quota_until: float = 0.0
+    place: LaterPlace | None = None
+    """What its job gets once the pods that have passed it are gone, as it was `tried_at`."""
+    tried_at: float | None = None
 
 
 class OverduePods:
@@ -63,9 +64,9 @@ class OverduePods:
         self._set(replace(known, turn=None, due=now))
         return True
 
-    def note_quota_node(self, uid: str, node: str, now: float) -> None:
-        """Keep the result of a search for a while."""
-        self.pods[uid] = replace(self.pods[uid], quota_node=node, quota_until=now + LONGEST_PAUSE)
+    def note_place(self, uid: str, place: LaterPlace | None, now: float) -> None:
+        """Keep the result of a trial."""
+        self.pods[uid] = replace(self.pods[uid], place=place, tried_at=now)
 
     def drop(self, uid: str) -> bool:
         """Forget a pod; return whether it was overdue."""

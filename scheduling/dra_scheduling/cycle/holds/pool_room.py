@@ -96,7 +96,9 @@ class PoolRoom:
         steps = [_Step(room.time, node, some) for node, some in room.awaited.items()]
         if not self._templates or (plan := self._plan(steps, closed)) is None:
             return RoomAndLimits(room)
-        pools = (ReservedPool(name=name, amounts=dict(amounts)) for name, amounts in sorted(plan.amounts.items()))
+        # In a pool of one type, a node that is launched for others serves the gang as well.
+        mixed = (name for name in plan.amounts if self._cluster.inventory.table(self._templates[name]).machines[1:])
+        pools = (ReservedPool(name=name, amounts=dict(plan.amounts[name])) for name in sorted(mixed))
         found = RoomAndLimits(room, tuple(pools))
         return RoomAndLimits(room) if self.is_taken(found) else found
 

@@ -22,7 +22,7 @@ from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
 from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open, lent_until_end_of
-from dra_scheduling.cycle.holds.room_choice import KeptRoom, NoRoom, ReservingJob, RoomChoice, RoomMeans
+from dra_scheduling.cycle.holds.room_choice import KeptRoom, NoRoom, ReservingJob, RoomChoice, RoomMeans, is_tried
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
@@ -365,6 +365,7 @@ class Reservations(LoopPart):
             if self._give_up_on_pods(known, first, now) is _Review.CANNOT:
                 return _Review.CANNOT
         times = RoomTimes(self._occupants(), preemptor, now, self._staying, first.since)
+        times.assume_evicted(first.place.victims if first.place and is_tried(first, now) else ())
         try:
             if any(queue == job.queue and node in times.nodes for node, queue in current.taken.items()):
                 return _Review.WAITS
@@ -384,12 +385,12 @@ class Reservations(LoopPart):
                 self._called[first.uid] = False
                 self._queue.retry(preemptor.pods[:1], now)
                 return self._keep(key, current, now + OVERDUE_SECONDS) if known else _Review.WAITS
-        found = choice.with_quota_first(lack or choice.confirm(), first, self._overdue)
+        found = choice.with_later_place(lack or choice.confirm(), first, self._overdue)
         match found:
             case KeptRoom():
                 return self._reserve(first, preemptor, found, current)
             case NoRoom.COUNT_AGAIN:
-                return self._choose(first, preemptor, times, current)
+                return self._choose(self._overdue.pods[first.uid], preemptor, times, current)
             case NoRoom.NODES_COMING:
                 return self._keep(key, current, now + OVERDUE_SECONDS)
             case NoRoom.NODES_TAKEN | NoRoom.LIMIT_TAKEN:

@@ -1,7 +1,7 @@
 """Chooses what one overdue job reserves: room on nodes, in its queues and in NodePools. No hold changes here.
 
 Counting proposes the nodes that are free first, and a trial confirms them. If no present nodes will do, new ones are
-planned by trial. The queue's quota is kept as well where other jobs would otherwise pass the job for ever.
+planned by trial. Where other jobs would pass the job for ever, it keeps its queue's quota, and counts on its victims.
 """
 
 from collections.abc import Collection, Sequence
@@ -29,10 +29,15 @@ from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.quota_times import QuotaTimes
+from dra_scheduling.victims.rights import Preempt
 from dra_scheduling.victims.room_times import FreeRoom, PodEnd, RoomTimes
+from dra_scheduling.victims.search.later_attempt import LaterAttempt, LaterPlace
 from dra_scheduling.victims.search.room_with_new_nodes import room_with_new_nodes
-from dra_scheduling.victims.search.within_quota import QuotaTrial
 from dra_scheduling.victims.settings import EvictionSettings
+
+TRIAL_SECONDS = 900.0
+"""For so long the result of a `LaterAttempt` stands."""
+MOST_ENDING = 1_000
 
 
 class ReservingJob(Value, frozen=True, kw_only=True):
@@ -81,7 +86,7 @@ class NoRoom(Enum):
     OVER_LIMIT = auto()
     LIMIT_TAKEN = auto()
     COUNT_AGAIN = auto()
-    """Borrowers count as gone on reserved nodes, so the next review might give up the nodes that were found."""
+    """Borrowers or victims now count as gone, as they will in the next review, which might choose other nodes."""
 
 
 class RoomMeans(NamedTuple):
@@ -90,6 +95,11 @@ class RoomMeans(NamedTuple):
     eviction: EvictionSettings
     launches_nodes: bool
     removes_nodes: bool
+
+
+def is_tried(first: RefusedPod, now: float) -> bool:
+    """Whether the result of the last trial for the pod's job still stands."""
+    return first.tried_at is not None and now < first.tried_at + TRIAL_SECONDS
 
 
 class RoomChoice:
@@ -171,36 +181,67 @@ class RoomChoice:
         with self._cluster.limits.waived():
             return PoolRoom(self._cluster, self._preemptor, self._times, self._now).is_free(self._closed)
 
-    def with_quota_first(self, found: KeptRoom | NoRoom, first: RefusedPod, overdue: OverduePods) -> KeptRoom | NoRoom:
-        """Keep the queue's quota if later jobs have taken it, and it gives the job room sooner than what was found."""
-        others, is_known = self._others_end(found), self._now < first.quota_until
-        if len(self._cluster.queues) <= 1 or others <= self._now or (is_known and not first.quota_node):
+    def with_later_place(self, found: KeptRoom | NoRoom, first: RefusedPod, overdue: OverduePods) -> KeptRoom | NoRoom:
+        """Count on the victims and the quota by which the job gets room sooner, if later jobs keep it from that."""
+        if isinstance(found, NoRoom) and found not in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN}:
             return found
+        place = first.place
+        has_failed = place is not None and self.is_free and first.tried_at != self._now
+        if has_failed or not is_tried(first, self._now):
+            ending = [] if has_failed else self._in_the_way(found, first)
+            if ending is None:
+                return found
+            overdue.note_place(first.uid, place := self._tried(ending), self._now)
+            if self._times.assume_evicted(place.victims if place else ()):
+                return NoRoom.COUNT_AGAIN
+        return self._with_quota_first(found, place) if place and place.needs_quota else found
+
+    def _in_the_way(self, found: KeptRoom | NoRoom, first: RefusedPod) -> list[PodEnd] | None:
+        """Return the pods to try the job without: those that have passed it and end soon, and those in its quota."""
+        job, now, occupants = self._job, self._now, self._occupants
+        ends = () if isinstance(found, NoRoom) else chain(*found.room.awaited.values())
+        until = inf if isinstance(found, NoRoom) else max((one.time for one in ends), default=-inf)
+        if until <= now or not (len(self._cluster.queues) > 1 or Preempt.may_apply(occupants, job)):
+            return None
+        later = [one for one in occupants.by_uid.values() if one.started > first.since and one.hold is None]
+        self._times.steps += len(later)
+        is_kept = self._reserved.keeps_quota(job.key)
+        if not (later or is_kept or first.place):
+            return None
+        is_overtaken = is_kept or any(one.job.queue == job.queue for one in later)
+        quota = (self._quota.soonest() if is_overtaken else None) or ()
+        # The trial takes these for nothing. With pods that end late it would find no victims, and no sooner place.
+        useful = self._times.ends_of(one for one in later if one.node in self._times.nodes)
+        soon = [one for one in useful if -inf < one.time <= (now + until) / 2][:MOST_ENDING]
+        return list(dict.fromkeys([*soon, *(one for one in quota if one.time < until or until == inf)]))
+
+    def _tried(self, ending: Sequence[PodEnd]) -> LaterPlace | None:
+        """Return the job's place without these pods, if it needs victims or others' reservations, and has the right."""
+        has_quota = self._quota.fits_without(ending)
+        if not has_quota and not Preempt.may_apply(self._occupants, self._job):
+            return None
+        may_launch = self._has_pools and self._job.is_gang
+        trial = LaterAttempt(self._occupants, self._means.eviction, self._now, may_launch=may_launch)
+        place = trial.place_of(self._preemptor.pods, [one.occupant.pod for one in ending])
+        self._times.steps += trial.steps
+        if place is None or (place.needs_quota and not has_quota):
+            return None
+        return place if place.victims or any(node in self._closed for node in place.nodes) else None
+
+    def _with_quota_first(self, found: KeptRoom | NoRoom, place: LaterPlace) -> KeptRoom | NoRoom:
         quota, ceilings = self._quota, self._quota.reserved(self._earlier)
-        awaited = quota.soonest() if any(one.is_quota for one in ceilings) else None
-        if awaited is None or (others < inf and any(one.time >= others for one in awaited)):
-            return found
-        is_overtaken = any(one.occupant.started > first.since for one in awaited)
-        if not is_overtaken and not self._reserved.keeps_quota(self._job.key):
-            return found
-        node, may_launch = first.quota_node, self._has_pools and self._job.is_gang
-        if not is_known or node not in self._cluster.nodes:
-            trial = QuotaTrial(self._occupants, self._means.eviction, self._now, may_launch=may_launch)
-            node = trial.node_of(self._preemptor.pods, [one.occupant.pod for one in awaited])
-            overdue.note_quota_node(first.uid, node, self._now)
-            self._times.steps += trial.steps
-        if not node:
+        is_short = not quota.is_free or self._reserved.keeps_quota(self._job.key)
+        awaited = quota.soonest() if is_short and any(one.is_quota for one in ceilings) else None
+        node = next((one for one in place.nodes if one in self._cluster.nodes), None)
+        if awaited is None or node is None:
             return found
         if isinstance(found, NoRoom):
             found = KeptRoom(FreeRoom({node: 1}, {}, is_counted=False), (), (), has_nodes=False)
+        elif place.victims:
+            known = {one.occupant.uid for one in awaited}
+            awaited += (one for one in chain(*found.room.awaited.values()) if one.occupant.uid not in known)
+        may_launch = found.may_launch or (self._has_pools and self._job.is_gang)
         return found._replace(ceilings=ceilings, awaited=awaited, is_quota_first=True, may_launch=may_launch)
-
-    def _others_end(self, found: KeptRoom | NoRoom) -> float:
-        """Return until when other queues may be in the job's way."""
-        if isinstance(found, NoRoom):
-            return inf if found in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN} else -inf
-        ends = chain(*found.room.awaited.values())
-        return max((one.time for one in ends if one.occupant.job.queue != self._job.queue), default=-inf)
 
     def _on_present_nodes(self) -> FreeRoom | None:
         """Return the room that is free first. The rules are not asked again about the same room."""

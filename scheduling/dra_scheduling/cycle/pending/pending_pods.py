@@ -10,7 +10,6 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import with_failure
 from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
-from dra_scheduling.cycle.pending.launchable_room import LaunchableRoom
 from dra_scheduling.cycle.pending.queue_state import QueueState
 from dra_scheduling.cycle.pending.scheduling_queue import MOST_FAILURES, SchedulingQueue
 from dra_scheduling.jobs.system_pods import is_system_pod
@@ -53,7 +52,6 @@ class PendingPods(LoopPart):
         self._regrouped: list[Pod] = []
         cluster.jobs.watchers.append(self._regrouped.extend)
         cluster.jobs.relatives.on_needed = self.queue.retry
-        cluster.driver_admission.to_come = LaunchableRoom(cluster)
 
     @property
     def state(self) -> PendingState:

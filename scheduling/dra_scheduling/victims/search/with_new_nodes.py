@@ -42,6 +42,8 @@ class NodesWithVictims:
         self._settings, self._options, self._now = settings, options, now
         self._may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT
         self._gone: Sequence[Occupant] = ()
+        self.victims: Victims | None = None
+        """Those of the last plan."""
         self.plans = 0
         self.retry_at: float | None = None
 
@@ -146,7 +148,7 @@ class NodesWithVictims:
     def _is_permitted(self, rights: Rights, units: Sequence[Unit], result: ProvisioningResult) -> bool:
         """Whether the last check would pass these victims once the nodes of the plan are there."""
         cluster, pods = self._cluster, occupants_of(units)
-        victims = Victims(
+        victims = self.victims = Victims(
             reason=rights.reason,
             pods=pods,
             units=units,

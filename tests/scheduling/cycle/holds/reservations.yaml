@@ -591,3 +591,17 @@ room is lent for a minimum runtime that is over in time:
     - {add: {pods: {late: {gpus: 1, queue: r}}}, says: {late: reserved for Pod default/big}}
     - {end: [x], wait: 9, reserved: {a: big}}
     - {wait: 2, evicts: [guest]}
+
+a job awaits later jobs beside a victim that never ends:
+  nodes: *shared
+  pods:
+    old: {gpus: 1, runs: a, started: 4000000}
+    x: {gpus: 1, runs: a, priority: 5, started: 0, limit: 10}
+    big: {gpus: 4, priority: 5}
+  steps:
+    - {wait: 5}
+    - {add: {pods: {y: {gpus: 1, priority: 5, limit: 60}}}, started: {y: a}}
+    - {end: [x], wait: 11, reserved: {a: big}}
+    - {add: {pods: {z: {gpus: 1, priority: 5, limit: 60}}}, wait: 40, says: {z: "reserved for Pod default/big"}}
+    - {end: [y], evicts: [old]}
+    - {end: [old], started: {big: a}}

@@ -90,7 +90,7 @@ class Waits:
         staying = [one for one in running if one.gang.workload not in small]
         large = [one for one in waiting if small and not one.job.is_small]
         for ask in (one for one in large if self._is_owed_quota(one, staying, small, holders)):
-            yield "starve", f"{ask.gang.name} waits for borrowers while small jobs take its quota"
+            yield "starve", f"{ask.gang.name} waits while small jobs keep it from its victims or its quota"
         due = [one for one in large if self._has_right(one, staying, small)]
         # A job may rightly await a long pod, and so may one that is ahead of it.
         limited = [one for node, one in holders.items() if one and node.startswith(ev.IN_QUEUES)]
@@ -104,13 +104,12 @@ class Waits:
     def _is_owed_quota(
         self, ask: Ask, staying: list[Member], small: set[ev.Submitted], holders: dict[str, Ask | None]
     ) -> bool:
-        """Whether only small jobs keep it from reclaiming its room, or from passing the reservations of borrowers."""
+        """Whether only small jobs keep it from evicting for its room, or from passing the reservations of borrowers."""
         books, queue = self._books, ask.job.queue
         others = [one for one in holders.values() if one is not ask and not (one and one.job.is_small)]
         if any(one is None or one.job.queue == queue or is_in_quota(books, one, staying) for one in others):
             return False
-        victims = [one for one in victims_of(books, ask, staying) if one.gang.workload.queue != queue]
-        victims = [one for one in victims if not books.is_spared(one.made.workload)]
+        victims = [one for one in victims_of(books, ask, staying) if not books.is_spared(one.made.workload)]
         left = [one for one in staying if one not in victims]
         awaited = (one for one in left if holders.get(one.node) is ask or one.gang.workload.queue == queue)
         has_cause = bool(victims or others) and all(map(self._is_endless, awaited))
