@@ -181,6 +181,15 @@ class QueueLimits:
         freed = (some for leaf, some in charges.freed_by(pods).items() if queue in self._sources.tree.path(leaf))
         return ceiling._replace(used=used - sum(some.get(name, 0) for some in freed))
 
+    def may_refuse_replacements(self, hold: Hold, pods: Sequence[Pod]) -> bool:
+        """Whether a reservation leaves too little room if these placed pods start anew, and none of them passes it."""
+        uids, kept = (hold.quota.awaited, hold.quota.ceilings) if hold.quota else ((), ())
+        moved = {pod.metadata.uid for pod in pods}
+        ending = [pod for uid in uids if uid not in moved and (pod := self._sources.placements.pod_with(uid))]
+        ceilings = {one for pod in pods for one in self.ceilings(pod, self._charges.held_by((pod,)), with_quota=True)}
+        pairs = ((one, each.amount) for one in ceilings for each in kept if one.is_same_as(each))
+        return any(self.without(one, ending).used + int(amount) > one.bound for one, amount in pairs)
+
     @contextmanager
     def waived(self) -> Iterator[None]:
         """Let no ceiling refuse a pod within the block."""

@@ -211,6 +211,8 @@ def _objection(
     if protection and not (record.reason == DRIFTED and claim.spec.termination_grace_period):
         return protection
     together = [name for name in (_staying_node(view, one) for one in record.node_claims) if name]
+    if record.reason != DRIFTED and (reserved := view.reserved_against(together)):
+        return reserved
     with simulation(view, together, options) as scenario:
         if scenario.is_possible and scenario.opened:
             return "its pods would need another new node by now"

@@ -178,8 +178,11 @@ def consolidation(
     """Return how these nodes can go for less money than they cost, or in words why they cannot.
 
     There are no words where that may change by itself: a pod would go to a node that is not initialized yet or is
-    reserved, or keep one of the `idle` ones for no less money, which go without an eviction.
+    reserved, or keep one of the `idle` ones for no less money, which go without an eviction. Or room in its queue is
+    reserved.
     """
+    if view.reserved_against(one.node.name for one in group):
+        return ""
     with simulation(view, [one.node.name for one in group], options) as scenario:
         if not scenario.is_possible:
             return scenario.obstacle if scenario.stuck else ""

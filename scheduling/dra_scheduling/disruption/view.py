@@ -64,6 +64,14 @@ class DisruptionView(OldOutlook):
         """Return the pods that need another node once this one goes."""
         return tuple(pod for pod in self.pods_on(node) if is_moved(pod))
 
+    def reserved_against(self, nodes: Iterable[str]) -> str:
+        """Return in words which reserved room in a queue may keep the pods' replacements out; empty if none."""
+        pods = [pod for node in nodes for pod in self.moving_from(node)] if self.cluster.reservations.quotas else []
+        for hold in self.cluster.reservations.quotas.values():
+            if self.cluster.limits.may_refuse_replacements(hold, pods):
+                return f"its pods would need room in their queue that is reserved {hold.reason}"
+        return ""
+
     def take_away(self, statement: Statement, nodes: frozenset[str], moved: Sequence[Pod]) -> PendingChanges:
         """Evict the pods and close the nodes by trial; return what a plan has to know besides."""
         now = self.situation
