@@ -42,6 +42,7 @@ ONCE_FAILED = {
     "a job that a kept quota holds back reserves no nodes": 1001264,
     "a gang awaits small jobs beside a service that it may reclaim": 1002014,
     "it leaves the launch of its new node to others": 1001611,
+    "a borrower does not wait behind an equal pod that a budget protects": 1002517,
 }
 
 

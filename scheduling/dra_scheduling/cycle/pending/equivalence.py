@@ -23,6 +23,7 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.gang_refusals import stored_text_of_equal
 from dra_scheduling.state.node_state import DAEMON_SET
+from dra_scheduling.victims.borrowers import is_protected
 
 
 def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]:
@@ -87,7 +88,10 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
         across = meta.namespace, meta.labels, owner and owner.uid, spec.affinity, spec.topology_spread_constraints
     # Such a pod passes reservations.
     needed = () if (unpassed := cluster.jobs.unpassed_if_needed(pod)) is None else (True, *unpassed)
-    return digest_of((cluster.pod_classes.lasting_key(pod, resolved), across, cluster.jobs.leaf_of(job, pod), *needed))
+    # Reserved room is not lent to a pod that might not be evicted.
+    protected = ("protected",) if is_protected(cluster, pod, cluster.reservations.now) else ()
+    key = cluster.pod_classes.lasting_key(pod, resolved)
+    return digest_of((key, across, cluster.jobs.leaf_of(job, pod), *needed, *protected))
 
 
 def kind_of(cluster: Cluster, pod: Pod) -> str:
