@@ -43,6 +43,8 @@ ONCE_FAILED = {
     "a gang awaits small jobs beside a service that it may reclaim": 1002014,
     "it leaves the launch of its new node to others": 1001611,
     "a borrower does not wait behind an equal pod that a budget protects": 1002517,
+    "a driver counts the room of a service that it may preempt": 1002742,
+    "a quota is given up when the node of its victim dies": 1003813,
 }
 
 

@@ -6,6 +6,7 @@ devices, so a burst of applications starts in waves. Nothing is held: the answer
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import chain
+from math import inf
 from typing import Protocol
 
 from dra_scheduling.basics.mappings import plus
@@ -23,6 +24,7 @@ from dra_scheduling.fit.rules import NODE_RULES, BareNode, BarePod, first_refusa
 from dra_scheduling.jobs.families.family import Lifetime
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.run_times import start_of
+from dra_scheduling.model.crds.holds import ReservationTerms
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.change_log import ChangeLog
@@ -145,6 +147,17 @@ class DriverAdmission:
                 if amount > (limit if job.is_preemptible else min(quota, limit)):
                     yield f"the {name} that queue {queue} may use"
 
+    def _rights(self, pod: Pod, own: Amounts) -> ReservationTerms:
+        """Return the terms that say whom a driver and an executor of its size can certainly evict."""
+        job = self._jobs.job_of(pod)
+        return ReservationTerms(
+            queue=job.queue,
+            priority=job.priority,
+            demand=dict(own),
+            takes_back=self._reserved.may_evict and "Never" not in {job.preemption_policy, pod.spec.preemption_policy},
+            may_reclaim=self._reserved.fits_quota(job.queue, plus(own, own), ()),
+        )
+
     def _of_nodes(self, pod: Pod, idle: Sequence[Pod], weight: int) -> str | None:
         """Return a resource of which the nodes that this driver can use or get have less than the `_room_needed`."""
         sources, checks = self._sources, prepare(NODE_RULES, BarePod(pod)).checks
@@ -164,13 +177,14 @@ class DriverAdmission:
         reader.estimator.shares.revise()
         own = _taken(reader, (pod,))
         needed = _room_needed(own, _taken(reader, idle), weight)
-        short = list(needed)
+        short, rights = list(needed), self._rights(pod, own)
         for some in chain([tuple(counted)], ((node,) for node in nodes if node not in counted and is_usable(node))):
             counted.update((node, nodes[node]) for node in some)
             capacity.touch(Reach(frozenset(some)))
             capacity.refresh()
             pods = filter(None, (at.pod_with(uid) for node in some for uid in nodes[node].charges))
-            staying = _taken(reader, (one for one in pods if self._jobs.lifetime(one) is Lifetime.SERVICE))
+            services = (one for one in pods if self._jobs.lifetime(one) is Lifetime.SERVICE)
+            staying = _taken(reader, (one for one in services if self._reserved.evictable_from(one, rights) == inf))
             needed = {name: amount + staying.get(name, 0) for name, amount in needed.items()}
             if not (short := [name for name, amount in needed.items() if amount > capacity.total.get(name, 0)]):
                 return None

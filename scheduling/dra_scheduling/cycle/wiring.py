@@ -99,7 +99,14 @@ class Wiring:
         promises = PromisedJobs(cluster, pods, reporter, known.moves, known.heirs)
         self.evictions = DecidedEvictions(cluster, eviction, known.evictions)
         self.preemption = preemption = Preemption(
-            cluster, eviction, promises, known.paused_searches, self.evictions, self.holds.end_outdated, self.timed_step
+            cluster,
+            eviction,
+            promises,
+            known.paused_searches,
+            self.evictions,
+            self.holds.end_outdated,
+            self.timed_step,
+            pods.queue.pods,
         )
         reserve_after = settings.reservation_seconds
         self.reservations = Reservations(

@@ -103,6 +103,8 @@ class ReservedNodes:
         """The queues in which such a job keeps room in the quota from all pods."""
         self.is_protected: Callable[[Pod, float], bool] = lambda _pod, _now: True
         """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
+        self.may_evict = False
+        """Whether eviction is on."""
         self._is_waived = False
         self._ranks: dict[Hashable, ShareRank] = {}
         self._revisions: object = None

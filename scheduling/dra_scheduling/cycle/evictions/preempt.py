@@ -18,12 +18,14 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
 from dra_scheduling.cycle.background.search_results import FoundVictims
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
+from dra_scheduling.cycle.evictions.outranked_reclaims import RETRY_SECONDS, OutrankedReclaims
 from dra_scheduling.cycle.evictions.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Outcome, PreemptionDelay, Refused, Unschedulable
 from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
@@ -56,10 +58,12 @@ class Preemption(LoopPart):
         evictions: DecidedEvictions | None = None,
         end_holds: Callable[[float], object] | None = None,
         timed_step: Callable[[str], AbstractContextManager[object]] = SILENT.timed_step,
+        waiting: Callable[[], Iterable[Pod]] = tuple,
     ) -> None:
         self._end_holds, self._timed_step = end_holds or promises.moves.expire, timed_step
         self._cluster, self.settings, self.promises = cluster, settings, promises
         self._evictions = evictions or DecidedEvictions(cluster, settings, DecidedState())
+        self._waiting, self._outranked = waiting, OutrankedReclaims(cluster, waiting)
         self.pauses = SearchPauses(paused)
         self._results: dict[Hashable, SearchResult] = {}
 
@@ -75,6 +79,7 @@ class Preemption(LoopPart):
     def begin(self) -> None:
         """Forget the results of the last call of `decide`; within one call, equal pods share a search."""
         self._results.clear()
+        self._outranked = OutrankedReclaims(self._cluster, self._waiting)
 
     def may_help(self, outcome: Refused) -> bool:
         """Whether an eviction could help. This reads no pods in a cluster without queues, groups and priorities."""
@@ -152,6 +157,9 @@ class Preemption(LoopPart):
             return replace(result, message=message, steps=result.steps + steps)
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
+        if taker := self._outranked.taker(preemptor, found, now):
+            message = f"reclaim: {taker} has a higher priority, and would take the place"
+            return replace(result, victims=None, message=message, retry_at=now + RETRY_SECONDS)
         is_on = self.settings.mode is EvictionMode.ON
         return result if is_on else replace(result, victims=None, message=_report(found))
 

@@ -64,8 +64,8 @@ class OverduePods:
         self._set(replace(known, turn=None, due=now))
         return True
 
-    def note_place(self, uid: str, place: LaterPlace | None, now: float) -> None:
-        """Keep the result of a trial."""
+    def note_place(self, uid: str, place: LaterPlace | None, now: float | None) -> None:
+        """Keep the result of a trial. Without a time it is to be tried again."""
         self.pods[uid] = replace(self.pods[uid], place=place, tried_at=now)
 
     def drop(self, uid: str) -> bool:

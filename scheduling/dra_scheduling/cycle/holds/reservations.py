@@ -131,7 +131,8 @@ class Reservations(LoopPart):
         self._busy_until = state.busy_until
         by_trial = replace(eviction, consolidation=False, steps=REVIEW_STEPS)
         self._means = RoomMeans(by_trial, launches_nodes=outdate_plans is not None, removes_nodes=removes_nodes)
-        self._may_evict, self._reserved.is_protected = eviction.mode is EvictionMode.ON, partial(is_protected, cluster)
+        self._reserved.may_evict = eviction.mode is EvictionMode.ON
+        self._reserved.is_protected = partial(is_protected, cluster)
         cluster.jobs.watchers.append(self._regrouped)
         cluster.jobs.time_watchers.append(self._retimed)
 
@@ -325,6 +326,9 @@ class Reservations(LoopPart):
     def _invalidate(self) -> None:
         """Have the rules asked again at the next review."""
         self._jobs = {key: replace(one, counted={}) for key, one in self._jobs.items()}
+        for first in filter(None, (self._overdue.pods.get(one.pod) for one in self._jobs.values())):
+            if first.place:
+                self._overdue.note_place(first.uid, first.place, None)
         self._due = 0.0
 
     def _review_firsts(self, current: _Round) -> bool:
@@ -456,7 +460,9 @@ class Reservations(LoopPart):
         former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
         last = self._jobs.get(key)
         lends = last is None or (last.lends and not _has_failed(last, preemptor, kept, now))
-        may_evict = self._may_evict and not (kept.has_nodes and any(one.node_claims for one in kept.node_pools))
+        may_evict = self._reserved.may_evict and not (
+            kept.has_nodes and any(one.node_claims for one in kept.node_pools)
+        )
         terms = replace(terms, takes_back=lends and may_evict and ineligible(preemptor, now) is None)
         self._book.end(*(one for node, one in before.items() if node not in room.pods))
         passers = last.passers if last else ()

@@ -186,8 +186,9 @@ class RoomChoice:
         if isinstance(found, NoRoom) and found not in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN}:
             return found
         place = first.place
-        has_failed = place is not None and self.is_free and first.tried_at != self._now
-        if has_failed or not is_tried(first, self._now):
+        is_old = place is not None and first.tried_at != self._now
+        has_failed = is_old and self.is_free
+        if has_failed or (is_old and found is NoRoom.NO_NODES) or not is_tried(first, self._now):
             ending = [] if has_failed else self._in_the_way(found, first)
             if ending is None:
                 return found

@@ -119,6 +119,10 @@ class SchedulingQueue:
         entry = self._entries.get(uid)
         return None if entry is None else entry.state
 
+    def pods(self) -> Iterator[Pod]:
+        """Yield all pods, in no order."""
+        return (one.pod for one in self._entries.values())
+
     def pods_of(self, uids: Iterable[str]) -> list[Pod]:
         """Return those of the pods that are in the queue."""
         return [entry.pod for entry in filter(None, map(self._entries.get, uids))]
