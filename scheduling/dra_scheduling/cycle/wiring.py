@@ -106,7 +106,7 @@ class Wiring:
             self.evictions,
             self.holds.end_outdated,
             self.timed_step,
-            pods.queue.pods,
+            pods.queue.arrived_by,
         )
         reserve_after = settings.reservation_seconds
         self.reservations = Reservations(

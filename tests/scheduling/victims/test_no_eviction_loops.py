@@ -63,11 +63,13 @@ def test_evictions_come_to_an_end_and_none_is_in_vain(seed: int) -> None:
 @pytest.mark.parametrize(("quota", "priority", "victims"), [(0, 1, []), (0, 0, ["guest"]), (2, 1, ["guest"])])
 def test_only_a_quota_is_reclaimed_for_a_place_that_a_higher_priority_would_take(quota, priority, victims):
     pods = {
-        "guest": {"gpus": 4, "queue": "q", "runs": "a"},
+        "guest": {"gpus": 4, "queue": "q", "runs": "a", "moves": True},
         "large": {"gpus": 4, "queue": "p", "priority": priority},
-        "small": {"gpus": 2, "queue": "p"},
     }
     world = VictimWorld(objects_of({"nodes": {"a": {"gpus": 4}}, "quotas": {"p": quota, "q": 0}, "pods": pods}))
+    world.run(1)
+    world.run(900)
+    world.put(*objects_of({"pods": {"small": {"gpus": 2, "queue": "p"}}}))
     world.run(1)
     assert set(world.victims) == set(victims)
     assert ("Pod default/large has a higher priority" in world.says["small"]) == (not victims)

@@ -1,4 +1,4 @@
-"""Finds the reclaims whose place a waiting job of the same queue would take at once, by its higher priority.
+"""Finds the reclaims whose place an overdue job of the same queue would take at once, by its higher priority.
 
 That job has no right to the victims, or it would have evicted them itself. A job within its quota always reclaims.
 """
@@ -17,15 +17,17 @@ from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import Victims
 
+WAIT_SECONDS = 900.0
+"""Before it has waited for so long, a job holds up no later ones."""
 TRIAL_STEPS = 10_000
 RETRY_SECONDS = 60.0
 """No event tells a job that the other one has stopped waiting."""
 
 
 class OutrankedReclaims:
-    """The answers in one call of `decide`. Only the first waiting job of each queue is tried."""
+    """The answers in one call of `decide`. Only the first overdue job of each queue is tried."""
 
-    def __init__(self, cluster: Cluster, waiting: Callable[[], Iterable[Pod]]) -> None:
+    def __init__(self, cluster: Cluster, waiting: Callable[[float], Iterable[Pod]]) -> None:
         self._cluster, self._waiting = cluster, waiting
         self._firsts: dict[str, Pod] | None = None
 
@@ -36,7 +38,7 @@ class OutrankedReclaims:
             return None
         if cluster.reservations.rank_of(job, preemptor.pods[0]) is ShareRank.WITHIN_QUOTA:
             return None
-        pod = self._first_of(job.queue)
+        pod = self._first_of(job.queue, now)
         if pod is None or not self._has_no_place(pod) or cluster.jobs.job_of(pod).priority <= job.priority:
             return None
         other = waiting_preemptor(cluster, (pod, *other_members(cluster, pod)))
@@ -48,9 +50,9 @@ class OutrankedReclaims:
     def _has_no_place(self, pod: Pod) -> bool:
         return self._cluster.is_pending(pod) and self._cluster.placements.promise_of(pod.metadata.uid) is None
 
-    def _first_of(self, queue: str) -> Pod | None:
+    def _first_of(self, queue: str, now: float) -> Pod | None:
         if self._firsts is None:
-            job_of, pods = self._cluster.jobs.job_of, filter(self._has_no_place, self._waiting())
+            job_of, pods = self._cluster.jobs.job_of, filter(self._has_no_place, self._waiting(now - WAIT_SECONDS))
             last_first = sorted(pods, key=lambda pod: (-job_of(pod).priority, pod.rank), reverse=True)
             self._firsts = {job_of(pod).queue: pod for pod in last_first}
         return self._firsts.get(queue)

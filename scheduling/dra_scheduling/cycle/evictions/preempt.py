@@ -58,7 +58,7 @@ class Preemption(LoopPart):
         evictions: DecidedEvictions | None = None,
         end_holds: Callable[[float], object] | None = None,
         timed_step: Callable[[str], AbstractContextManager[object]] = SILENT.timed_step,
-        waiting: Callable[[], Iterable[Pod]] = tuple,
+        waiting: Callable[[float], Iterable[Pod]] = lambda _: (),
     ) -> None:
         self._end_holds, self._timed_step = end_holds or promises.moves.expire, timed_step
         self._cluster, self.settings, self.promises = cluster, settings, promises

@@ -119,9 +119,9 @@ class SchedulingQueue:
         entry = self._entries.get(uid)
         return None if entry is None else entry.state
 
-    def pods(self) -> Iterator[Pod]:
-        """Yield all pods, in no order."""
-        return (one.pod for one in self._entries.values())
+    def arrived_by(self, time: float) -> Iterator[Pod]:
+        """Yield the pods that have been pending since then or for longer, in no order."""
+        return (one.pod for one in self._entries.values() if one.arrived <= time)
 
     def pods_of(self, uids: Iterable[str]) -> list[Pod]:
         """Return those of the pods that are in the queue."""
