@@ -158,7 +158,10 @@ class PendingPods(LoopPart):
         request, failures = self._failed.get(pod.key), self.queue.failures_of(pod.metadata.uid)
         if request is None or request.spec.promise is not None or failures.count <= 1:
             return 0.0
-        return failures.last + doubling_pause(failures.count - 1, FIRST_EVICTION_PAUSE, LONGEST_EVICTION_PAUSE)
+        pause = doubling_pause(failures.count - 1, FIRST_EVICTION_PAUSE, LONGEST_EVICTION_PAUSE)
+        # On a free place, a short outage makes many attempts fail. The request's age outlasts a restart.
+        first = min(failures.first, seconds_of(request.metadata.creation_timestamp) or failures.first)
+        return failures.last + min(pause, FIRST_EVICTION_PAUSE + failures.last - first)
 
     def _tenant_of(self, pod: Pod) -> tuple[str, int]:
         """Return the pod's tenant and its job's priority. One that running or evicted pods wait for has none."""

@@ -34,6 +34,7 @@ class BindFailures(Value, frozen=True, kw_only=True):
     count: int = 0
     last: float = 0.0
     until: float = 0.0
+    first: float = 0.0
 
 
 NO_FAILURES = BindFailures()

@@ -305,7 +305,8 @@ class SchedulingQueue:
         if at <= before.last and attempts <= before.count:
             return
         count = min(max(attempts, before.count + (at > before.last)), most)
-        failures = self._failures[uid] = BindFailures(count=count, last=at, until=at + backoff(count))
+        first = before.first if before.count else at
+        failures = self._failures[uid] = BindFailures(count=count, first=first, last=at, until=at + backoff(count))
         entry = self._entries.get(uid)
         if entry is not None:
             self._hold(uid, entry, failures.until)

@@ -146,6 +146,22 @@ def test_a_pod_that_can_never_be_bound_evicts_less_and_less_often() -> None:
     assert "preemption: delayed until" in world.says["h"]
 
 
+def test_after_a_short_outage_a_pod_evicts_soon_however_often_its_binds_failed() -> None:
+    world = decided({"nodes": {"a": {"gpus": 1}}, "pods": {"h": HIGH}})
+    for attempts, seconds in enumerate((0, 1, 2, 4, 8, 16), start=1):
+        world.run(seconds)
+        request = world.requests["h"]
+        status = BindRequestStatus(
+            phase=FAILED, failed_attempts=attempts, observed_generation=request.metadata.generation
+        )
+        world.put(replace(request, status=status))
+    add(world, pods={"l": LOW})
+    world.run(90)
+    assert not world.victims
+    world.run(2)
+    assert world.victims == ["l"]
+
+
 def test_a_higher_priority_takes_over_a_nomination_and_its_victim() -> None:
     world = decided(ONE)
     add(world, pods={"top": {**HIGH, "priority": 20}})
