@@ -22,6 +22,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import (
     ReservedCeiling,
     ReservedPool,
+    whole_amounts,
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.provisioning import nominated_nodeclaim
@@ -155,9 +156,22 @@ class RoomChoice:
         may_lend = along is not None and any(room.pods.values())
         if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(room.pods):
             return NoRoom.COUNT_AGAIN
+        if self._lacks_quota_for(room) and self._times.assume_no_reclaim():
+            return NoRoom.COUNT_AGAIN
         awaited = (self._needed or ()) if along is None else along
         kept = KeptRoom(room, limits.reserved(self._earlier), awaited, along is not None, node_pools=found.node_pools)
         return self._with_quota(kept)
+
+    def _lacks_quota_for(self, room: FreeRoom) -> bool:
+        """Whether the room counts on a reclaim, but no longer awaits the pods whose end gives the right to it."""
+        terms, queue = self._reserved.terms.get(self._job.key), self._job.queue
+        if terms is None or not terms.may_reclaim:
+            return False
+        ends = list(chain(*room.awaited.values()))
+        if not any(one.time == -inf and one.occupant.job.queue != queue for one in ends):
+            return False
+        own = [one.occupant.pod for one in ends if one.occupant.job.queue == queue]
+        return not self._reserved.fits_quota(queue, whole_amounts(terms.demand), own)
 
     def _only_ceilings(self) -> KeptRoom | None:
         """Return the room in its queues for a job that gets new nodes, if it lacks that room or has waited for it."""

@@ -605,3 +605,15 @@ a job awaits later jobs beside a victim that never ends:
     - {add: {pods: {z: {gpus: 1, priority: 5, limit: 60}}}, wait: 40, says: {z: "reserved for Pod default/big"}}
     - {end: [y], evicts: [old]}
     - {end: [old], started: {big: a}}
+
+a job goes on lending if it lacks the quota to take the room back sooner:
+  nodes: {a: {gpus: 6}}
+  quotas: {q: 3, r: 0}
+  pods:
+    x: {gpus: 3, runs: a, queue: q, priority: 5, started: 0, limit: 60}
+    guest: {gpus: 1, runs: a, queue: r, started: 4000000}
+    big: {gpus: 3, queue: q, priority: 5}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {one: {gpus: 1, queue: q}}}, started: {one: a}, wait: 1}
+    - {end: [one], add: {pods: {two: {gpus: 1, queue: q}, three: {gpus: 1, queue: q}}}, started: {two: a, three: a}}
