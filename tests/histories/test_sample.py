@@ -45,6 +45,7 @@ ONCE_FAILED = {
     "a borrower does not wait behind an equal pod that a budget protects": 1002517,
     "a driver counts the room of a service that it may preempt": 1002742,
     "a quota is given up when the node of its victim dies": 1003813,
+    "a kept quota does not come and go beside a tainted GPU": 3720,
 }
 
 

@@ -201,7 +201,9 @@ class RoomChoice:
             return found
         place = first.place
         is_old = place is not None and first.tried_at != self._now
-        has_failed = is_old and self.is_free
+        # Counting takes tainted and shared devices for free, so only confirmed room shows a failure.
+        is_free = isinstance(found, KeptRoom) and found.has_nodes and found.room.time == -inf
+        has_failed = is_old and is_free and (self._quota if place and place.needs_quota else self._limits).is_free
         if has_failed or (is_old and found is NoRoom.NO_NODES) or not is_tried(first, self._now):
             ending = [] if has_failed else self._in_the_way(found, first)
             if ending is None:

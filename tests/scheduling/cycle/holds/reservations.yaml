@@ -617,3 +617,17 @@ a job goes on lending if it lacks the quota to take the room back sooner:
     - {wait: 15, reserved: {a: big}}
     - {add: {pods: {one: {gpus: 1, queue: q}}}, started: {one: a}, wait: 1}
     - {end: [one], add: {pods: {two: {gpus: 1, queue: q}, three: {gpus: 1, queue: q}}}, started: {two: a, three: a}}
+
+a job keeps its quota while only that is missing for a reclaim:
+  nodes: {a: {gpus: 4}, b: {gpus: 3}}
+  quotas: {q: 4, r: 3}
+  pods:
+    guest: {gpus: 4, runs: a, queue: r, started: 4000000}
+    x: {gpus: 1, runs: b, queue: q, started: 0, limit: 60}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 5}
+    - {add: {pods: {y: {gpus: 1, queue: q, limit: 60}}}, started: {y: b}, wait: 11}
+    - {end: [x], wait: 1}
+    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, wait: 35, says: {z: "reserved for Pod default/big"}}
+    - {end: [y], evicts: [guest], started: {z: b}}
