@@ -39,6 +39,7 @@ class Week(msgspec.Struct, frozen=True):
 
     rows: tuple[JobRow, ...]
     nodes: int
+    has_equal_quotas: bool = False
 
 
 class Figures(msgspec.Struct, frozen=True, kw_only=True):
@@ -89,6 +90,7 @@ def cluster_of(week: Week) -> Iterator[Json]:
     work: Counter[str] = Counter()
     for row in week.rows:
         work[row.queue] += row.gpus * row.duration
+    work = Counter(work.keys()) if week.has_equal_quotas else work
     for team in sorted(filter(None, work)):
         quota = int(week.nodes * NODE_GPUS * work[team] / work.total())
         spec = {"resources": {"gpu": {"quota": quota, "limit": -1, "overQuotaWeight": 1}}}
@@ -154,10 +156,12 @@ def main() -> None:
     parser.add_argument("--jobs", type=int, default=JOBS)
     parser.add_argument("--nodes", type=int, default=0, help="by default as many as make the load 0.9")
     parser.add_argument("--queues", action="store_true", help="give each team a Queue")
+    parser.add_argument("--equal-quotas", action="store_true", help="instead of quotas by GPU hours")
     parser.add_argument("--no-limits", action="store_true", help="give the jobs no time limits")
     given = parser.parse_args()
     trace = rows_of(given.traces / TRACE if given.traces.is_dir() else given.traces)
     week = week_of(trace, given.row, given.jobs, queues=given.queues, limits=not given.no_limits, nodes=given.nodes)
+    week = replace(week, has_equal_quotas=given.equal_quotas)
     print(f"{len(week.rows)} jobs on {week.nodes} nodes; waits in hours as p50/p99/max\n")
     ours = figures_of(play(week.rows, objects_of(week)))
     print(table([*(reference(week, policy) for policy in POLICIES), ours]).markdown())
