@@ -21,6 +21,7 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.queue_limits import QueueLimits
+from dra_scheduling.charges.restricted_nodes import is_down
 from dra_scheduling.cluster.driver_admission import DriverAdmission
 from dra_scheduling.cluster.faulty_pods import FaultyPods
 from dra_scheduling.cluster.gpu_fractions import GpuSharing
@@ -330,19 +331,21 @@ class Cluster:
         self.charges.touch_node(node.name, node)
         state = self.nodes.get(node.name)
         self._link_node(node.name, None if state is None else state.node, node)
+        if stuck := self.topology.observe_readiness(node.name, is_down=is_down(node)):
+            self.changes.changed(node.name)
         if state is None:
             self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))
             self._held_room.node_added(node.name)
         elif not state.is_changed_by(node):
-            # Its conditions and annotations are of no interest to pods, but to whoever looks after nodes.
+            # No rule reads its conditions and annotations, but whoever looks after nodes does.
             state.node = node
-            return ClusterEvent.NOTHING
+            return stuck
         else:
             state.update(node)
         self.pools.forget_node(node.name)
         self.changes.changed(node.name)
         change = ClusterEvent.NODE | self.volumes.set_node(node.name, node.metadata.labels)
-        return change | self.topology.observe_node(node.name, node)
+        return change | stuck | self.topology.observe_node(node.name, node)
 
     def _remove_node(self, key: ObjectKey) -> ClusterEvent:
         self._served.forget(key.name)

@@ -98,6 +98,7 @@ class ClusterTopology:
         self.touched = 0
         """How often a pod was held against a count: the cost of keeping them."""
         self._journal = journal
+        self._down: set[str] = set()
         self._defaults = DefaultSpread(args)
         self._hints = QueueingHints(self.namespaces)
         self._pending: dict[ObjectKey, PendingTerms] = {}
@@ -158,7 +159,11 @@ class ClusterTopology:
         before = self.pods.by_key.get(key)
         is_changed = self._put_pod(key, placed)
         self.terms.sweep()
-        if not is_changed or not (self._defaults.has_hard or self._hints.may_help(before, placed)):
+        if not is_changed or not (
+            self._defaults.has_hard
+            or self._hints.may_help(before, placed)
+            or (self._down and self.terms.uses and placed is not None and self._is_stuck(placed))
+        ):
             return ClusterEvent.NOTHING
         self.openings += not self._journal.is_open
         return ClusterEvent.DOMAINS
@@ -171,8 +176,22 @@ class ClusterTopology:
         is_changed = self._put_node(name, node)
         if node is None:
             self.nodes.release_bit(name)
+            self._down.discard(name)
         is_read = self._pending or self.terms.uses or self._defaults.has_hard
         return ClusterEvent.DOMAINS if is_changed and is_read else ClusterEvent.NOTHING
+
+    def observe_readiness(self, name: str, *, is_down: bool) -> ClusterEvent:
+        """Take over whether a node is down, which makes its terminating pods stuck."""
+        if is_down == (name in self._down):
+            return ClusterEvent.NOTHING
+        pods = self.pods.by_node.get(name, ()) if self.kept else ()
+        leaving = [key for key in pods if self.pods.by_key[key].pod.metadata.is_deleting]
+        for key in leaving:
+            self._count(key, -1)
+        self._down ^= {name}
+        for key in leaving:
+            self._count(key, 1)
+        return ClusterEvent.DOMAINS if leaving and self.terms.uses else ClusterEvent.NOTHING
 
     def observe_namespace(self, name: str, labels: Labels) -> ClusterEvent:
         """Take over the labels of a namespace; a removed one has none."""
@@ -255,9 +274,14 @@ class ClusterTopology:
         node = self.nodes.by_name.get(placed.node)
         if node is None or (placed.is_nominated and counts.layer is Layer.WITHOUT_NOMINATED):
             return
+        if self._down and not counts.query.has_stuck and self._is_stuck(placed):
+            return
         domain = counts.query.partition.domain_of(node)
         if domain is not None and (isinstance(wanted, AffinityTerm) or wanted.include(placed.pod, self.namespaces)):
             counts.count(key, domain, change)
+
+    def _is_stuck(self, placed: PlacedPod) -> bool:
+        return placed.node in self._down and placed.pod.metadata.is_deleting
 
     def _counts_of_term(self, use: TermUse, query: CountQuery, layer: Layer) -> DomainCounts:
         if layer not in use.counts:

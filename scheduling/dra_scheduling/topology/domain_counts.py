@@ -49,10 +49,14 @@ class SelectedPods(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
 
 
 class CountQuery(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
-    """What to count: selected pods, or the pods that have a term, in the domains of a partition."""
+    """What to count: selected pods, or the pods that have a term, in the domains of a partition.
+
+    Without `has_stuck`, pods that are terminating on a node that is down are left out.
+    """
 
     pods: SelectedPods | AffinityTerm
     partition: Partition
+    has_stuck: bool = True
 
 
 class DomainCounts:

@@ -63,6 +63,7 @@ def random_node(dice: Dice, name: str) -> Json:
     ]
     status = {
         "allocatable": labels(dice, ALLOCATABLE, 0.99),
+        # On a node that is down, terminating pods would count for kube-scheduler's anti-affinity, but not for ours.
         "conditions": [{"type": "Ready", "status": "True"}],
         "images": [
             {"names": [image], "sizeBytes": size * 10**6} for image, size in IMAGE_MEGABYTES.items() if dice.luck(0.3)

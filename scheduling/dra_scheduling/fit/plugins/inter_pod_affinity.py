@@ -3,6 +3,7 @@
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 
 from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.fit.rule import DomainRule, RuleView, Wanted
 from dra_scheduling.fit.scoring.terms import MOST
 from dra_scheduling.model.pods import Pod
@@ -52,9 +53,12 @@ class AffinityDomains(Domains):
     def __init__(self, topology: ClusterTopology, key: str, pod: Pod, terms: Sequence[AffinityTerm]) -> None:
         peers = SelectedPods.of_affinity(*terms)
         self._peers = " that are also ".join(dict.fromkeys(map(str, peers.selectors)))
-        self._all_keys = [CountQuery(peers, Partition(term.key)) for term in terms]
         self._is_self_affine = _is_self_affine(pod, terms, topology)
-        super().__init__(topology, key, CountQuery(peers, Partition(key)), _not_near(f"missing required label {key}"))
+        # A stuck peer would tie the group that replaces it to the domain that has just lost a node.
+        has_stuck = not self._is_self_affine
+        self._all_keys = [CountQuery(peers, Partition(term.key), has_stuck) for term in terms]
+        query = CountQuery(peers, Partition(key), has_stuck)
+        super().__init__(topology, key, query, _not_near(f"missing required label {key}"))
 
     @property
     def identity(self) -> Hashable:
@@ -86,7 +90,8 @@ class AntiAffinityDomains(Domains):
     """The domains without a pod that the own term selects, or without one whose term selects this pod."""
 
     def __init__(self, topology: ClusterTopology, key: str, pods: SelectedPods | AffinityTerm, *remarks: str) -> None:
-        super().__init__(topology, key, CountQuery(pods, Partition(key)))
+        # A stuck pod may never end. By hostname it closes only its own dead node, which is no loss.
+        super().__init__(topology, key, CountQuery(pods, Partition(key), has_stuck=key == HOSTNAME_LABEL))
         self._remarks = remarks
 
     def _is_open(self, counts: DomainCounts, value: str) -> bool:
