@@ -7,6 +7,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.nodes.launchable_room import LaunchableRoom
 from dra_scheduling.devices.ledger import Cooldown
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
@@ -19,7 +20,7 @@ from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.settings.table import DEFAULT_SCHEDULING, NodeClaimsMode, SchedulingOptions
 from dra_scheduling.topology.default_spread import default_constraints_of
-from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
 
 
 class SchedulerSettings(Value, frozen=True, kw_only=True):
@@ -57,7 +58,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
 
     def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
         """Return an empty cluster with these settings."""
-        return Cluster(
+        cluster = Cluster(
             self.scheduler_names,
             self.features,
             self.node_class_groups,
@@ -70,6 +71,14 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
             delegates=self.delegates,
             close_attributes=self.close_attributes,
         )
+        self.configure(cluster)
+        return cluster
+
+    def configure(self, cluster: Cluster) -> None:
+        """Set whether the cluster's rules count on evictions and on new nodes, in the loop and in reports alike."""
+        cluster.reservations.may_evict = self.eviction.mode is EvictionMode.ON
+        launches = self.plan is not None and not self.plan.is_trial
+        cluster.driver_admission.to_come = LaunchableRoom(cluster) if launches else None
 
 
 DEFAULT_SETTINGS = SchedulerSettings()

@@ -28,7 +28,6 @@ from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.nodes.disrupt import Disruptor
-from dra_scheduling.cycle.nodes.launchable_room import LaunchableRoom
 from dra_scheduling.cycle.nodes.provisioner import NewNodes, Provisioner
 from dra_scheduling.cycle.part import LoopParts
 from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
@@ -92,7 +91,6 @@ class Wiring:
         self.provisioner = self.disruptor = None
         if (plan := settings.plan) is not None:
             self.provisioner = Provisioner(cluster, plan, deadlines=deadlines, reporter=reporter, state=known.provision)
-            cluster.driver_admission.to_come = None if plan.is_trial else LaunchableRoom(cluster)
         if (interval := settings.disruption_seconds) is not None:
             self.disruptor = Disruptor(cluster, interval, deadlines=deadlines, reporter=reporter, state=known.disrupt)
 

@@ -36,6 +36,7 @@ class _OfCluster(SchedulerSettings, frozen=True, kw_only=True):
     cluster: Cluster
 
     def new_cluster(self, *_) -> Cluster:
+        self.configure(self.cluster)
         return self.cluster
 
 

@@ -131,7 +131,6 @@ class Reservations(LoopPart):
         self._busy_until = state.busy_until
         by_trial = replace(eviction, consolidation=False, steps=REVIEW_STEPS)
         self._means = RoomMeans(by_trial, launches_nodes=outdate_plans is not None, removes_nodes=removes_nodes)
-        self._reserved.may_evict = eviction.mode is EvictionMode.ON
         self._reserved.is_protected = partial(is_protected, cluster)
         cluster.jobs.watchers.append(self._regrouped)
         cluster.jobs.time_watchers.append(self._retimed)
