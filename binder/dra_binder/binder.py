@@ -24,6 +24,7 @@ from dra_deprecated.old_ports import adapt_old_ports
 from dra_kube.errors import ApiError
 from dra_kube.retry import RetryPolicy, retry
 from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.metadata.revocations import is_withdrawn
 from dra_scheduling.model.pods import Pod
 
 T = TypeVar("T")
@@ -127,6 +128,8 @@ class _Run:
         return end if isinstance(end, Evicted | Foreign) else await self._back_out(end)
 
     async def _attempt(self) -> Bound | Evicted | Stop:
+        if is_withdrawn(self.request):
+            return GiveUp(f"BindRequest {self.request.key} was withdrawn by the scheduler")
         if self.ports.is_late is not None and self.ports.is_late(self.request):
             return GiveUp(f"BindRequest {self.request.key} came too late, and is revoked by the next scheduler's term")
         progress, promise = self.progress, self.request.spec.promise

@@ -393,3 +393,166 @@ def test_a_creation_that_is_repeated_after_its_request_was_deleted_evicts_nobody
         assert "revoked" in outcome(site)["reason"]
 
     plugin_site("scheduler").run(story)
+
+
+def copy_of(site: SmallSite) -> Json:
+    """Return the creation of the BindRequest `p`, as a proxy would repeat it."""
+    created = site.server.call("GET", f"{REQUESTS}/p")
+    kept = ("name", "annotations", "ownerReferences")
+    return {**created, "metadata": {name: created["metadata"][name] for name in kept}}
+
+
+def arrive(site: SmallSite, request: Json) -> None:
+    """Deliver a creation past all refusals of the test. Its name may be taken."""
+    type(site.server).handle(site.server, "POST", REQUESTS, request)
+
+
+def restart_scheduler(site: SmallSite) -> None:
+    site.replicas[0].kill()
+    site.replicas[0].start()
+
+
+def lone_scheduler(**environment: str) -> SmallSite:
+    site = plugin_site("scheduler", **environment)
+    del site.replicas[1]
+    return site
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("is_refused", ["the condition", "every write"])
+def test_a_creation_that_is_repeated_before_its_revocation_overbooks_nothing(
+    is_refused: str, *, restarts: bool
+) -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("p")
+        await asyncio.sleep(2)
+        again = copy_of(site)
+        site.add_pod("q", priorityClassName="high")
+        await asyncio.sleep(2)
+        if is_refused == "every write":
+            hold_requests(site, lambda: None)
+        refuse_status(site)
+        site.server.call("DELETE", f"{REQUESTS}/p")
+        await asyncio.sleep(20)
+        if restarts:
+            restart_scheduler(site)
+            await asyncio.sleep(30)
+        arrive(site, again)
+        start_binder(site)
+        await asyncio.sleep(10)
+        assert site.bound() == ({"p"} if is_refused == "every write" and not restarts else {"q"})
+
+    lone_scheduler(DRA_EVICTION="off").run(story)
+
+
+@pytest.mark.parametrize("end", ["the condition can be written", "requests can be written", "the pod goes"])
+def test_the_room_of_a_deleted_request_is_taken_only_while_it_can_come_again(end: str) -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("p")
+        await asyncio.sleep(2)
+        hold_requests(site, lambda: None)
+        holding = site.server.handle
+        refuse_status(site)
+        site.server.call("DELETE", f"{REQUESTS}/p")
+        site.add_pod("q", priorityClassName="high")
+        site.add_pod("other", gpus=0)
+        start_binder(site)
+        await asyncio.sleep(60)
+        assert site.bound() == {"other"}
+
+        if end == "the condition can be written":
+            site.server.handle = holding  # type: ignore[method-assign]
+        elif end == "requests can be written":
+            del site.server.handle
+            refuse_status(site)
+        else:
+            site.server.call("DELETE", f"{PODS}/p", {"gracePeriodSeconds": 0})
+        await asyncio.sleep(60)
+        assert site.bound() == {"other", "q"}
+
+    lone_scheduler(DRA_EVICTION="off").run(story)
+
+
+def test_a_withdrawn_request_is_deleted_once_the_condition_is_written() -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("p")
+        await asyncio.sleep(2)
+        site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"unschedulable": True}}, MERGE_PATCH)
+        refuse_status(site)
+        site.server.call("DELETE", f"{REQUESTS}/p")
+        await asyncio.sleep(10)
+        assert site.server.objects("bindrequests")
+        del site.server.handle
+        await asyncio.sleep(40)
+        assert not site.server.objects("bindrequests")
+
+    lone_scheduler().run(story)
+
+
+def test_a_pod_in_doubt_holds_up_no_other_revocation() -> None:
+    async def story(site: SmallSite) -> None:
+        site.add_pod("p", gpus=0)
+        site.add_pod("r")
+        await asyncio.sleep(2)
+        refuse_status(site)
+        site.server.call("DELETE", f"{REQUESTS}/p")
+        refusing = site.server.handle
+        site.server.handle = lambda method, path, *rest: (  # type: ignore[method-assign]
+            (500, {"message": "timed out"})
+            if (method, path) == ("PUT", f"{REQUESTS}/p")
+            else refusing(method, path, *rest)
+        )
+        await asyncio.sleep(120)
+        assert site.server.call("GET", f"{REQUESTS}/p")["spec"]["promise"]
+        site.add_pod("q", priorityClassName="high")
+        await asyncio.sleep(2)
+        site.server.call("DELETE", f"{REQUESTS}/r")
+        start_binder(site)
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+
+    lone_scheduler(DRA_EVICTION="off").run(story)
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("is_answered", [False, True])
+def test_a_withdrawn_promise_that_cannot_be_revoked_evicts_nobody(*, is_answered: bool, restarts: bool) -> None:
+    def cordon(site: SmallSite, *, is_on: bool) -> None:
+        site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"unschedulable": is_on}}, MERGE_PATCH)
+
+    def is_evicted(site: SmallSite) -> bool:
+        return "deletionTimestamp" in site.server.call("GET", f"{PODS}/victim")["metadata"]
+
+    async def story(site: SmallSite) -> None:
+        binder = start_binder(site)
+        site.add_pod("victim")
+        await asyncio.sleep(5)
+        site.server.call("PATCH", f"{PODS}/victim/status", {"status": {"phase": "Running"}}, MERGE_PATCH)
+        binder.stop()
+        await asyncio.sleep(5)
+        held = [] if is_answered else hold_requests(site, lambda: None)
+        refuse_status(site)
+        site.add_pod("p", priorityClassName="high")
+        await asyncio.sleep(10)
+        late = copy_of(site) if is_answered else held[0]
+        assert late["spec"]["promise"]["victims"]
+        cordon(site, is_on=True)
+        del site.server.handle
+        refuse_status(site)
+        await asyncio.sleep(20)
+        if restarts:
+            restart_scheduler(site)
+        arrive(site, late)
+        binder.start()
+        await asyncio.sleep(30)
+        assert not is_evicted(site)
+        assert "withdrawn" in outcome(site)["reason"]
+
+        cordon(site, is_on=False)
+        await asyncio.sleep(30)
+        assert is_evicted(site)
+        site.server.call("DELETE", f"{PODS}/victim", {"gracePeriodSeconds": 0})
+        await asyncio.sleep(10)
+        assert site.bound() == {"p"}
+
+    lone_scheduler().run(story)

@@ -54,7 +54,7 @@ from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.queues import USAGE_NAME
-from dra_scheduling.model.metadata.revocations import TermStart
+from dra_scheduling.model.metadata.revocations import TermStart, is_withdrawn
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import who_provisions
 from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, WAITING_FOR_NODE
@@ -159,6 +159,7 @@ class SchedulerRole:
             gpu=gpu_named(settings.gpu),
             backoff_limit=settings.backoff_limit,
             term=self._takeover.term,
+            gone=self._bind_request_gone,
             may_write=term.is_leading,
         )
         orders = Reports(ended=self._node_claim_written, refused=self._order_refused)
@@ -195,6 +196,11 @@ class SchedulerRole:
         if isinstance(value, DeviceUsage):
             # No decision reads it, and each write would be a copy in the recording.
             return
+        if isinstance(value, BindRequest):
+            self._requests.changed(value)
+            if is_withdrawn(value):
+                self._bind_request_gone(value)
+                return
         self._thread.changed(value)
         self._status.changed(value)
         self._templates.changed(value)
@@ -205,7 +211,8 @@ class SchedulerRole:
         """Pass on that an object is gone."""
         if isinstance(value, BindRequest):
             self._requests.removed(value)
-        self._thread.removed(value)
+        else:
+            self._thread.removed(value)
         self._status.removed(value)
         self._templates.changed(value, is_gone=True)
 
@@ -244,6 +251,9 @@ class SchedulerRole:
         self._leadership.may_hand_over = is_drained and self._term.has_revoked_late_writes
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
+
+    def _bind_request_gone(self, request: BindRequest) -> None:
+        self._thread.removed(request)
 
     def _bind_failed(self, request: BindRequest) -> None:
         pod = self._cache.get(Pod, request.pod_key)

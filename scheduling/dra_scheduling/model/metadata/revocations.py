@@ -4,6 +4,7 @@ A creation cannot be made conditional, but a Binding can. So a request names the
 the last version whose requests are revoked, and the binder binds only a version of the pod that allows the request.
 For pods that lack the condition, a request also names its scheduler's term, and a later term outdates it. A term is
 announced by a BindRequest of its own, so that the binder's watch shows it before every request that it outdates.
+While the condition cannot be written, a withdrawn request keeps the name taken, so that a late creation fails.
 """
 
 import hashlib
@@ -13,7 +14,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.bindrequests import TERMS, BindRequest, BindRequestSpec
+from dra_scheduling.model.crds.bindrequests import PREEMPT, TERMS, BindPromise, BindRequest, BindRequestSpec
 from dra_scheduling.model.pods import Pod
 
 REVOKED = "dra-scheduler.dev/BindRequestsRevoked"
@@ -27,6 +28,8 @@ KEPT_TERMS = 100
 """A binder that was away judges a request by the first term after the request's own, so the last is not enough."""
 _REVOCATION = re.compile(r"BindRequests up to pod version ([0-9]{1,30}) are revoked(?:, except (\S+))?")
 _STAMP = re.compile(r"([0-9]{1,30})/([0-9]{1,30})")
+_WITHDRAWN = BindPromise(reason=PREEMPT, expires="1970-01-01T00:00:00Z")
+"""A promise without victims, for which the binders of earlier releases do nothing either."""
 
 
 class TermStart(NamedTuple):
@@ -111,6 +114,21 @@ def may_come_again(request: BindRequest, pod: Pod) -> bool:
     """Whether the pod would allow a request of ours that was deleted, if its creation arrived once more."""
     found, version = _REVOCATION.fullmatch(revocation_of(pod)), pod_version(request)
     return bool(version) and (found is None or int(version) > int(found[1]))
+
+
+def withdrawn(request: BindRequest) -> BindRequest:
+    """Return a new request that takes the name of this one, and asks for nothing."""
+    meta, spec = request.metadata, request.spec
+    empty = BindRequest(
+        metadata=ObjectMeta(name=meta.name, namespace=meta.namespace, owner_references=meta.owner_references),
+        spec=BindRequestSpec(spec.pod_name, spec.selected_node, request.pod_uid, promise=_WITHDRAWN),
+    )
+    return with_pod_version(empty, pod_version(request))
+
+
+def is_withdrawn(request: BindRequest) -> bool:
+    """Whether the request only keeps its name taken."""
+    return request.spec.promise == _WITHDRAWN
 
 
 def _decision(request: BindRequest, offset: int = 0) -> str:

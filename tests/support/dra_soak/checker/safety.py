@@ -60,8 +60,10 @@ class Safety:
         spec = (new or old)["spec"]
         pod, raw = self._books.pods.get(spec["podName"]), self._pod_of(new or old)
         is_open = new is not None and not has_ended(new)
-        if pod and raw and not pod.node and pod.is_nominated != is_open:
-            self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if is_open else ""))
+        # A withdrawn request holds as little as a deleted one.
+        holds = is_open and not spec.get("promise", {}).get("expires", "").startswith("1970-01-01T00:00:00")
+        if pod and raw and not pod.node and pod.is_nominated != holds:
+            self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if holds else ""))
         has_failed = old and new and not has_ended(old) and not is_open and new["status"]["phase"] == "Failed"
         if has_failed and pod and raw and not pod.node and "promise" not in spec:
             for meta in (one["metadata"] for one in self._stored.claims_of(raw) if one):

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from dataclasses import KW_ONLY, dataclass, field
 from functools import partial
 
@@ -27,6 +27,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue
 from dra_scheduling.model.metadata.revocations import (
     TermStart,
+    is_withdrawn,
     may_come_again,
     pod_version,
     with_pod_version,
@@ -39,6 +40,7 @@ from dra_scheduling.state.assignments import Assignment
 
 WORKERS = 16
 WITHDRAW_AGAIN_SECONDS = 5.0
+REVOKE_AGAIN_SECONDS = 0.5
 DOUBTS = RetryPolicy(backoff=Backoff(0.5, 16.0), repeated=(ApiError,))
 """Without an end: nothing bounds the time for which a proxy holds a request back."""
 
@@ -68,6 +70,8 @@ class BindRequestWriter(QueuedWriter):
     may_write: Callable[[], bool]
     gpu: DeviceResource = DEFAULT_GPU
     term: Callable[[], TermStart | None] = lambda: None
+    gone: Callable[[BindRequest], None] = lambda _: None
+    """Is called with a removed request once its room may go to another pod."""
 
     def __post_init__(self) -> None:
         super().__init__()
@@ -76,6 +80,7 @@ class BindRequestWriter(QueuedWriter):
         self._turns = ClaimLocks()
         self._slots = Slots(WORKERS)
         self._unrevoked: dict[ObjectKey, Pod] = {}
+        self._removed: dict[ObjectKey, BindRequest] = {}
         # Apart from the writers: pods whose status cannot be written must not hold them up.
         self._revocations: WorkQueue[ObjectKey] = WorkQueue("bindrequests")
 
@@ -94,12 +99,19 @@ class BindRequestWriter(QueuedWriter):
         self._unrevoked[pod.key] = pod
         self._revocations.add(pod.key)
 
+    def changed(self, request: BindRequest) -> None:
+        """Take note that the name is taken: this request stands in the place of a removed one."""
+        self._removed.pop(request.key, None)
+
     def removed(self, request: BindRequest) -> None:
-        """Take note that a BindRequest is gone: only its name kept a repeated creation out."""
+        """Take note that a BindRequest is gone: only its name kept a repeated creation out, so it keeps its room."""
         pod = None if request.phase == SUCCEEDED else self._exposed_by(request)
         # The pod of another shard is left to that one, which knows its next request.
-        if pod is not None and scheduler_of(pod) == pod.spec.scheduler_name:
+        if pod is not None and scheduler_of(pod) == pod.spec.scheduler_name and pod.key == request.key:
+            self._removed[pod.key] = request
             self.revoke(pod)
+        else:
+            self.gone(request)
 
     async def run_revocations(self) -> None:
         """Write the revocations that nobody waits for, until cancelled."""
@@ -189,10 +201,13 @@ class BindRequestWriter(QueuedWriter):
         except ApiError as error:
             _log.warning("could not revoke a BindRequest without an answer", pod=str(pod.key), error=str(error))
             # What cannot be taken back may still be completed. Not a promise, which may be withdrawn by now.
-            if not has_arrived and (wanted.spec.promise is not None or not await stored.put(wanted, found, is_wanted)):
+            is_given_up = not has_arrived and wanted.spec.promise is not None
+            if is_given_up and is_wanted() and _may_be_withdrawn(found, wanted):
+                await stored.withdraw(wanted, found)
+            elif is_given_up or not (has_arrived or await stored.put(wanted, found, is_wanted)):
                 raise
             self.revoke(pod)
-            return True
+            return not is_given_up
         return is_bound or has_arrived
 
     async def _settle(self, member: Assignment, result: WriteResult, writes: _GroupWrites) -> WriteResult:
@@ -225,20 +240,45 @@ class BindRequestWriter(QueuedWriter):
             return False
         return True
 
-    async def _revoke_repeats(self, request: BindRequest) -> None:
-        """Revoke all but this request, before it is deleted. After a failure its removal brings that up again."""
+    async def _revoke_repeats(self, request: BindRequest) -> bool:
+        """Revoke all but this request, before it is deleted; return whether that is still to be done."""
         if (pod := self._exposed_by(request)) is not None:
-            with suppress(ApiError):
+            try:
                 await revoke_late_writes(self.api, pod, request, self.may_write)
+            except ApiError:
+                self.revoke(pod)
+                return True
+        return False
 
     async def _revoke(self, key: ObjectKey) -> None:
-        async with self._turns.at(key):
-            pod = self._unrevoked.get(key)
-            if pod is not None and self._is_wanted(pod):
-                seen = self.cache.get(BindRequest, key)
-                await revoke_late_writes(self.api, self.cache.get(Pod, key) or pod, seen, self.may_write)
-            if self._unrevoked.get(key) is pod:
+        turn = self._turns.at(key)
+        # A write in doubt may keep its turn for ever, and the room of other pods waits for their revocations.
+        if turn.locked():
+            self._revocations.add_in(key, REVOKE_AGAIN_SECONDS)
+            return
+        async with turn:
+            pod, removed = self._unrevoked.get(key), self._removed.get(key)
+            is_bound = pod is not None and self._is_wanted(pod) and await self._revoke_or_take_name(pod)
+            if is_bound and removed is not None:
+                # The room is not free before the cache shows where the pod is.
+                self._revocations.add_in(key, REVOKE_AGAIN_SECONDS)
+            elif self._unrevoked.get(key) is pod and self._removed.get(key) in (removed, None):
                 self._unrevoked.pop(key, None)
+                if key in self._removed:
+                    self.gone(self._removed.pop(key))
+
+    async def _revoke_or_take_name(self, pod: Pod) -> bool:
+        """Revoke the pod's late writes; return whether it was bound first. Raises `ApiError`."""
+        seen = self.cache.get(BindRequest, pod.key)
+        try:
+            is_bound = await revoke_late_writes(self.api, self.cache.get(Pod, pod.key) or pod, seen, self.may_write)
+        except ApiError:
+            if (removed := self._removed.get(pod.key)) is not None and self._is_wanted(pod):
+                await StoredRequest(self.api, pod.key).withdraw(removed, None)
+            raise
+        if seen is not None and is_withdrawn(seen):
+            self.withdraw(Assignment(pod=pod, node=seen.spec.selected_node, promise=seen.spec.promise))
+        return is_bound
 
     def _exposed_by(self, request: BindRequest) -> Pod | None:
         """Return the request's pod, if it still waits and would allow a repetition of the request."""
@@ -264,6 +304,13 @@ def _is_same_decision(found: BindRequest, wanted: BindRequest) -> bool:
         return one.pod_uid, pod_version(one), one.spec.selected_node, one.spec.promise, one.spec.gang
 
     return found.phase != FAILED and marks(found) == marks(wanted)
+
+
+def _may_be_withdrawn(found: BindRequest | None, promise: BindRequest) -> bool:
+    """Whether the promise itself would have been written over what is `found`."""
+    if found is None:
+        return True
+    return found.spec.pod_uid == promise.pod_uid and (found.phase == FAILED or found.spec.promise is not None)
 
 
 def _devices(assignment: Assignment) -> list[str]:

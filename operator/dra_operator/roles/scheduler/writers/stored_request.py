@@ -15,7 +15,14 @@ from dra_operator.logs import log
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
-from dra_scheduling.model.metadata.revocations import pod_version, term_of, with_pod_version, with_term
+from dra_scheduling.model.metadata.revocations import (
+    is_withdrawn,
+    pod_version,
+    term_of,
+    with_pod_version,
+    with_term,
+    withdrawn,
+)
 from dra_scheduling.wire import write
 from dra_scheduling.wire.carried_fields import with_carried_decision
 
@@ -68,18 +75,32 @@ class StoredRequest:
         return await retry(attempt, REWRITES, asyncio.sleep, failed=failed)
 
     async def delete_if(
-        self, is_meant: Callable[[BindRequest], bool], first: Callable[[BindRequest], Awaitable[None]] | None = None
+        self,
+        is_meant: Callable[[BindRequest], bool],
+        first: Callable[[BindRequest], Awaitable[bool | None]] | None = None,
     ) -> None:
-        """Delete the BindRequest, unless it holds another decision by now. `first` is called with it before."""
+        """Delete the BindRequest, unless it holds another decision by now.
+
+        `first` is called with it before. If that returns True, its name has to stay taken, and it is withdrawn instead.
+        """
 
         async def attempt() -> None:
             found = await self.read()
             if found is not None and is_meant(found):
-                if first is not None:
-                    await first(found)
-                await self._delete(found, resourceVersion=found.metadata.resource_version)
+                # A CRD without podUID might keep the generation, and the binder would go on.
+                if first is not None and await first(found) and found.spec.pod_uid:
+                    await self.withdraw(found, found)
+                else:
+                    await self._delete(found, resourceVersion=found.metadata.resource_version)
 
         await retry(attempt, REWRITES, asyncio.sleep)
+
+    async def withdraw(self, request: BindRequest, found: BindRequest | None) -> None:
+        """Write a withdrawn request over the one `found`, in one attempt. Late writes of `request` fail then."""
+        if found is None:
+            await self._send("POST", BIND_REQUESTS.collection_path(self._key.namespace), withdrawn(request))
+        elif not is_withdrawn(found):
+            await self._send("PUT", BIND_REQUESTS.object_path(self._key), _successor(found, withdrawn(request)))
 
     async def _write_over(self, found: BindRequest | None, wanted: BindRequest) -> bool:
         if found is not None and (found.pod_key, found.pod_uid) == (wanted.pod_key, wanted.pod_uid):
