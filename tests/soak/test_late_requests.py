@@ -556,3 +556,32 @@ def test_a_withdrawn_promise_that_cannot_be_revoked_evicts_nobody(*, is_answered
         assert site.bound() == {"p"}
 
     lone_scheduler().run(story)
+
+
+def test_the_end_of_a_promise_in_doubt_leaves_the_next_decision_its_room() -> None:
+    async def story(site: SmallSite) -> None:
+        start_binder(site)
+        site.add_pod("victim")
+        await asyncio.sleep(5)
+        site.server.call("PATCH", f"{PODS}/victim/status", {"status": {"phase": "Running"}}, MERGE_PATCH)
+        hold_requests(site, lambda: None)
+        refuse_status(site)
+        site.add_pod("p", priorityClassName="high")
+        await asyncio.sleep(10)
+        site.server.call("DELETE", f"{PODS}/victim", {"gracePeriodSeconds": 0})
+        await asyncio.sleep(2)
+        site.add_pod("q")
+        del site.server.handle
+        handle = site.server.handle
+
+        def lose_the_placement(method: str, path: str, body: Json | None, *rest: str) -> tuple[int, Json]:
+            spec = (body or {}).get("spec", {})
+            is_lost = spec.get("podName") == "p" and "promise" not in spec
+            return (500, {"message": "timed out"}) if is_lost else handle(method, path, body, *rest)
+
+        site.server.handle = lose_the_placement  # type: ignore[method-assign]
+        refuse_status(site)
+        await asyncio.sleep(60)
+        assert not site.bound()
+
+    lone_scheduler().run(story)

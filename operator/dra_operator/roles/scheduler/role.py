@@ -329,6 +329,7 @@ class SchedulerRole:
             self._requests.withdraw(promised)
         for group in (*decisions.bind_groups, *decisions.promises):
             if self._plain.takes(group):
+                self._requests.supersede(group.members[0].pod)
                 self._plain.submit(group.members[0], self._term.of_decisions())
             else:
                 self._requests.submit(group, self._term.of_decisions())

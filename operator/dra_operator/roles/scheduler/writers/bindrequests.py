@@ -79,6 +79,8 @@ class BindRequestWriter(QueuedWriter):
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
         self._turns = ClaimLocks()
         self._slots = Slots(WORKERS)
+        self._latest: dict[str, _GroupWrites] = {}
+        """By pod UID, the writes of its last decision, until they end."""
         self._unrevoked: dict[ObjectKey, Pod] = {}
         self._removed: dict[ObjectKey, BindRequest] = {}
         # Apart from the writers: pods whose status cannot be written must not hold them up.
@@ -88,7 +90,12 @@ class BindRequestWriter(QueuedWriter):
         """Write the decisions down soon, as long as `is_in_term` holds: all of them, or none stays."""
         writes = _GroupWrites(len(group.members), is_in_term)
         for member in group.members:
+            self._latest[member.pod.metadata.uid] = writes
             self._waiting.put_nowait(partial(self._write_member, member, writes))
+
+    def supersede(self, pod: Pod) -> None:
+        """Take note that the pod has a later decision, which needs no BindRequest."""
+        self._latest.pop(pod.metadata.uid, None)
 
     def withdraw(self, promised: Assignment) -> None:
         """Delete the pod's BindRequest soon, if it still holds the promise."""
@@ -130,7 +137,8 @@ class BindRequestWriter(QueuedWriter):
 
     async def write(self, assignment: Assignment) -> None:
         """Write one decision down and report how it ended."""
-        await self._write_member(assignment, _GroupWrites(1))
+        writes = self._latest[assignment.pod.metadata.uid] = _GroupWrites(1)
+        await self._write_member(assignment, writes)
 
     @asynccontextmanager
     async def _turn(self, pod: ObjectKey) -> AsyncIterator[Slot]:
@@ -151,7 +159,14 @@ class BindRequestWriter(QueuedWriter):
         if len(writes.results) == writes.size:
             results = [await self._settle(*one, writes) for one in writes.results]
             for (member, _), final in zip(writes.results, results, strict=True):
-                self.reports.ended(member.pod, final)
+                self._report(member.pod, final, writes)
+
+    def _report(self, pod: Pod, result: WriteResult, writes: _GroupWrites) -> None:
+        """Report the end, but no failure of a decision that has a successor: the loop would free the room of that."""
+        if is_latest := self._latest.get(pod.metadata.uid) is writes:
+            del self._latest[pod.metadata.uid]
+        if is_latest or result is WriteResult.DONE:
+            self.reports.ended(pod, result)
 
     async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
         pod = assignment.pod
