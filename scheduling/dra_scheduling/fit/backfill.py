@@ -154,7 +154,7 @@ class ReservedNodes:
             return []
         job, end = self.sources.jobs.job_of(pod), end_of(self.sources.jobs, pod, self.now)
         ends, is_ahead = end.time if end else inf, self._is_ahead
-        unpassed = self.sources.jobs.unpassed_if_needed(pod)
+        blocking = self.sources.jobs.blocking_jobs_if_needed(pod)
         return [
             key
             for key, terms in reservations.items()
@@ -166,7 +166,7 @@ class ReservedNodes:
                 terms,
                 terms.lent_until,
                 partial(is_ahead, job, pod, terms),
-                is_needed=unpassed is not None and key not in unpassed,
+                is_needed=blocking is not None and key not in blocking,
                 is_borrower=partial(self.is_borrower, pod, terms),
             )
         ]

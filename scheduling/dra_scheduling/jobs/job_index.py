@@ -250,14 +250,14 @@ class JobIndex:
 
     def is_needed_by_running_job(self, pod: Pod) -> bool:
         """Whether a job that runs may be unable to end without the pod, as a driver is without its executors."""
-        return self.unpassed_if_needed(pod) is not None
+        return self.blocking_jobs_if_needed(pod) is not None
 
-    def unpassed_if_needed(self, pod: Pod) -> tuple[JobKey, ...] | None:
-        """Return the reserving jobs that the pod does not pass for being needed by a running job; None if it is not."""
+    def blocking_jobs_if_needed(self, pod: Pod) -> tuple[JobKey, ...] | None:
+        """Return the reserving jobs that block the pod although a running job needs it; None if none needs it."""
         if (driver := self.drivers.driver_of(pod)) is not None:
             return None if self.lifetime(driver) is Lifetime.SERVICE else ()
         top = self._owners.lineage(pod).top
-        return () if top is not None and owner_kind(top).serves_running_job else self.relatives.unpassed(pod)
+        return () if top is not None and owner_kind(top).serves_running_job else self.relatives.older_reservations(pod)
 
     def later_members(self, job: Job) -> Sequence[LaterMembers]:
         """Return the pods that the controller creates only once a leader is placed or ready."""

@@ -17,40 +17,40 @@ from dra_scheduling.model.pods import Pod
 
 DASK_CLUSTER, DASK_COMPONENT = "dask.org/cluster-name", "dask.org/component"
 _DASK_HEADS = ("job-runner", "scheduler")
-Kin = tuple[str, str, str]
+RelativesKey = tuple[str, str, str]
 """What relatives have in common: a namespace, and a label with its value or a controller's kind with its name."""
 
 
 class Relatives:
-    """The kin of pods, and the pending pods of each."""
+    """The keys that relatives share, and the pending pods of each."""
 
     def __init__(self, jobs: BatchJobs) -> None:
         self._jobs = jobs
-        self._kin: dict[ObjectKey, Kin] = {}
-        self.pending: dict[Kin, set[ObjectKey]] = {}
-        self.awaited: Callable[[], Mapping[Kin, tuple[JobKey, ...]]] = dict
-        """Returns what is `needed_by` the pods that reservations await, each with the jobs that are `unpassed`."""
+        self._shared: dict[ObjectKey, RelativesKey] = {}
+        self.pending: dict[RelativesKey, set[ObjectKey]] = {}
+        self.awaited: Callable[[], Mapping[RelativesKey, tuple[JobKey, ...]]] = dict
+        """Returns what is `needed_by` the pods that reservations await, each with the `older_reservations`."""
         self.on_needed: Callable[[list[Pod], float], object] = lambda _pods, _now: None
         """Gets the pending pods of which a relative is newly awaited, and the time."""
 
     def set_pod(self, key: ObjectKey, pod: Pod | None) -> None:
         """Take over a pod, or with None forget it."""
-        kin = self._kin_of(pod) if pod and not pod.spec.node_name else None
-        if kin or self._kin:
-            move_member(self.pending, key, exchange(self._kin, key, kin), kin)
+        shared = self._shared_key(pod) if pod and not pod.spec.node_name else None
+        if shared or self._shared:
+            move_member(self.pending, key, exchange(self._shared, key, shared), shared)
 
-    def unpassed(self, pod: Pod) -> tuple[JobKey, ...] | None:
+    def older_reservations(self, pod: Pod) -> tuple[JobKey, ...] | None:
         """Return the reserving jobs that are older than all that await a relative of the pod; None if none does."""
-        return None if (kin := self._kin_of(pod)) is None else self.awaited().get(kin)
+        return None if (shared := self._shared_key(pod)) is None else self.awaited().get(shared)
 
-    def needed_by(self, pod: Pod, since: str) -> Iterator[Kin]:
+    def needed_by(self, pod: Pod, since: str) -> Iterator[RelativesKey]:
         """Yield what a pod may need that is awaited by a job created at `since`."""
         meta = pod.metadata
         if meta.labels.get(SPARK_ROLE) == EXECUTOR:
             return
         # In client mode, any pod can be a driver.
         yield meta.namespace, SPARK_ROLE, EXECUTOR
-        if kin := self._kin_of(pod):
+        if shared := self._shared_key(pod):
             # Of a stream only the older pods count, or each that has passed would let the next one pass.
             is_bounded = (
                 meta.labels.get(DASK_COMPONENT) in _DASK_HEADS
@@ -58,9 +58,9 @@ class Relatives:
                 else batch_job_of(pod, self._jobs) is not None
             )
             if is_bounded or meta.creation_timestamp <= since:
-                yield kin
+                yield shared
 
-    def _kin_of(self, pod: Pod) -> Kin | None:
+    def _shared_key(self, pod: Pod) -> RelativesKey | None:
         meta, owner = pod.metadata, pod.metadata.controller
         if DASK_CLUSTER in meta.labels:
             return meta.namespace, DASK_CLUSTER, meta.labels[DASK_CLUSTER]

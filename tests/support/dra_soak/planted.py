@@ -136,7 +136,7 @@ PLANTED = {
     ),
     "closed-to-children": Plant(
         "a reservation awaits a driver, and keeps its children out",
-        {"dra_scheduling.jobs.job_index.JobIndex.unpassed_if_needed": _nothing},
+        {"dra_scheduling.jobs.job_index.JobIndex.blocking_jobs_if_needed": _nothing},
         FIRST_MIXED,
     ),
     "no-reservation": Plant(

@@ -4,26 +4,25 @@ Its running members are evicted like those of a stale gang, and their new places
 Lost members whose replacements do not exist yet take part as stand-ins. `repair` decides when this runs.
 
 The innermost subgroups with a loss are tried first, then ever larger parts, so that as few pods move as possible. One
-that can be repaired where it runs stays, even if that takes victims. Pods move only onto free room, and only if their
-workload survives that.
+that can be repaired where it runs stays, even if that takes victims (`combined_moves`). Pods move only onto free room,
+and only if their workload survives that.
 """
 
 import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.held_places import charge_for, place_hold
+from dra_scheduling.cluster.held_places import place_hold
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.decisions import EvictionRequest
-from dra_scheduling.cycle.gang_health.spare_search import terminating
+from dra_scheduling.cycle.gang_health.combined_moves import VictimsFor, move_with_victims
+from dra_scheduling.cycle.gang_health.move_places import NewPlace, Relocation, lift_holds, new_places
 from dra_scheduling.cycle.holds.held_moves import is_moving
-from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import former_of, has_grown, is_alive, member_name, standing_in
 from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS, is_uncounted_loss
@@ -32,43 +31,14 @@ from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.jobs.staleness import stale_parts
 from dra_scheduling.model.crds import holds
-from dra_scheduling.model.crds.holds import COOLDOWN, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, HoldCharge
-from dra_scheduling.model.eviction_events import EvictionCause, preempted_by, preempted_for_spare
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.crds.holds import COOLDOWN, LONGEST_WAIT_SECONDS, MOVE, Hold
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Unschedulable
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
-from dra_scheduling.victims.occupants import Occupant
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, MARGIN_SECONDS, end_of
-from dra_scheduling.victims.search.victim_search import Victims
 
 SHOWN_NODES = 3
-MOST_SEARCHES = 8
-"""For so many subgroups of one gang, victims are sought that would let them stay."""
-VictimsFor = Callable[[Sequence[Pod], Sequence[Pod]], Victims | None]
-"""Finds victims for pending members together with the successors of moving ones."""
-
-
-class NewPlace(NamedTuple):
-    """The place for the next pod like `member`, which is running, pending or a stand-in."""
-
-    member: Pod
-    subgroup: str
-    place: Assignment
-    charge: HoldCharge
-
-
-class Relocation(NamedTuple):
-    """The running pods that have to go, and the places that make their parts whole."""
-
-    pods: Sequence[Pod]
-    places: Sequence[NewPlace]
-
-
-class CombinedMove(Relocation):
-    """A move with `victims`, which make room for the subgroups that stay."""
-
-    victims: Victims
 
 
 def may_move(cluster: Cluster, job: Job) -> bool:
@@ -99,14 +69,6 @@ def move_request(cluster: Cluster, job: Job, found: Relocation) -> EvictionReque
     nodes = in_short(sorted({one.place.node for one in places}), SHOWN_NODES)
     message = f"{job.key} has lost a member that cannot be replaced where it runs, and moves to {nodes}"
     return EvictionRequest(job.key, tuple(found.pods), message, EvictionCause.GANG_MOVED)
-
-
-def repaired_member(cluster: Cluster, job: Job, found: CombinedMove) -> tuple[ObjectKey, str]:
-    """Return a lost member, or its replacement, of a subgroup that stays, and the message for the victims."""
-    leaves = {cluster.jobs.leaf_of(job, pod) for pod in found.pods}
-    pod, _, place, _ = min((one for one in found.places if one.subgroup not in leaves), key=lambda one: one.member.key)
-    key, reason = ObjectKey(job.key.namespace, member_name(pod)), found.victims.reason
-    return key, preempted_for_spare(key, reason) if is_stand_in(pod) else preempted_by(pod, place.node, reason)
 
 
 def move_holds(cluster: Cluster, job: Job, found: Relocation, now: float) -> list[Hold]:
@@ -159,7 +121,7 @@ def find_relocation(
     if not (choices := _choices(cluster, job, broken, parts)):
         return None
     with cluster.reservations.waived(), cluster.statement() as trial:
-        _lift_holds(cluster, job, pending)
+        lift_holds(cluster, job, pending)
         for pod in leaving:
             trial.evict(pod, EvictedAs.GONE)
         start = trial.checkpoint()
@@ -177,7 +139,7 @@ def find_relocation(
 
         found = next(filter(None, (_smallest_move(choice, moving) for choice in choices)), None)
     if victims_for is not None and len({jobs.leaf_of(job, pod) for pod in pending}) > 1:
-        found = _move_with_victims(cluster, job, (choices[0], pending), found, victims_for, budget) or found
+        found = move_with_victims(cluster, job, (choices[0], pending), found, victims_for, budget) or found
     return found if found is not None and _has_retries(cluster, job, found.pods) else None
 
 
@@ -191,116 +153,6 @@ def _smallest_move(
         if smaller := moving(others):
             found, choice = smaller, others
     return found
-
-
-def _move_with_victims(
-    cluster: Cluster,
-    job: Job,
-    pods: tuple[Sequence[Sequence[Pod]], Sequence[Pod]],
-    free: Relocation | None,
-    victims_for: VictimsFor,
-    budget: SearchBudget,
-) -> Relocation | None:
-    """Return a smaller move than the `free` one, without the parts that victims repair. Large ones stay first."""
-    choice, pending = pods
-    found = None
-    # The empty part is for subgroups that cannot move, and so are no choice.
-    for part in [(), *sorted(choice, key=len, reverse=True)[:MOST_SEARCHES]]:
-        others = [one for one in choice if one is not part]
-        moving = [pod for one in others for pod in one]
-        if moving and (smaller := _among_victims(cluster, job, moving, pending, victims_for, budget)):
-            choice = others
-            found = smaller if _may_combine(cluster, job, smaller) else found
-    return found if found is not None and (free is None or len(found.pods) < len(free.pods)) else None
-
-
-def _among_victims(
-    cluster: Cluster,
-    job: Job,
-    moving: Sequence[Pod],
-    pending: Sequence[Pod],
-    victims_for: VictimsFor,
-    budget: SearchBudget,
-) -> CombinedMove | None:
-    """Return the places that make the gang whole if these pods move, and victims may go anywhere."""
-    jobs, created = cluster.jobs, max(pod.metadata.creation_timestamp for pod in pending)
-    renewed = [replace(pod, metadata=replace(pod.metadata, creation_timestamp=created)) for pod in moving]
-    lifted = _lift_holds(cluster, job, (*pending, *moving))
-    try:
-        with cluster.reservations.waived(), terminating(cluster, moving), standing_in(cluster, renewed) as successors:
-            if any(jobs.job_of(pod).key != job.key for pod in successors) or not (
-                found := victims_for(pending, successors)
-            ):
-                return None
-            found = _off_victims(cluster, job, found, {jobs.leaf_of(job, pod) for pod in moving}, budget)
-            members = {new.key: old for new, old in zip((*pending, *successors), (*pending, *moving), strict=True)}
-            with cluster.statement() as trial:
-                _take_away(trial, found.pods)
-                for place in found.assignments:
-                    trial.assume(place)
-                counts = jobs.tally(job).counts
-                is_whole = all(job.root.is_satisfied_above((jobs.leaf_of(job, pod),), counts) for pod in successors)
-                move = CombinedMove(moving, _new_places(cluster, job, members, found.assignments))
-            move.victims = found
-            return move if is_whole else None
-    finally:
-        cluster.holds.put(*lifted)
-
-
-def _off_victims(cluster: Cluster, job: Job, found: Victims, leaves: set[str], budget: SearchBudget) -> Victims:
-    """Return the same victims, with the moving `leaves` on other nodes than theirs if there is free room."""
-    nodes = {one.node for one in found.pods if one.job.key != job.key}
-    moved = {one.pod.key: one for one in found.assignments if cluster.jobs.leaf_of(job, one.pod) in leaves}
-    staying = [one for one in found.assignments if one.pod.key not in moved]
-    if not staying or nodes.isdisjoint(one.node for one in moved.values()):
-        return found
-    nodes.update(one.node for one in found.moves.values())
-    with cluster.statement() as trial:
-        _take_away(trial, found.pods)
-        for place in staying:
-            trial.assume(place)
-        # Not `trial.close`: the members on these nodes still count for topology and affinity.
-        others = sorted(cluster.nodes.keys() - nodes)
-        places = place_job(cluster, trial, [one.pod for one in moved.values()], budget, others).assignments
-    is_good = len(places) == len(moved) and _are_all_needed(cluster, found, budget)
-    return replace(found, assignments=(*staying, *places)) if is_good else found
-
-
-def _are_all_needed(cluster: Cluster, found: Victims, budget: SearchBudget) -> bool:
-    """Whether the gang is known not to fit if any one unit of the victims stays."""
-    pods = [one.pod for one in found.assignments]
-    for unit in found.units:
-        with cluster.statement() as trial:
-            _take_away(trial, (one for one in found.pods if one not in unit.occupants))
-            if not isinstance(place_job(cluster, trial, pods, budget).refusal, Unschedulable):
-                return False
-    return True
-
-
-def _take_away(trial: Statement, victims: Iterable[Occupant]) -> None:
-    for pod in (one.pod for one in victims if one.hold is None):
-        trial.evict(pod, EvictedAs.GONE)
-
-
-def _may_combine(cluster: Cluster, job: Job, found: CombinedMove) -> bool:
-    """Whether the victims serve only subgroups that stay, and the budgets allow both evictions together."""
-    victims = [one for one in found.victims.pods if one.job.key != job.key]
-    leaves = {cluster.jobs.leaf_of(job, pod) for pod in found.pods}
-    nodes = {one.place.node for one in found.places if one.subgroup in leaves}
-    running = (one.pod for one in victims if one.hold is None and one.pod.spec.node_name and not one.is_leaving)
-    return (
-        any(one.subgroup not in leaves for one in found.places)
-        and nodes.isdisjoint(one.node for one in victims)
-        and not budgets_left(cluster).refusals((*running, *found.pods))
-    )
-
-
-def _lift_holds(cluster: Cluster, job: Job, pods: Iterable[Pod]) -> list[Hold]:
-    """Free and return the places that are held for the subgroups of these pods. Other subgroups keep their spares."""
-    others = {leaf.name for leaf in job.root.leaves()} - {cluster.jobs.leaf_of(job, pod) for pod in pods}
-    held = [one for one in cluster.holds.held_for(job.key) if one.kind == REPLACEMENT and one.subgroup not in others]
-    cluster.holds.lift(held)
-    return held
 
 
 def _choices(
@@ -354,7 +206,7 @@ def _places(
     """Place successors of the running pods and the pending ones until the parts are whole, or nothing more fits."""
     running, pending = pods
     members = {pod.key: pod for pod in (*pending, *running)}
-    _lift_holds(cluster, job, running)
+    lift_holds(cluster, job, running)
     for pod in running:
         trial.evict(pod, EvictedAs.GONE)
     left = [*pending, *map(trial.recreate, running)]
@@ -364,13 +216,4 @@ def _places(
         placed = {one.pod.key for one in found}
         is_whole = all(one.is_satisfied(cluster.jobs.tally(job).counts) for one in broken)
         left = [] if is_whole else [pod for pod in left if pod.key not in placed]
-    return _new_places(cluster, job, members, places)
-
-
-def _new_places(
-    cluster: Cluster, job: Job, members: Mapping[ObjectKey, Pod], places: Iterable[Assignment]
-) -> list[NewPlace]:
-    return [
-        NewPlace(members[one.pod.key], cluster.jobs.leaf_of(job, one.pod), one, charge_for(cluster, one.pod))
-        for one in places
-    ]
+    return new_places(cluster, job, members, places)

@@ -19,14 +19,8 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.preempt import MAY_EVICT
-from dra_scheduling.cycle.gang_health.gang_moves import (
-    CombinedMove,
-    find_move,
-    may_move,
-    move_holds,
-    move_request,
-    repaired_member,
-)
+from dra_scheduling.cycle.gang_health.combined_moves import CombinedMove, repaired_member
+from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves

@@ -87,7 +87,7 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
         meta, spec = pod.metadata, pod.spec
         across = meta.namespace, meta.labels, owner and owner.uid, spec.affinity, spec.topology_spread_constraints
     # Such a pod passes reservations.
-    needed = () if (unpassed := cluster.jobs.unpassed_if_needed(pod)) is None else (True, *unpassed)
+    needed = () if (blocking := cluster.jobs.blocking_jobs_if_needed(pod)) is None else (True, *blocking)
     # Reserved room is not lent to a pod that might not be evicted.
     protected = ("protected",) if is_protected(cluster, pod, cluster.reservations.now) else ()
     key = cluster.pod_classes.lasting_key(pod, resolved)

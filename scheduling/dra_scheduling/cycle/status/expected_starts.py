@@ -218,9 +218,9 @@ class _Forecaster:
         """Return the reserved nodes that the attempt may not use now, by the rule Reservation for whole nodes."""
         end, job, pod = attempt.run_time.end(self._time), attempt.job, attempt.pods[0]
         closed: _Nodes = frozenset()
-        unpassed = self._cluster.jobs.unpassed_if_needed(pod) if self._reserved else None
+        blocking = self._cluster.jobs.blocking_jobs_if_needed(pod) if self._reserved else None
         for other, nodes, lent_until, _ in self._reserved.values():
-            is_needed = unpassed is not None and other.job.key not in unpassed
+            is_needed = blocking is not None and other.job.key not in blocking
             is_ahead = partial(self._is_ahead, attempt, other)
             passes = (
                 other is attempt

@@ -10,7 +10,7 @@ from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, OWNER, RESTARTS, RestartedWorld
 from dra_loop.ports import Raising
 from dra_scheduling.cycle.gang_health import repair
-from dra_scheduling.cycle.gang_health.gang_moves import Relocation
+from dra_scheduling.cycle.gang_health.move_places import Relocation
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Node
