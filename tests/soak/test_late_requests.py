@@ -10,8 +10,13 @@ from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import manifest, node_objects
 from dra_kube.api import MERGE_PATCH, Json
 from dra_operator.roles.scheduler.writers.bindrequests import WORKERS
-from dra_scheduling.model.metadata.revocations import POD_VERSION, TERM
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.metadata.revocations import POD_VERSION, TERM, is_withdrawn
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL
+from dra_scheduling.wire import read_as
+from dra_soak.network import Link
 from dra_soak.replica import Replica
 from dra_soak.small_site import SmallSite
 
@@ -440,12 +445,12 @@ def test_a_creation_that_is_repeated_before_its_revocation_overbooks_nothing(
         arrive(site, again)
         start_binder(site)
         await asyncio.sleep(10)
-        assert site.bound() == ({"p"} if is_refused == "every write" and not restarts else {"q"})
+        assert site.bound() == ({"q"} if restarts else {"p"})
 
     lone_scheduler(DRA_EVICTION="off").run(story)
 
 
-@pytest.mark.parametrize("end", ["the condition can be written", "requests can be written", "the pod goes"])
+@pytest.mark.parametrize("end", ["the condition can be written", "the pod goes"])
 def test_the_room_of_a_deleted_request_is_taken_only_while_it_can_come_again(end: str) -> None:
     async def story(site: SmallSite) -> None:
         site.add_pod("p")
@@ -462,9 +467,6 @@ def test_the_room_of_a_deleted_request_is_taken_only_while_it_can_come_again(end
 
         if end == "the condition can be written":
             site.server.handle = holding  # type: ignore[method-assign]
-        elif end == "requests can be written":
-            del site.server.handle
-            refuse_status(site)
         else:
             site.server.call("DELETE", f"{PODS}/p", {"gracePeriodSeconds": 0})
         await asyncio.sleep(60)
@@ -473,37 +475,158 @@ def test_the_room_of_a_deleted_request_is_taken_only_while_it_can_come_again(end
     lone_scheduler(DRA_EVICTION="off").run(story)
 
 
-def test_a_withdrawn_request_is_deleted_once_the_condition_is_written() -> None:
-    async def story(site: SmallSite) -> None:
-        site.add_pod("p")
-        await asyncio.sleep(2)
-        site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"unschedulable": True}}, MERGE_PATCH)
-        refuse_status(site)
+def cordon(site: SmallSite, *, is_on: bool) -> None:
+    site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"unschedulable": is_on}}, MERGE_PATCH)
+
+
+def is_evicted(site: SmallSite) -> bool:
+    return "deletionTimestamp" in site.server.call("GET", f"{PODS}/victim")["metadata"]
+
+
+async def run_victim(site: SmallSite) -> Replica:
+    """Return the binder, which has bound the victim and is stopped."""
+    binder = start_binder(site)
+    site.add_pod("victim")
+    await asyncio.sleep(5)
+    site.server.call("PATCH", f"{PODS}/victim/status", {"status": {"phase": "Running"}}, MERGE_PATCH)
+    binder.stop()
+    await asyncio.sleep(5)
+    return binder
+
+
+async def withdraw_a_promise(site: SmallSite, *, is_deleted: bool = False) -> None:
+    """Leave a withdrawn request of `p`, whose status cannot be written, and the node cordoned."""
+    refuse_status(site)
+    site.add_pod("p", priorityClassName="high")
+    await asyncio.sleep(10)
+    if is_deleted:
         site.server.call("DELETE", f"{REQUESTS}/p")
-        await asyncio.sleep(10)
-        assert site.server.objects("bindrequests")
+    cordon(site, is_on=True)
+    await asyncio.sleep(20)
+    assert is_withdrawn(read_as(BindRequest, site.server.call("GET", f"{REQUESTS}/p")))
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_withdrawn_request_is_deleted_once_the_condition_is_written(*, is_deleted: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        await run_victim(site)
+        await withdraw_a_promise(site, is_deleted=is_deleted)
         del site.server.handle
         await asyncio.sleep(40)
-        assert not site.server.objects("bindrequests")
+        assert ("default", "p") not in site.server.objects("bindrequests")
 
     lone_scheduler().run(story)
 
 
-def test_a_pod_in_doubt_holds_up_no_other_revocation() -> None:
+def test_a_withdrawn_request_takes_no_room_in_a_report() -> None:
     async def story(site: SmallSite) -> None:
-        site.add_pod("p", gpus=0)
+        await run_victim(site)
+        await withdraw_a_promise(site)
+        cluster, pod = Cluster(), read_as(Pod, site.server.call("GET", f"{PODS}/p"))
+        cluster.apply(pod)
+        cluster.apply(read_as(BindRequest, site.server.call("GET", f"{REQUESTS}/p")))
+        assert not cluster.placements.takes_room(pod.metadata.uid)
+
+    lone_scheduler().run(story)
+
+
+def test_a_late_promise_does_not_replace_a_withdrawn_request() -> None:
+    async def story(site: SmallSite) -> None:
+        binder = await run_victim(site)
+        await withdraw_a_promise(site)
+        binder.start()
+        await asyncio.sleep(20)
+        held, handle = [], site.server.handle
+
+        def hold(method: str, path: str, body: Json | None, *rest: str) -> tuple[int, Json]:
+            if (method, path) != ("PUT", f"{REQUESTS}/p") or not body["spec"]["promise"].get("victims"):
+                return handle(method, path, body, *rest)
+            held.append(body)
+            return 500, {"message": "timed out"}
+
+        site.server.handle = hold  # type: ignore[method-assign]
+        cordon(site, is_on=False)
+        await asyncio.sleep(20)
+        cordon(site, is_on=True)
+        await asyncio.sleep(40)
+        code, _ = handle("PUT", f"{REQUESTS}/p", held[0])
+        await asyncio.sleep(10)
+        assert (code, is_evicted(site)) == (409, False)
+
+    lone_scheduler().run(story)
+
+
+@pytest.mark.parametrize("is_refused", [False, True])
+def test_a_binding_under_way_overbooks_nothing_when_its_request_is_deleted(*, is_refused: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        binder = start_binder(site)
+
+        def pause_at_the_binding(_: str, path: str) -> None:
+            if path.endswith("/binding"):
+                binder.before_write = None
+                binder.pause(10)
+
+        await asyncio.sleep(1)
+        binder.before_write = pause_at_the_binding
+        site.add_pod("p")
+        await asyncio.sleep(2)
+        site.add_pod("q", priorityClassName="high")
+        await asyncio.sleep(1)
+        if is_refused:
+            refuse_status(site)
+        site.server.call("DELETE", f"{REQUESTS}/p")
+        await asyncio.sleep(30)
+        assert site.bound() == ({"p"} if is_refused else {"q"})
+
+    lone_scheduler(DRA_EVICTION="off").run(story)
+
+
+def test_slow_refusals_hold_up_no_other_revocation(monkeypatch: pytest.MonkeyPatch) -> None:
+    exchange = Link.exchange
+
+    async def slowly(link: Link, method: str, path: str, *rest, **more):
+        if path.startswith(f"{PODS}/p") and path.partition("?")[0].endswith("/status"):
+            await asyncio.sleep(10)
+        return await exchange(link, method, path, *rest, **more)
+
+    async def story(site: SmallSite) -> None:
+        slow = [f"p{number}" for number in range(6)]
+        for name in slow:
+            site.add_pod(name, gpus=0)
+        site.add_pod("r")
+        await asyncio.sleep(2)
+        site.add_pod("q", priorityClassName="high")
+        refuse_status(site)
+        for name in (*slow, "r"):
+            site.server.call("DELETE", f"{REQUESTS}/{name}")
+        await asyncio.sleep(5)
+        assert site.server.call("GET", f"{REQUESTS}/q")["spec"]["selectedNode"] == "node"
+
+    monkeypatch.setattr(Link, "exchange", slowly)
+    lone_scheduler(DRA_EVICTION="off").run(story)
+
+
+def test_pods_in_doubt_hold_up_no_other_revocation() -> None:
+    async def story(site: SmallSite) -> None:
         site.add_pod("r")
         await asyncio.sleep(2)
         refuse_status(site)
-        site.server.call("DELETE", f"{REQUESTS}/p")
-        refusing = site.server.handle
-        site.server.handle = lambda method, path, *rest: (  # type: ignore[method-assign]
-            (500, {"message": "timed out"})
-            if (method, path) == ("PUT", f"{REQUESTS}/p")
-            else refusing(method, path, *rest)
-        )
-        await asyncio.sleep(120)
-        assert site.server.call("GET", f"{REQUESTS}/p")["spec"]["promise"]
+        held, handle = {}, site.server.handle
+
+        def hold(method: str, path: str, body: Json | None, *rest: str) -> tuple[int, Json]:
+            if (method, path) != ("POST", REQUESTS) or not body["metadata"]["name"].startswith("p"):
+                return handle(method, path, body, *rest)
+            held[body["metadata"]["name"]] = body
+            return 500, {"message": "timed out"}
+
+        site.server.handle = hold  # type: ignore[method-assign]
+        for number in range(WORKERS):
+            site.add_pod(f"p{number}", gpus=0)
+        await asyncio.sleep(30)
+        for name, request in held.items():
+            arrive(site, request)
+            site.server.call("DELETE", f"{REQUESTS}/{name}")
+        await asyncio.sleep(10)
         site.add_pod("q", priorityClassName="high")
         await asyncio.sleep(2)
         site.server.call("DELETE", f"{REQUESTS}/r")
@@ -517,19 +640,8 @@ def test_a_pod_in_doubt_holds_up_no_other_revocation() -> None:
 @pytest.mark.parametrize("restarts", [False, True])
 @pytest.mark.parametrize("is_answered", [False, True])
 def test_a_withdrawn_promise_that_cannot_be_revoked_evicts_nobody(*, is_answered: bool, restarts: bool) -> None:
-    def cordon(site: SmallSite, *, is_on: bool) -> None:
-        site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"unschedulable": is_on}}, MERGE_PATCH)
-
-    def is_evicted(site: SmallSite) -> bool:
-        return "deletionTimestamp" in site.server.call("GET", f"{PODS}/victim")["metadata"]
-
     async def story(site: SmallSite) -> None:
-        binder = start_binder(site)
-        site.add_pod("victim")
-        await asyncio.sleep(5)
-        site.server.call("PATCH", f"{PODS}/victim/status", {"status": {"phase": "Running"}}, MERGE_PATCH)
-        binder.stop()
-        await asyncio.sleep(5)
+        binder = await run_victim(site)
         held = [] if is_answered else hold_requests(site, lambda: None)
         refuse_status(site)
         site.add_pod("p", priorityClassName="high")

@@ -20,6 +20,7 @@ from dra_scheduling.model.crds.bindrequests import (
     VolumeBinding,
 )
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.revocations import is_withdrawn
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_key
 from dra_scheduling.state.assignments import Assignment, Promise, VolumeUse
 from dra_scheduling.state.change_log import ChangeLog
@@ -172,6 +173,8 @@ class Commitments:
 
     def apply_bind_request(self, request: BindRequest) -> ClusterEvent:
         """Take over a BindRequest's state; it takes the place of the plan that it was written from."""
+        if is_withdrawn(request):
+            return self.remove_bind_request(request.key)
         key = request.pod_key
         former = self._pod_of.get(request.key, key)
         change = self.remove_bind_request(request.key) if former != key else ClusterEvent.NOTHING

@@ -122,7 +122,7 @@ class BindRequestWriter(QueuedWriter):
 
     async def run_revocations(self) -> None:
         """Write the revocations that nobody waits for, until cancelled."""
-        await self._revocations.work(self._revoke)
+        await run_all(self._revocations.work(self._revoke) for _ in range(WORKERS))
 
     async def run(self) -> None:
         """Write until cancelled."""
@@ -288,7 +288,9 @@ class BindRequestWriter(QueuedWriter):
         try:
             is_bound = await revoke_late_writes(self.api, self.cache.get(Pod, pod.key) or pod, seen, self.may_write)
         except ApiError:
-            if (removed := self._removed.get(pod.key)) is not None and self._is_wanted(pod):
+            removed = self._removed.get(pod.key)
+            # Only the condition stops a Binding that is under way, so a request that may bind keeps its room.
+            if removed is not None and not _may_bind(removed) and self._is_wanted(pod):
                 await StoredRequest(self.api, pod.key).withdraw(removed, None)
             raise
         if seen is not None and is_withdrawn(seen):
@@ -323,9 +325,11 @@ def _is_same_decision(found: BindRequest, wanted: BindRequest) -> bool:
 
 def _may_be_withdrawn(found: BindRequest | None, promise: BindRequest) -> bool:
     """Whether the promise itself would have been written over what is `found`."""
-    if found is None:
-        return True
-    return found.spec.pod_uid == promise.pod_uid and (found.phase == FAILED or found.spec.promise is not None)
+    return found is None or (found.spec.pod_uid == promise.pod_uid and not _may_bind(found))
+
+
+def _may_bind(request: BindRequest) -> bool:
+    return request.phase != FAILED and request.spec.promise is None
 
 
 def _devices(assignment: Assignment) -> list[str]:

@@ -99,7 +99,7 @@ class StoredRequest:
         """Write a withdrawn request over the one `found`, in one attempt. Late writes of `request` fail then."""
         if found is None:
             await self._send("POST", BIND_REQUESTS.collection_path(self._key.namespace), withdrawn(request))
-        elif not is_withdrawn(found):
+        elif self.is_in_doubt or not is_withdrawn(found):
             await self._send("PUT", BIND_REQUESTS.object_path(self._key), _successor(found, withdrawn(request)))
 
     async def _write_over(self, found: BindRequest | None, wanted: BindRequest) -> bool:
