@@ -110,3 +110,12 @@ CASES = {
 @pytest.mark.parametrize("case", CASES.values(), ids=list(CASES))
 def test_no_job_waits_without_a_good_reason(case, restarts):
     assert judged(case._replace(steps=case.steps + restarts))[1] == []
+
+
+@pytest.mark.parametrize("seconds", [30, 340])
+def test_a_gang_gets_its_new_node_as_soon_as_the_present_ones_are_free(seconds):
+    history, faults = judged(
+        plan(Wish("first", "Pod", run_time=seconds), LARGE._replace(size=3), machines=1, reservation_seconds=900)
+    )
+    started = min(time for time, one in history if isinstance(one, ev.Bound) and one.pod.startswith("large"))
+    assert (faults, started < seconds + 90) == ([], True)

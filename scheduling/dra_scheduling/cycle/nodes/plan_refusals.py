@@ -14,6 +14,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
+from dra_scheduling.state.gang_refusals import GangRefusal
 from dra_scheduling.volumes.pod_volumes import VOLUME_CHANGES
 
 CHECK_SECONDS = 5.0
@@ -74,6 +75,8 @@ class KeptRefusal(Value, frozen=True, kw_only=True):
     refused: Refused
     is_current: bool
     since: float
+    obstacle: GangRefusal | None = None
+    """What kept the pod's gang from the present nodes, whose room a plan uses beside new ones."""
 
     def holds_for(self, pod: Pod) -> bool:
         """Whether neither the cluster nor the pod has changed in a way that could give another answer."""

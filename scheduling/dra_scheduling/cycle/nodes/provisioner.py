@@ -231,7 +231,7 @@ class Provisioner:
         """Add the pod to a batch unless its last refusal still holds; return that refusal."""
         uid = outcome.pod.metadata.uid
         known = self._refusals.get(uid)
-        is_recent = known and now < known.since + REMEMBERED_SECONDS
+        is_recent = known and now < known.since + REMEMBERED_SECONDS and known.obstacle == outcome.gang
         if known and is_recent and known.holds_for(outcome.pod) and not is_tied_to_plan(outcome):
             return combine(outcome, known.refused)
         replan = known.since + REPLAN_SECONDS if known is not None else 0.0
@@ -450,7 +450,7 @@ class Provisioner:
 
     def _keep(self, outcome: Refused, refused: Refused, now: float) -> Refused:
         uid = outcome.pod.metadata.uid
-        self._refusals.keep(KeptRefusal(refused=refused, is_current=True, since=now))
+        self._refusals.keep(KeptRefusal(refused=refused, is_current=True, since=now, obstacle=outcome.gang))
         if is_tied_to_plan(outcome) or self.planned.may_cause(refused.wake):
             # No event says that a planned pod is deleted, or that the last one is bound.
             self._batch.postpone(uid, now + TIED_SECONDS, outcome)
