@@ -51,6 +51,12 @@ def restarted(times):
     return [*pending("p", priority=1), ev.Submitted("v"), 1, *once * times]
 
 
+def crashed_with_tainted(*gpus):
+    node = NODE._replace(has_dra=True)
+    gang = [*pending("v", 2, queue="a"), *(ev.Bound(f"v{index}", "n", (str(index),)) for index in range(2))]
+    return [A, node, *gang, 10, node._replace(tainted=gpus), ev.Acted("crash", "v1"), ev.Gone("v1"), 70, *stale("v0")]
+
+
 GANG = running("v", 2, queue="a")
 BROKEN = [*GANG, 10, ev.Acted("lose", "m"), ev.Gone("v1")]
 CRASHED = [*GANG, 10, ev.Acted("crash", "v1"), ev.Gone("v1")]
@@ -229,6 +235,8 @@ CASES = {
         [A, B, ev.Down(20), *CRASHED, ev.Deleted("v0"), ev.Gone("v0"), 20, *running("p", queue="b"), ev.Stopped()],
     ),
     "a higher priority takes it": ("", [A, B, *CRASHED, *running("p", queue="a", priority=1), 70, *stale("v0")]),
+    "the failed pod's GPU is tainted, and there is no other": ("", crashed_with_tainted("1", "2", "3")),
+    "there is another": ("place", crashed_with_tainted("1", "2")),
     "a gang waits beside room": ("start", [*pending("v", 2, 2), ev.Stopped()]),
     "the room is reserved for another job": (
         "",
