@@ -331,7 +331,9 @@ class Cluster:
         self.charges.touch_node(node.name, node)
         state = self.nodes.get(node.name)
         self._link_node(node.name, None if state is None else state.node, node)
-        if stuck := self.topology.observe_readiness(node.name, is_down=is_down(node)):
+        # Until it is tainted, a node that is down would itself take the pod that its stuck pod kept out.
+        is_closed = is_down(node) and any(one.effect == "NoSchedule" for one in node.spec.taints)
+        if stuck := self.topology.observe_readiness(node.name, is_down=is_closed):
             self.changes.changed(node.name)
         if state is None:
             self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))

@@ -13,11 +13,12 @@ from dra_scheduling.model.pods import Node
 RACK, HOST = "t/rack", "kubernetes.io/hostname"
 WEB = {"gpus": 1, "labels": {"app": "web"}}
 BY_RACK, BY_HOST = ([{"by": key, "of": {"app": "web"}}] for key in (RACK, HOST))
+UNREACHABLE = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
 APART = WEB | {"anti": BY_RACK}
 
 
 class DyingNode(RestartedWorld):
-    """The pod `old` runs on n0, whose Ready condition changes. Nothing else of the node does."""
+    """The pod `old` runs on n0, whose Ready condition changes, and its taint with it."""
 
     def __init__(self, fleet, old, others, restart="never", **more):
         said = racks(fleet) | {"pods": {"old": old | {"runs": "n0"}, **others}, **more}
@@ -25,8 +26,10 @@ class DyingNode(RestartedWorld):
         super().__init__(said, SchedulerSettings(), restart)
         self.step(1)
 
-    def node(self, ready):
-        said = merged(self._node, {"status": {"conditions": [{"type": "Ready", "status": ready}]}})
+    def node(self, ready, *, is_tainted=None):
+        taints = [UNREACHABLE] if (ready != "True" if is_tainted is None else is_tainted) else []
+        conditions = [{"type": "Ready", "status": ready}]
+        said = merged(self._node, {"spec": {"taints": taints}, "status": {"conditions": conditions}})
         return next(one for one in objects({"nodes": {"n0": said}}) if isinstance(one, Node))
 
     def reports(self, ready):
@@ -68,8 +71,18 @@ def test_the_pod_counts_again_when_its_node_returns(old, new):
     assert world.placed == {"new": "n1"}
 
 
+def test_the_replacement_waits_for_the_taint_and_does_not_land_on_the_dead_node():
+    world = DyingNode("2:a 4:a", APART, {"new": APART})
+    world.deletes()
+    world.put(world.node("Unknown", is_tainted=False))
+    world.step(1)
+    assert world.placed == {}
+    world.reports("Unknown")
+    assert world.placed == {"new": "n1"}
+
+
 def test_a_stuck_pod_still_keeps_others_off_its_own_node():
-    apart = WEB | {"anti": BY_HOST}
+    apart = WEB | {"anti": BY_HOST, "spec": {"tolerations": [{"operator": "Exists"}]}}
     world = DyingNode("2:a", apart, {"new": apart})
     world.gets_stuck()
     assert world.placed == {}
@@ -83,6 +96,7 @@ def test_the_devices_of_a_stuck_pod_stay_taken():
 
 def test_a_node_that_goes_down_without_a_terminating_pod_wakes_nobody():
     world = DyingNode("1:a 1:a", APART, {"new": APART})
+    world.put(world.node("True", is_tainted=True))
     assert world.cluster.apply(world.node("Unknown")) == ClusterEvent.NOTHING
 
 
