@@ -27,6 +27,13 @@ CASES = {
     "its room is lent to a lower priority": plan(
         Wish("long", "Pod", run_time=900), LARGE, SMALL._replace(size=3, priority="low")
     ),
+    "and still is after another queue has passed at the moment when the rest was free": plan(
+        Wish("small", "Stream", "a", size=8, every=200, run_time=300, declared=300),
+        Wish("ray", "Ray", "b", "high", gpus=4, size=2),
+        Wish("early", "Pod", "b", "low"),
+        Wish("late", "Stream", "b", "low", gpus=2, size=2, every=670, run_time=100),
+        queues=(ev.QueueSet("a", 0, reclaim_after=600), ev.QueueSet("b", 4, weight=2)),
+    ),
     "a job does not starve at its limit": plan(
         SMALL._replace(queue="a"), LARGE._replace(queue="a", size=1), queues=LIMITED
     ),

@@ -206,8 +206,15 @@ class Reservations(LoopPart):
                 self._due = 0.0
             if uid in self._called:
                 self._called[uid] = True
+            self._note_refusal(outcome.pod)
         elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
+
+    def _note_refusal(self, pod: Pod) -> None:
+        """Have a review judge a refused attempt to take room back. Another job may have passed just before it."""
+        known = self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
+        if known is not None and known.is_refused is False:
+            self._jobs[known.job], self._due = replace(known, is_refused=True), 0.0
 
     def _keeps_room(self, pod: Pod) -> bool:
         """Whether the pod's job has reserved room that it needs besides new nodes, for as long as these take."""
@@ -458,7 +465,8 @@ class Reservations(LoopPart):
         self._end(JobKey(*one) for one in displaced)
         former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
         last = self._jobs.get(key)
-        lends = last is None or (last.lends and not _has_failed(last, preemptor, kept, now))
+        must_evict = last is not None and last.lends and _must_evict(last, preemptor, kept, now)
+        lends = last is None or (last.lends and not (must_evict and last.is_refused))
         may_evict = self._reserved.may_evict and not (
             kept.has_nodes and any(one.node_claims for one in kept.node_pools)
         )
@@ -482,11 +490,12 @@ class Reservations(LoopPart):
             needs_new_nodes=is_short or kept.may_launch,
             passers=passers,
             lends=lends,
+            is_refused=False if must_evict and lends else None,
         )
         # A plan's refusal is kept however much room comes free.
         if (is_due := is_short and room.time == -inf and former != terms) and self._outdate_plans:
             self._outdate_plans(ClusterEvent.SUPPLY)
-        if is_moved or is_due or known is None:
+        if is_moved or is_due or known is None or (must_evict and known.is_refused is None):
             self._queue.retry(preemptor.pods[:1], now)
         is_ahead = terms.lent_until is not None and now < terms.lent_until
         again = (terms.lent_until if is_ahead and terms.lent_until else now) + OVERDUE_SECONDS + 1
@@ -545,7 +554,8 @@ def may_add_reservation(queue: str, reserving: Collection[str]) -> bool:
     return len(reserving) < (MOST_RESERVATIONS if queue in reserving else MOST_WITH_QUEUES)
 
 
-def _has_failed(job: ReservingJob, preemptor: Preemptor, kept: KeptRoom, now: float) -> bool:
-    """Whether the job was refused although all that it needs counts as free. New nodes get the time to come."""
+def _must_evict(job: ReservingJob, preemptor: Preemptor, kept: KeptRoom, now: float) -> bool:
+    """Whether borrowers or victims are in the job's way, and nothing else. New nodes get the time to come."""
     is_due = sum(kept.room.pods.values()) >= preemptor.count or now >= job.progress + OVERDUE_SECONDS
-    return is_due and kept.room.time == -inf and all(one.time == -inf for one in kept.awaited)
+    ends = [*chain(*kept.room.awaited.values()), *kept.awaited]
+    return is_due and all(one.time == -inf for one in ends) and any(one.occupant.hold is None for one in ends)

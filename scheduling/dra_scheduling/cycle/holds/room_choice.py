@@ -58,6 +58,8 @@ class ReservingJob(Value, frozen=True, kw_only=True):
     """The UIDs of the pods of other queues that were placed on its nodes, and do not end in time."""
     lends: bool = True
     """False once the job has failed to take its room back."""
+    is_refused: bool | None = None
+    """Whether its one attempt to take the room back was refused. None unless only borrowers or victims are left."""
 
 
 class KeptRoom(NamedTuple):

@@ -416,6 +416,23 @@ room in a limit is lent to a lower priority too:
     - {end: [x], evicts: [low]}
     - {end: [low], started: {big: "*"}}
 
+a job that fails to take its room back lends no more:
+  restarts: [never, replayed]  # a new leader finds it out anew
+  nodes: {a: {gpus: 3}, b: {gpus: 1}}
+  objects:
+    budget: {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: b, namespace: default}, spec: {selector: {matchLabels: {app: db}}}}
+  groups: *gang
+  pods:
+    x: {gpus: 2, runs: a, priority: 5, started: 0, limit: 60}
+    low: {gpus: 1, runs: a, group: g}
+    db: {gpus: 1, runs: b, group: g, metadata: {labels: {app: db}}}
+    big: {gpus: 3, priority: 5}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {end: [x], reserved: {a: big}}
+    - {add: {pods: {late: {gpus: 1}}}, says: {late: reserved for Pod default/big}}
+    - {end: [low], started: {big: a}}
+
 a job that may not evict lends nothing:
   nodes: *one
   pods: {x: {gpus: 1, runs: a, priority: 5}, big: {gpus: 2, priority: 5, spec: {preemptionPolicy: Never}}}
