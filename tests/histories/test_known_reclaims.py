@@ -73,6 +73,18 @@ CASES = {
         ),
         [],
     ),
+    "a job preempts on a node that is too small for it, to reclaim within its quota": (
+        plan(
+            [4, 2],
+            [ev.QueueSet("a", 4), ev.QueueSet("b", 0)],
+            [
+                Wish("own", "Pod", "a", "low", gpus=2),
+                Wish("guest", "Pod", "b", "low"),
+                Wish("large", "Pod", "a", "build", gpus=4),
+            ],
+        ),
+        ["guest", "own"],
+    ),
 }
 
 

@@ -223,6 +223,15 @@ class ReclaimAndPreempt(Reclaim):
         """Whether another queue could lose pods if all of these were preempted."""
         return any(isinstance(rank, int) for rank in self._ranks.values())
 
+    @property
+    def may_free_quota(self) -> bool:
+        """Whether the job is not preemptible.
+
+        Such victims can return at once, and take the queue above its share again. The other queue could then reclaim
+        a preemptible job, which would start over.
+        """
+        return not self._job.is_preemptible
+
     def protection(self, unit: Unit) -> str:
         """Return why a unit of another queue stays."""
         return "" if unit.job.queue == self._job.queue else super().protection(unit)

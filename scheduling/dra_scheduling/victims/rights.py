@@ -44,6 +44,11 @@ class Rights:
         """Return why the unit stays although its attributes allow an eviction; empty if it may go."""
         return ""
 
+    @property
+    def may_free_quota(self) -> bool:
+        """Whether pods of the job's own queue may go on any node, only to give it the right to other victims."""
+        return False
+
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:  # noqa: ARG002 - by default all may go
         """Return the units that may not go together with the others, each with the reason."""
         return {}

@@ -62,3 +62,49 @@
     {q1: {runs: a, gpus: 1, queue: q}, q2: {runs: c, gpus: 1, queue: q}, l: {<<: *p, runs: b, moves: true},
      h: {gpus: 2, queue: r}, more: {gpus: 1, queue: p}}
   victims: [l]
+- name: a job preempts on another node just enough to reclaim within its quota
+  nodes: &zoned {a: {gpus: 4}, b: {gpus: 4, labels: {zone: z}}}
+  quotas: &lent {p: 5, q: 0}
+  pods: &beside
+    k: *p
+    l: {<<: *p, started: 1}
+    guest: &guest {runs: b, gpus: 1, queue: q}
+    h: &firm {gpus: 4, queue: p, priority: 100, selector: {zone: z}}
+  victims: [guest, l]
+  says: (Reclaim)
+  placed: {h: b}
+- name: a small pod is put back if a larger one frees the quota
+  nodes: *zoned
+  quotas: *lent
+  pods: {<<: *beside, k: {<<: *p, gpus: 2, priority: 1}}
+  victims: [guest, k]
+- name: a gang frees the quota as a whole
+  nodes: *zoned
+  quotas: *lent
+  groups: {g: {min: 2, queue: p}}
+  pods: {<<: *beside, k: &ours {runs: a, gpus: 1, group: g}, l: *ours}
+  victims: [guest, k, l]
+- name: a pod that a budget protects frees no quota
+  nodes: *zoned
+  quotas: *lent
+  budgets: {b: 0}
+  pods: {<<: *beside, l: {<<: *p, started: 1, budget: b}}
+  victims: [guest, k]
+- name: nobody goes if a budget lets too little of the quota be freed
+  nodes: *zoned
+  quotas: {p: 4, q: 0}
+  budgets: {b: 1}
+  pods: {<<: *beside, k: &guarded {<<: *p, budget: b}, l: *guarded}
+- name: no quota is freed for a job that would still not fit
+  nodes: *zoned
+  quotas: *lent
+  pods: {<<: *beside, firm: {<<: *guest, priority: 100}}
+- name: no quota is freed where reclaim alone finds a place
+  nodes: *zoned
+  quotas: {p: 6, q: 0}
+  pods: *beside
+  victims: [guest]
+- name: no quota is freed for a preemptible job, which its victim could evict in turn
+  nodes: *zoned
+  quotas: {p: 4, q: 0}
+  pods: {l: {<<: *p, gpus: 3}, guest: {<<: *guest, gpus: 2}, h: {<<: *firm, priority: 9}}

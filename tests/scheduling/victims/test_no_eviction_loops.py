@@ -73,3 +73,17 @@ def test_only_a_quota_is_reclaimed_for_a_place_that_a_higher_priority_would_take
     world.run(1)
     assert set(world.victims) == set(victims)
     assert ("Pod default/large has a higher priority" in world.says["small"]) == (not victims)
+
+
+@pytest.mark.parametrize(("priority", "victims"), [(100, ["guest", "own"]), (9, [])])
+def test_freeing_a_quota_starts_no_loop_although_the_victim_returns_at_once(priority, victims):
+    waiting = {
+        "own": {"gpus": 3, "queue": "p", "selector": {"zone": "y"}},
+        "guest": {"gpus": 2, "queue": "q", "selector": {"zone": "z"}},
+        "large": {"gpus": 4, "queue": "p", "selector": {"zone": "z"}, "priority": priority},
+    }
+    pods = waiting | {"own": waiting["own"] | {"runs": "a"}, "guest": waiting["guest"] | {"runs": "b"}}
+    nodes = {"a": {"gpus": 4, "labels": {"zone": "y"}}, "b": {"gpus": 4, "labels": {"zone": "z"}}}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 4, "q": 0}, "pods": pods}))
+
+    assert [name for _ in range(8) for name in cycle(world, waiting)] == victims

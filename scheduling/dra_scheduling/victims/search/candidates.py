@@ -6,6 +6,7 @@ to free what the job lacks, and the least work that this loses. A member of a ga
 
 import heapq
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 from itertools import groupby, islice
 
 from dra_scheduling.allocation.search_budget import never
@@ -23,7 +24,7 @@ from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
 from dra_scheduling.victims.search.node_bounds import NodeBounds
 
 LIMIT_VICTIMS = 32
-"""For each pod that a limit refuses, so many pods on other nodes are candidates."""
+"""For each pod that a limit or quota keeps waiting, so many pods on other nodes are candidates."""
 COUNT_STEPS = 5
 """What it costs to count one node."""
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
@@ -130,9 +131,9 @@ class Candidates:
         """Return the job's bounds in the domain, with nobody released."""
         return [RoomBound(rooms, nodes) for rooms in self._rooms]
 
-    def units(self, nodes: Domain) -> list[Unit]:
-        """Return the units that could make room on these nodes, the first victim first."""
-        pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes)))
+    def units(self, nodes: Domain, *, frees_quota: bool = False) -> list[Unit]:
+        """Return the units that could make room on these nodes, or also in the job's quota, the first victim first."""
+        pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes), *(self._of_own_queue if frees_quota else ())))
         return units_of(self._occupants, [(one, self._tiers[one.attributes]) for one in pods])
 
     def _nodes(self) -> Iterator[tuple[Cost, str]]:
@@ -223,14 +224,23 @@ class Candidates:
             yield from self._first_under_limit()
 
     def _first_under_limit(self) -> Iterator[Occupant]:
-        """Yield the first victims, with and without devices, that count towards the same limits as the job."""
+        """Return the first victims that count towards the same limits as the job."""
         path, tiers = self._cluster.queues.path, self._tiers
         root = path(self._preemptor.job.queue)[-1:]
-        related = {attributes for attributes in tiers if path(attributes.queue)[-1:] == root}
+        return self._first_with({attributes for attributes in tiers if path(attributes.queue)[-1:] == root})
+
+    @cached_property
+    def _of_own_queue(self) -> list[Occupant]:
+        queue = self._preemptor.job.queue
+        return list(self._first_with({one for one, tier in self._tiers.items() if one.queue == queue and tier != FREE}))
+
+    def _first_with(self, related: Collection[VictimAttributes]) -> Iterator[Occupant]:
+        """Yield the first victims, with and without devices, that have any of these attributes."""
+        tiers = self._tiers
         pods = [one for one in self._occupants.by_uid.values() if one.attributes in related]
         pods.sort(key=lambda one: (tiers[one.attributes], not one.is_starting, -one.started, one.pod.metadata.uid))
         most = LIMIT_VICTIMS * self._preemptor.count
-        self.is_complete = len(pods) <= most
+        self.is_complete &= len(pods) <= most
         yield from pods[:most]
         yield from islice((one for one in pods if one.size and not one.is_leaving), most)
 

@@ -3,8 +3,10 @@
 Domains are searched in the order of a lower bound of their cost. The search ends when no bound is below the best
 solution, after `COMPARED_DOMAINS` solutions, or with its steps. Units that a budget or the rights forbid as a set are
 dropped, and the domain is searched again. A solution that stops a gang gives way to a single pod that would do.
+If the rights forbid all solutions, pods of the job's own queue on any node may be added to give it the right.
 """
 
+from bisect import bisect_left
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
 from math import inf
@@ -130,9 +132,9 @@ class VictimSearch:
                 different.update(() if result.violating else (frozenset(result.pods),))
             else:
                 self._candidates.refused.append((nodes, result))
-        if not found:
+        best = min(found, key=lambda one: one.cost) if found else self._freeing_quota()
+        if best is None:
             return self._failure(searched)
-        best = min(found, key=lambda one: one.cost)
         return msgspec.structs.replace(best, spared=self._protections.spared(best.pods, best.cost.tier))
 
     def _sparing_gangs(self, found: list[Victims]) -> list[Victims]:
@@ -164,10 +166,55 @@ class VictimSearch:
                 best = found if best is None or found.cost < best.cost else best
         return best
 
-    def _begin(self, nodes: Domain) -> tuple[DomainSearch, list[Unit]]:
+    def _freeing_quota(self) -> Victims | None:
+        """Return victims in the first domain where only the right to them was lacking, and own pods can give it."""
+        for nodes, refusal in self._candidates.refused if self._rights.may_free_quota else ():
+            if refusal is NOT_TOGETHER and not self._trials.is_spent:
+                search, units = self._begin(nodes, frees_quota=True)
+                usual = [unit for unit in units if not unit.is_substitute]
+                if isinstance(found := self._irreducible(search, usual, nodes, frees_quota=True), Victims):
+                    return found
+        return None
+
+    def _with_own(self, search: DomainSearch, found: Solution, units: Sequence[Unit]) -> Solution:
+        """Return the solution with the units of the job's queue that justify it; unchanged if none are found."""
+        queue, chosen = self._preemptor.job.queue, set(found.units)
+
+        def offenders(more: Iterable[Unit]) -> dict[Unit, str]:
+            self._trials.steps += UNIT_STEPS * len(some := [*found.units, *more])
+            return self._offenders(some, found.assignments)
+
+        own = [unit for unit in units if unit.job.queue == queue and unit.tier != FREE and unit not in chosen]
+        forbidden = offenders(own)
+        own = [unit for unit in own if unit not in forbidden]
+        if offenders(own):
+            return found
+        chosen.update(own[: bisect_left(range(len(own)), 1, key=lambda size: not offenders(own[:size]))])
+        return self._least_allowed(search, [unit for unit in units if unit in chosen]) or found
+
+    def _least_allowed(self, search: DomainSearch, units: list[Unit]) -> Solution | None:
+        """Return the units that room or rights call for; None if all are no solution, or the steps run out."""
+
+        def solution(some: list[Unit]) -> Solution | None:
+            self._trials.steps += len(some)
+            with self._trials.undone():
+                placed = search.placement(some)
+            return Solution(some, placed) if placed and not self._offenders(some, placed) else None
+
+        best, untried = solution(units), list(units)
+        while best is not None and untried:
+            if self._trials.is_spent:
+                return None
+            unit = untried.pop()
+            if (fewer := solution([other for other in best.units if other is not unit])) is not None:
+                # With a victim less, one that was needed for the right to it may be needless too.
+                best, untried = fewer, list(fewer.units)
+        return best
+
+    def _begin(self, nodes: Domain, *, frees_quota: bool = False) -> tuple[DomainSearch, list[Unit]]:
         """Return the search of a domain, and the units that may go, the first victim first."""
         bounds = self._candidates.bounds(nodes)
-        units = self._candidates.units(bounds[0].nodes)
+        units = self._candidates.units(bounds[0].nodes, frees_quota=frees_quota)
         self._trials.check()
         units = self._by_budgets(self._protections.unprotected(units))
         if (tier := self._lone_tier) is not None:
@@ -226,7 +273,9 @@ class VictimSearch:
         forbidden = {unit: why for unit in units for why in self._budgets.violations(unit.occupants).values()}
         return self._protections.without(units, forbidden)
 
-    def _irreducible(self, search: DomainSearch, units: list[Unit], nodes: Domain) -> Victims | Refusal:
+    def _irreducible(
+        self, search: DomainSearch, units: list[Unit], nodes: Domain, *, frees_quota: bool = False
+    ) -> Victims | Refusal:
         """Return victims that the rights allow as a set. Units that spoil a set are dropped, and it starts again."""
         left = units
         while True:
@@ -240,7 +289,7 @@ class VictimSearch:
                 if solution is None:
                     return self._trials.refusal(nodes) if left is units else NOT_TOGETHER
                 solution = search.shrink(solution)
-            found = self._accepted(solution)
+            found = self._accepted(self._with_own(search, solution, left) if frees_quota else solution)
             if isinstance(found, Victims):
                 return found
             self._is_proof = False
