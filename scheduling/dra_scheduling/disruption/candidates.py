@@ -6,6 +6,7 @@ import msgspec
 
 from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_of
@@ -26,6 +27,8 @@ MOST_COST = 10.0
 SPOT = "spot"
 WHEN_EMPTY = "WhenEmpty"
 INCOMPLETE_GANG_SECONDS = 600.0
+OVER_LIMIT_SECONDS = 120.0
+"""So long a new node is kept for a pod that its queue refuses: victims for that are chosen once the node is there."""
 SETTLING_SECONDS = 15.0
 """So long after a pod came or went nothing is consolidated, whatever the pool says: its successor may be on its way."""
 
@@ -193,13 +196,16 @@ def awaited_use(view: DisruptionView, claim: NodeClaim, node: Node, now: float) 
 
 
 def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool:
-    """Whether a nominated pod still keeps its node. A gang that cannot get its other nodes does so only for a while."""
+    """Whether a nominated pod still keeps its node. If it lacks quota or its gang other nodes, only for a while."""
     if not cluster.is_pending(pod):
         return False
     gang, initialized = gang_of(cluster, pod), claim.condition(INITIALIZED)
-    if gang is None or initialized is None:
+    if initialized is None:
         return True
-    return now < seconds_of(initialized.last_transition_time) + INCOMPLETE_GANG_SECONDS or awaits_nodes(cluster, gang)
+    age = now - seconds_of(initialized.last_transition_time)
+    if gang is None:
+        return age < OVER_LIMIT_SECONDS or not isinstance(cluster.limits.verdict(pod), Refusal)
+    return age < INCOMPLETE_GANG_SECONDS or awaits_nodes(cluster, gang)
 
 
 def _cost_of(pod: Pod) -> float:

@@ -1,12 +1,19 @@
-"""The nodes of running gangs stay, and those of a gang that cannot start do not stay for ever."""
+"""The nodes of running gangs stay, and those of a job that cannot start do not stay for ever."""
 
 import pytest
 
+from dra_builders.gpu_worlds import queue
 from dra_builders.groups import pod_group
 from dra_cases.fleet import BORN, NOW, Fleet
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption import DisruptionView, Ineligible
-from dra_scheduling.disruption.candidates import INCOMPLETE_GANG_SECONDS, Candidate, NodeActivity, survey
+from dra_scheduling.disruption.candidates import (
+    INCOMPLETE_GANG_SECONDS,
+    OVER_LIMIT_SECONDS,
+    Candidate,
+    NodeActivity,
+    survey,
+)
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
 
 MEMBER = {"pod-group-name": "g"}
@@ -36,6 +43,21 @@ def test_a_gang_without_its_other_nodes_keeps_an_empty_one_for_a_while(age: floa
     fleet.show(pod_group("g", {"min": 2}))
     fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
     fleet.pod("one", notes=MEMBER)
+
+    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + age, NodeActivity())
+
+    assert isinstance(found, kind)
+
+
+@pytest.mark.parametrize(
+    ("limit", "age", "kind"),
+    [(0, OVER_LIMIT_SECONDS - 1, Ineligible), (0, OVER_LIMIT_SECONDS, Candidate), (4000, 86_400, Ineligible)],
+)
+def test_a_pod_over_its_queues_limit_keeps_an_empty_node_for_a_while(limit: int, age: float, kind: type) -> None:
+    fleet = Fleet()
+    fleet.show(queue("p", {"resources": {"cpu": {"quota": 0, "limit": limit}}}))
+    fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    fleet.pod("one", labels={"kai.scheduler/queue": "p"})
 
     (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + age, NodeActivity())
 
