@@ -22,7 +22,7 @@ from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.eviction_units import Tier, Unit, occupants_of
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
-from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, listed_faults
+from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, is_blocking, listed_faults
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
@@ -184,6 +184,8 @@ def _of_taints(faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str
     """Yield why none of the listed taints calls for an eviction."""
     if not faults:
         yield "none of its devices has a listed taint"
+    if not (faults := list(filter(is_blocking, faults))):
+        yield "the taint has no effect on new claims"
     # In these two cases the replacement could get the same device.
     if not (faults := [one for one in faults if not one.is_tolerated]):
         yield "its claim tolerates the taint"

@@ -169,11 +169,12 @@ def _kept_together(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[Pod]:
 
     With exclusive placement only the leader has the affinity. Its followers select the domain that it got.
     """
+    selecting = [one for one in pods if one.spec.node_selector]
     for pod in pods:
         domains = {
             term.key: peer.spec.node_selector[term.key]
             for term in terms_of(pod).affinity
-            for peer in pods
+            for peer in selecting
             if term.key in peer.spec.node_selector and term.selector.matches(peer, cluster.topology.namespaces)
         }
         yield replace(pod, spec=replace(pod.spec, node_selector=domains | pod.spec.node_selector)) if domains else pod
