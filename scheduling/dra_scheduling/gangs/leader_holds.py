@@ -10,7 +10,7 @@ from dra_scheduling.cluster.held_places import charge_for, is_usable, place_hold
 from dra_scheduling.gangs.stand_ins import active_members
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
-from dra_scheduling.model.crds.holds import LEADER, Hold
+from dra_scheduling.model.crds.holds import LEADER, REPLACEMENT, Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.assignments import Assignment
 
@@ -46,6 +46,10 @@ def needed_holds(cluster: Cluster, job: Job, holds: Sequence[Hold]) -> list[Hold
     promised = Counter(jobs.leaf_of(job, pod) for pod in members if placements.promise_of(pod.metadata.uid))
     # A victim counts until it terminates. Without the holds, its preemptor might fit and leave it running alone.
     counts = jobs.counts(job) + promised
+    # The place of a lost later member stays held for its replacement, which outlasts a restart of the leaders.
+    later = {one.leaf for one in jobs.later_members(job)}
+    replacements = (one for one in cluster.holds.held_for(job.key) if one.kind == REPLACEMENT)
+    counts += Counter(one.subgroup for one in replacements if one.subgroup in later)
     minimum = {leaf.name: leaf.minimum for leaf in root.leaves()}
     needed: list[Hold] = []
     for hold in holds:

@@ -15,6 +15,7 @@ from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
 from dra_scheduling.devices.ledger import holder_of
 from dra_scheduling.gangs.stand_ins import applied, with_claims
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold, whole_amounts
@@ -98,6 +99,20 @@ def former_of(cluster: Cluster, hold: Hold) -> Pod | None:
     """Return the member for whose replacement a place is held, while its object exists."""
     pod = None if hold.former_pod is None else cluster.pod(hold.former_pod)
     return pod if pod is not None and pod.metadata.uid == hold.id else None
+
+
+def hosts_left_behind(cluster: Cluster, job: Job) -> list[Pod]:
+    """Return the running hosts of the indivisible replicas of which one terminates for a faulty device.
+
+    Their owner makes such a replica anew, but deletes the other hosts only once the first is gone.
+    """
+    if not job.replicated:
+        return []
+    jobs = cluster.jobs
+    replicas = {leaf.name for one in job.root.walk() if one.name in job.replicated for leaf in one.children}
+    evicted = (pod for pod in jobs.members(job) if pod.metadata.is_deleting and pod.key in cluster.faults.evicting)
+    broken = replicas & {jobs.leaf_of(job, pod) for pod in evicted}
+    return [pod for pod in running_members(jobs, job) if jobs.leaf_of(job, pod) in broken]
 
 
 def awaits_stuck_member(cluster: Cluster, job: Job, lost: Sequence[Hold], now: float) -> bool:

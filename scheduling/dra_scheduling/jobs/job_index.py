@@ -36,6 +36,7 @@ from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import is_vital, lifetime_by_kind, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
     evictions_survived,
+    lacks_pods,
     may_back_off,
     replacement_of,
     seconds_until_replaced,
@@ -260,6 +261,10 @@ class JobIndex:
     def may_back_off(self, pod: Pod, unfinished: int) -> bool:
         """Whether the pod's owner may be delaying a new pod, while so many of its pods have not finished."""
         return may_back_off(pod, self._lifecycles.batch_jobs, unfinished)
+
+    def lacks_pods(self, pod: Pod, unfinished: int) -> bool:
+        """Whether the pod's Job surely has a pod to create, while so many of its pods have not finished."""
+        return lacks_pods(pod, self._lifecycles.batch_jobs, unfinished)
 
     def retries_left(self, pod: Pod) -> float:
         """Return how many of its pods the pod's owner can lose to evictions before it fails."""

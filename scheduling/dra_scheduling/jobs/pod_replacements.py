@@ -44,6 +44,12 @@ def may_back_off(pod: Pod, jobs: BatchJobs, unfinished: int) -> bool:
     return job is not None and may_lack_pods(job, unfinished)
 
 
+def lacks_pods(pod: Pod, jobs: BatchJobs, unfinished: int) -> bool:
+    """Whether the pod's Job surely has a pod to create, while so many of its pods have not finished."""
+    job = batch_job_of(pod, jobs)
+    return job is not None and unfinished < job.spec.parallelism and may_lack_pods(job, unfinished)
+
+
 def evictions_survived(pod: Pod, jobs: BatchJobs) -> float:
     """Return how many evictions of its pods the pod's controller survives."""
     job = batch_job_of(pod, jobs)

@@ -83,7 +83,19 @@ class Losses:
         pending = [pod for pod in alive if not pod.spec.node_name]
         short = self.parts.keys() - self.completed_by(pod for pod in pending if not pod.spec.scheduling_gates)
         backs_off = any(map(self._jobs.replacement_seconds, self._members))
+        if backs_off:
+            # A surplus pod that has no room does not end the wait for the replacements.
+            short |= self._lacking_pods()
         return short - self._stuck(now) if backs_off or not short else short & self.completed_by(pending)
+
+    def _lacking_pods(self) -> set[str]:
+        """Return the parts with a member whose Job has fewer pods than it runs at a time."""
+        jobs = self._jobs
+        owned = Counter(pod.metadata.controller for pod in self._members if not pod.is_finished)
+        lacking = (pod for pod in self._members if jobs.lacks_pods(pod, owned[pod.metadata.controller]))
+        leaves = {jobs.leaf_of(self._job, pod) for pod in lacking}
+        parts = (one for one in self._job.root.walk() if one.name in self.parts)
+        return {one.name for one in parts if any(leaf.name in leaves for leaf in one.leaves())}
 
     def _stuck(self, now: float) -> set[str]:
         """Return the parts that need a member which outlasts its grace period, and is replaced only once it ends."""

@@ -24,7 +24,7 @@ from dra_scheduling.cycle.gang_health.combined_moves import VictimsFor, move_wit
 from dra_scheduling.cycle.gang_health.move_places import NewPlace, Relocation, lift_holds, new_places
 from dra_scheduling.cycle.holds.held_moves import is_moving
 from dra_scheduling.gangs.job_placement import place_job
-from dra_scheduling.gangs.lost_places import former_of, has_grown, is_alive, member_name, standing_in
+from dra_scheduling.gangs.lost_places import former_of, has_grown, hosts_left_behind, is_alive, member_name, standing_in
 from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS, is_uncounted_loss
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.reached_minimums import running_members
@@ -105,7 +105,7 @@ def find_relocation(
 ) -> Relocation | None:
     """Return the smallest move onto free room that gives the gang what it lacks. Nothing stays assumed.
 
-    There is none if the `pending` members will fit beside the running ones, or if that is not known.
+    If the `pending` members will fit beside the running ones, or that is not known, only `hosts_left_behind` move.
     """
     jobs = cluster.jobs
     reached = cluster.reached_minimums.get(job.key)
@@ -118,16 +118,15 @@ def find_relocation(
     leaving = [pod for pod in jobs.members(job) if pod.metadata.is_deleting and pod.spec.node_name]
     leaves = {leaf.name for one in broken for leaf in one.leaves()}
     pending = [pod for pod in pending if jobs.leaf_of(job, pod) in leaves]
-    if not (choices := _choices(cluster, job, broken, parts)):
+    if not pending or not (choices := _choices(cluster, job, broken, parts)):
         return None
+    left_behind = [pod for pod in hosts_left_behind(cluster, job) if _may_come_back(cluster, pod)]
     with cluster.reservations.waived(), cluster.statement() as trial:
         lift_holds(cluster, job, pending)
         for pod in leaving:
             trial.evict(pod, EvictedAs.GONE)
         start = trial.checkpoint()
         cluster.holds.lift(cluster.holds.of_kind(COOLDOWN))
-        if not pending or not isinstance(place_job(cluster, trial, pending, budget).refusal, Unschedulable):
-            return None
 
         def moving(some: Iterable[Sequence[Pod]]) -> Relocation | None:
             trial.rollback(start)
@@ -137,6 +136,8 @@ def find_relocation(
             is_whole = all(one.is_satisfied(jobs.tally(job).counts) for one in broken)
             return Relocation(pods, places) if is_whole else None
 
+        if not isinstance(place_job(cluster, trial, pending, budget).refusal, Unschedulable):
+            return moving((left_behind,))
         found = next(filter(None, (_smallest_move(choice, moving) for choice in choices)), None)
     if victims_for is not None and len({jobs.leaf_of(job, pod) for pod in pending}) > 1:
         found = move_with_victims(cluster, job, (choices[0], pending), found, victims_for, budget) or found

@@ -16,7 +16,15 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, is_usable
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
-from dra_scheduling.gangs.lost_places import former_of, found_place, has_bad_device, is_alive, is_doomed, left_place
+from dra_scheduling.gangs.lost_places import (
+    former_of,
+    found_place,
+    has_bad_device,
+    hosts_left_behind,
+    is_alive,
+    is_doomed,
+    left_place,
+)
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.model.base import Value
@@ -329,6 +337,8 @@ class HeldReplacements(LoopPart):
             self._put(replace(hold, until=until) if abs((hold.until or 0.0) - until) >= SLACK_SECONDS else hold)
         if key in self._placeless or any(has_bad_device(self._cluster, one) for one in needed.values()):
             self.wanting.add(key)
+        elif needed and hosts_left_behind(self._cluster, job):
+            self._repairs.set_blocked(key, is_blocked=True)
 
     def _needed(self, job: Job, holds: Sequence[Hold]) -> Iterator[Hold]:
         """Yield the holds without which the gang could not have its minimum again, the latest losses first."""

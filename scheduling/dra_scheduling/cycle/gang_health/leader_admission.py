@@ -27,7 +27,7 @@ from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
-from dra_scheduling.model.crds.holds import LEADER, Hold
+from dra_scheduling.model.crds.holds import LEADER, REPLACEMENT, Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Promise
@@ -202,7 +202,7 @@ class Leaders(LoopPart):
             self._changed.add(key)
 
     def _touch_groups_of(self, holds: Iterable[Hold]) -> None:
-        self._changed.update(JobKey(*one.beneficiary) for one in holds if one.kind == LEADER)
+        self._changed.update(JobKey(*one.beneficiary) for one in holds if one.kind in {LEADER, REPLACEMENT})
 
     def _touch_member(self, key: ObjectKey) -> None:
         """Note a member that has lost its place or become a victim, which changes no pod."""
