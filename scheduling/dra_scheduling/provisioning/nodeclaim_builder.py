@@ -203,7 +203,7 @@ def _with_custom_labels(node: PlannedNode, types: int, group: str) -> tuple[int,
     """
     table, requirements, labels = node.spec.table, node.requirements, dict[str, str]()
     for key, wanted in sorted(requirements.by_key.items()):
-        if wanted.may_be_absent or not _is_custom(key, group):
+        if wanted.may_be_absent or not is_custom_label(key, group):
             continue
         cheapest = table.by_price(types, requirements)[0]
         value = _some_value(requirements.narrowed(cheapest.requirements).of(key))
@@ -223,7 +223,8 @@ def _some_value(wanted: Requirement) -> str | None:
     return next(filter(wanted.has, map(str, range(first, first + len(wanted.values) + 1))), None)
 
 
-def _is_custom(key: str, group: str) -> bool:
+def is_custom_label(key: str, group: str) -> bool:
+    """Whether a node of Karpenter has the label only if its NodeClaim names it. `group` is the node class's."""
     domain = key.rpartition("/")[0]
     is_providers = domain == group or domain.startswith("karpenter.") or domain.endswith(PROVIDER_DOMAINS)
     return _is_reserved_by_aks(key) or (key not in WELL_KNOWN_LABELS and _is_allowed(key) and not is_providers)

@@ -232,6 +232,8 @@ class PlannedNode:
         """Whether the placement rules out what a NodeClaim that is written already may still become."""
         if not self.spec.unattached.isdisjoint(placement.need.node.amounts):
             return True
+        if not all(placement.requirements.of(key).may_be_absent for key in self.spec.unlabelled):
+            return True
         if self.spec.origin not in {Origin.PLANNED, Origin.SETTING_UP} or self.spec.node is not None:
             return False
         is_settled = self.spec.table.is_settled(self.types, self.requirements, placement.requirements)

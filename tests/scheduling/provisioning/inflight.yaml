@@ -261,3 +261,14 @@
   pods: {early: {claims: [held], runs: n1, scheduler: other}, p: {wants: [r]}, q: {wants: [r]}}
   joins: {nc: [p]}
   makes: [{pods: [q]}]
+- name: a written NodeClaim takes a pod although its types have a label that it does not name
+  types: {plain: {needs: {tier: gold}}}
+  nodeclaims: {old: {types: [plain], pods: [p]}}
+  pods: {p: {}, q: {}, s: {selector: {tier: gold}}}
+  joins: {old: [p, q, s]}
+- name: a written NodeClaim takes no pod that wants a label of only some of its types
+  types: {gold: {needs: {tier: gold}}, plain: {}}
+  nodeclaims: {old: {types: [gold, plain], pods: []}}
+  pods: {p: {selector: {tier: gold}}, q: {}}
+  joins: {old: [q]}
+  makes: [{pods: [p], types: [gold]}]

@@ -295,3 +295,16 @@ def test_the_next_plan_waits_for_the_back_off_of_a_launch_that_karpenter_has_end
         assert world.now < ended + 60
         world.now += 0.5
     assert world.now >= ended + ARRIVAL_SECONDS
+
+
+@pytest.mark.parametrize(
+    ("key", "selects", "made"),
+    [("tier", False, 0), ("tier", True, 1), ("karpenter.k8s.aws/instance-gpu-name", True, 0)],
+)
+def test_a_later_pod_joins_unless_it_selects_a_label_that_nobody_will_set(key, selects, made):
+    play = play_of({}, types={"t": {"devices": {"a": 2}, "needs": {key: "x"}}})
+    play.turn()
+    play.add({"pods": {"q": {**POD, "selector": {key: "x"} if selects else {}}}})
+    turn = play.turn()
+
+    assert (len(turn.makes), turn.refuses) == (made, {})

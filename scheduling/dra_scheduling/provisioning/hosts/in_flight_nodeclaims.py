@@ -20,6 +20,7 @@ from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, is_own
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
+from dra_scheduling.provisioning.nodeclaim_builder import is_custom_label
 from dra_scheduling.provisioning.planned_node import PlannedNode
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.template_devices import DeviceHostType
@@ -128,7 +129,8 @@ def _host(cluster: Cluster, claim: NodeClaim, template: PoolTemplate, state: Nod
     if chosen is not None:
         machine = next(table.members(table.named((chosen,))), None)
         return _of_one_type(claim, template, machine, state)
-    requirements = _promised(claim)
+    # As in the plan that made it, a label that the NodeClaim does not name is whatever its types say.
+    requirements = replace(_promised(claim), open_keys=template.requirements.open_keys)
     types = table.offered(requirements)
     if not types:
         return None
@@ -141,6 +143,7 @@ def _host(cluster: Cluster, claim: NodeClaim, template: PoolTemplate, state: Nod
         taints=claim.spec.taints,
         min_values=least,
         unattached=_unattached(claim),
+        unlabelled=_unlabelled(claim, requirements),
     )
     return PlannedNode(spec, requirements, types, {})
 
@@ -179,6 +182,11 @@ def _of_one_type(
 
 def _unattached(claim: NodeClaim) -> frozenset[str]:
     return frozenset() if is_own(claim) else ATTACHED_ON_REQUEST.difference(claim.spec.resources.requests)
+
+
+def _unlabelled(claim: NodeClaim, known: Requirements) -> frozenset[str]:
+    unnamed = () if is_own(claim) else known.open_keys.difference(known.by_key)
+    return frozenset(key for key in unnamed if is_custom_label(key, claim.spec.node_class_ref.group))
 
 
 def _promised(claim: NodeClaim) -> Requirements:

@@ -31,6 +31,7 @@ class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
     `backoffs` are machines that pods cannot rely on for the time being, `used_up` says of which offerings all machines
     are in use. `is_cordoned` tells a node that takes no pods. `migrating` is that of `ResourceHost`.
     `unattached` are resources that its machine lacks whatever its type says, since its NodeClaim did not request them.
+    `unlabelled` are labels that its node lacks in the same way.
     """
 
     name: str
@@ -45,6 +46,7 @@ class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
     is_cordoned: bool = False
     migrating: tuple[str, ...] = ()
     unattached: frozenset[str] = frozenset()
+    unlabelled: frozenset[str] = frozenset()
 
     @property
     def is_guarded(self) -> bool:
