@@ -155,6 +155,23 @@ def test_pods_without_a_gang_are_replaced_if_their_owner_has_run_without_the_gro
     assert site.run().keys() == ({"a"} if had_group else {"a", "b"})
 
 
+@each_api
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("kind", ["StatefulSet", "ReplicaSet", "Job"])
+def test_the_only_pod_of_such_an_owner_is_replaced_too(api, restarts, kind):
+    site, marks = ForeignSite(2, restarts=restarts), in_group(api, "g")
+    version = "batch/v1" if kind == "Job" else "apps/v1"
+    site.save(manifest(version, kind, "old", spec={}))
+    site.pods("a", marks, gpus=0, owner=f"{kind}/old", nodeName="n0")
+    site.run(600)
+    site.end("a")
+    site.save(manifest(version, kind, "new", spec={}))
+    site.pods("b", marks, owner=f"{kind}/old")
+    site.pods("c", marks, owner=f"{kind}/new")
+
+    assert site.run(600).keys() == {"b"}
+
+
 @pytest.mark.parametrize(
     ("spec", "remedy"),
     [

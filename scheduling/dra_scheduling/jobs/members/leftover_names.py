@@ -8,6 +8,7 @@ from collections.abc import Container
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import COSCHEDULING_GROUP, VOLCANO_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import Grouping, GroupSource, Membership, gang_by_owners, membership_of
 from dra_scheduling.jobs.owners.owner_index import Lineage
@@ -15,6 +16,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 _KINDS = frozenset({COSCHEDULING_GROUP, VOLCANO_GROUP})
+ARRIVAL_SECONDS = 300.0
+"""A group that is applied together with its workload has been seen after this time."""
 
 
 class _Naming(NamedTuple):
@@ -29,7 +32,8 @@ class LeftoverNames:
     """An index of the pods that name such a group. `groups` are those that exist, and may change.
 
     A missing group is a leftover if the owner's gang has its PodGroup, which is not made for pods that name another.
-    Where the owner makes no gang, it is one if a pod of that owner runs without it.
+    Where the owner makes no gang, it is one if a pod of that owner runs without it, and for a pod that is much
+    younger than its owner: the pod that it replaces may have been the only one, and have gone before a restart.
     """
 
     def __init__(self, groups: Container[JobKey], unread_kinds: Container[str] = ()) -> None:
@@ -66,7 +70,11 @@ class LeftoverNames:
         naming = _naming(pod, lineage, named)
         if naming is None or naming.group in self._groups:
             return named
-        if not (self._is_leftover.get(naming) if naming.gang is None else naming.gang in self._groups):
+        if naming.gang is None:
+            is_late = naming.group.kind not in self._unread_kinds and _is_late(pod, lineage)
+            if not self._is_leftover.get(naming, is_late):
+                return named
+        elif naming.gang not in self._groups:
             return named
         own = membership_of(pod, lineage, grouping, by_name=False)
         # With grouping off, the PodGroup of the gang would not be used, and the pod would be bound alone.
@@ -81,6 +89,11 @@ class LeftoverNames:
         move_member(self._by_group, key, before.gang if before else None, naming.gang if naming else None)
         if before is not None and before not in self._pods:
             self._is_leftover.pop(before, None)
+
+
+def _is_late(pod: Pod, lineage: Lineage) -> bool:
+    since = seconds_of(lineage.created)
+    return bool(lineage.created) and seconds_of(pod.metadata.creation_timestamp) >= since + ARRIVAL_SECONDS
 
 
 def _naming(pod: Pod, lineage: Lineage, named: Membership | None) -> _Naming | None:

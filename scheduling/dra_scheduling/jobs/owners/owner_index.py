@@ -47,7 +47,8 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     """What the owners of a pod say about it.
 
     `subject` is the owner that decides about the group, and `kind` its entry. `unseen` is an owner that could make the
-    pod part of a gang and that is not known. `top` is the last owner that the references lead to.
+    pod part of a gang and that is not known. `top` is the last owner that the references lead to. `created` is
+    the creation time of the topmost owner whose metadata is known.
     """
 
     subject: OwnerReference | None = None
@@ -56,6 +57,7 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     default_class: str = TRAIN
     unseen: OwnerReference | None = None
     top: OwnerReference | None = None
+    created: str = ""
 
 
 NO_LINEAGE = Lineage()
@@ -67,6 +69,7 @@ class _Owner(NamedTuple):
     terms: OwnerTerms
     times: TimeTerms
     replicas: int | None = None
+    created: str = ""
 
 
 class _Family(msgspec.Struct):
@@ -174,7 +177,8 @@ class OwnerIndex:
             self._owners.pop(name, None)
         else:
             times = time_terms(meta.annotations).over(deadline)
-            self._owners[name] = _Owner(meta.uid, parent_of(meta), OwnerTerms.of(meta), times, replicas)
+            terms, created = OwnerTerms.of(meta), meta.creation_timestamp
+            self._owners[name] = _Owner(meta.uid, parent_of(meta), terms, times, replicas, created)
         return self._retrace(name, was_known=was_known)
 
     def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
@@ -222,7 +226,7 @@ class OwnerIndex:
 
     def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, frozenset[OwnerKey], TimeTerms]:
         chain: dict[OwnerKey, OwnerReference] = {}
-        terms, times, unseen, reference = NO_TERMS, NO_TIMES, None, controller
+        terms, times, unseen, reference, created = NO_TERMS, NO_TIMES, None, controller, ""
         for _ in range(LONGEST_LINEAGE):
             key = OwnerKey(*group_and_kind(reference), namespace, reference.name)
             chain[key] = reference
@@ -232,6 +236,7 @@ class OwnerIndex:
                 unseen = reference if key[:2] in AWAITED else None
                 break
             terms, times = terms.below(owner.terms), times.over(owner.times)
+            created = owner.created or created
             if owner.parent is None:
                 break
             reference = owner.parent
@@ -244,6 +249,7 @@ class OwnerIndex:
             default_class=default_class(owners),
             unseen=unseen,
             top=owners[-1],
+            created=created,
         )
         return lineage, frozenset(chain), times
 
