@@ -390,8 +390,7 @@ class Cluster:
         before = exchange(self.namespaces, key.name, value)
         if (before is not None and before.has_opted_in) != (value is not None and value.has_opted_in):
             # The pods that their controllers have yet to create get another scheduler.
-            for job in (one for one in self.jobs if one.key.namespace == key.name):
-                self.jobs.touch_group(job.key)
+            self.jobs.touch_namespace(key.name)
         had = before is not None and before.allows_admin_access
         change = self.topology.observe_namespace(key.name, {} if value is None else value.metadata.labels)
         return change if value is None or had == value.allows_admin_access else change | ClusterEvent.CLAIMS

@@ -103,6 +103,7 @@ class JobIndex:
         """Each is called with a group when it, or one of its members, changes."""
         self._described: dict[JobKey, Job] = {}
         self._jobs: dict[JobKey, Job] = {}
+        self._by_namespace: dict[str, set[JobKey]] = {}
         self._memberships: dict[ObjectKey, Membership] = {}
         self._members: dict[JobKey, dict[ObjectKey, Job]] = {}
         """For each member, the group as that pod alone would define it."""
@@ -684,6 +685,7 @@ class JobIndex:
         after = self._jobs.get(key)
         if after == before:
             return
+        move_member(self._by_namespace, key, key.namespace if before else None, key.namespace if after else None)
         if after and before and after.manager and (after.last_start, after.root) != (before.last_start, before.root):
             self._tallies.pop(key, None)
         if (after and after.deadline) != (before and before.deadline):
@@ -702,6 +704,11 @@ class JobIndex:
         """Report to the `group_watchers` that something about the group has changed."""
         for watcher in self.group_watchers:
             watcher(key)
+
+    def touch_namespace(self, name: str) -> None:
+        """Do `touch_group` for each job of a namespace."""
+        for key in sorted(self._by_namespace.get(name, ())):
+            self.touch_group(key)
 
     def _notify(self, key: JobKey) -> None:
         self.touch_group(key)

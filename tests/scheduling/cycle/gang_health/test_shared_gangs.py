@@ -9,6 +9,7 @@ from dra_builders.worlds import claim_template
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.holds import REPLACEMENT
@@ -129,3 +130,22 @@ def test_a_pod_is_moved_for_a_job_only_if_it_comes_back_to_us(label, victims):
     world.creates(large={"gpus": 2, "priority": 50})
     world.step(5)
     assert len(world.victims) == victims, world.says
+
+
+def test_a_change_of_the_label_looks_at_no_job_of_another_namespace():
+    class Watched(str):
+        __slots__ = ()
+        __hash__ = str.__hash__
+
+        def __eq__(self, other):
+            compared.append(other)
+            return str.__eq__(self, other)
+
+    compared, touched = [], []
+    gang = Labelled("1:a 1:a", running(OURS, OURS))
+    jobs, other = gang.scheduler.cluster.jobs, JobKey(Watched("other"), "g")
+    jobs.set_job(other, Job(key=other))
+    jobs.group_watchers.append(touched.append)
+    compared.clear()
+    gang.scheduler.cluster.apply(Namespace(ObjectMeta(name="default")))
+    assert (compared, touched) == ([], [JobKey("default", "g")])
