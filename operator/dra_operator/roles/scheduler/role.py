@@ -133,8 +133,8 @@ class SchedulerRole:
         self._is_loaded = False
         background = self._background if settings.background_searches else None
         positions = QueuePositionSampler(loop.cluster, settings.reservation_seconds, background=background)
-        deliver_groups = partial(self._call, self._groups.submit)
-        self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard)
+        deliver_groups, note = partial(self._call, self._groups.submit), partial(self._call, self._groups.note)
+        self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard, note)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
         self._thread = SchedulingThread(
             loop,

@@ -13,7 +13,8 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.status.group_status import GroupReport, child_reports, group_report
-from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, DisruptionMode, JobKey
+from dra_scheduling.cycle.status.mixed_groups import PodNote, mixed_notes
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, POD_GROUP, DisruptionMode, JobKey
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET
@@ -31,12 +32,14 @@ class GroupSampler:
     """The sampler of groups. With `line`, the reports on those that wait have their queue positions.
 
     It calls `deliver` with each changed group that has an object; its report is None if it is gone or not ours.
+    `note` gets each changed group of Kubernetes, with the conditions that are to be written on its members.
     """
 
     cluster: Cluster
     deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None]
     line: QueuePositionSampler | None = None
     shard: Shard | None = None
+    note: Callable[[JobKey, Sequence[PodNote]], None] = lambda _key, _notes: None
 
     def __post_init__(self) -> None:
         self._had_members: set[JobKey] = set()
@@ -94,6 +97,9 @@ class GroupSampler:
         self._grace_ends = {key: end for key, end in self._grace_ends.items() if key not in self._changed}
         changed = sorted(self._changed.union(line.run(now) if line else ()))
         self._changed.clear()
+        for key in (one for one in changed if one.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP}):
+            job = self.cluster.jobs.get(key)
+            self.note(key, tuple(mixed_notes(self.cluster, job, sees_all=self.shard is None)) if job else ())
         reports = self._reports(changed, now)
         if line is None:
             return reports

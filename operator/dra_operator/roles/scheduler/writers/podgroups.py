@@ -26,6 +26,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import EvictionRequest, PodCondition, ReleaseRequest
 from dra_scheduling.cycle.status import group_status
 from dra_scheduling.cycle.status.group_status import PASSING_REASONS, SCHEDULED, GroupReport
+from dra_scheduling.cycle.status.mixed_groups import PodNote
 from dra_scheduling.cycle.status.queue_positions import RESERVED, UNRESERVED
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, POD_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import NOT_CREATED
@@ -89,11 +90,13 @@ class GroupWriter(Writer):
         self._child_statuses = DesiredState("groups", self._write, may_write, keeps=lambda: True, wanted=self._reports)
         self._evictions = DesiredState("groups", self._evict, may_write)
         self._releases = DesiredState("groups", self._request_release, may_write)
+        self._notes = DesiredState("groups", self._write_notes, may_write, keeps=lambda: not may_write())
 
     async def run(self) -> None:
         """Write until cancelled."""
         statuses = (self._statuses.run(WRITERS), self._child_statuses.run(WRITERS))
-        await run_all((self._unread.run(), *statuses, self._releases.run(), self._evictions.run(EVICTORS)))
+        of_pods = (self._releases.run(), self._notes.run(), self._evictions.run(EVICTORS))
+        await run_all((self._unread.run(), *statuses, *of_pods))
 
     def submit(self, reports: Sequence[tuple[JobKey, GroupReport | None]]) -> None:
         """Take the latest reports; None forgets a group."""
@@ -107,6 +110,13 @@ class GroupWriter(Writer):
             else:
                 self._statuses_of(key).submit(key, report, _patience(before, report))
 
+    def note(self, key: JobKey, notes: Sequence[PodNote]) -> None:
+        """Take the conditions that a group's members lack. They are written unless that passes in a moment."""
+        if notes:
+            self._notes.submit(key, notes, PASSING_SECONDS)
+        else:
+            self._notes.forget(key)
+
     def refused(self, conditions: Iterable[PodCondition]) -> None:
         """Take note of pods that wait, for the sake of groups that no watch shows."""
         if KubernetesPodGroup not in self._served:
@@ -116,6 +126,8 @@ class GroupWriter(Writer):
         """Write what the last leader has left unwritten, once this one has had time to decide."""
         for key, report in self._reports.items() if has_taken_over else ():
             self._statuses_of(key).submit(key, report, PASSING_SECONDS)
+        if has_taken_over:
+            self._notes.requeue()
 
     def evict(self, gangs: Iterable[EvictionRequest]) -> None:
         """Try once to evict each pod. The scheduler decides anew about those that stay."""
@@ -132,6 +144,15 @@ class GroupWriter(Writer):
         self._releases.forget(key)
         condition = {"type": RELEASE_REQUESTED, "status": "True", "message": releases_text(request.claims)}
         await patch_status(self._api, request.pod, {"conditions": [condition]})
+
+    async def _write_notes(self, key: JobKey, notes: Sequence[PodNote]) -> None:
+        for pod, condition in notes:
+            if self._notes.wanted.get(key) is not notes or not self._notes.may_write():
+                return
+            written = write_value(replace(condition, last_transition_time=timestamp()))
+            with suppress(MissingError, ConflictError):
+                await patch_status(self._api, pod, {"conditions": [written]})
+            await asyncio.sleep(WRITE_PAUSE)
 
     def _group(self, key: JobKey) -> Group | None:
         name = ObjectKey(key.namespace, key.name)
