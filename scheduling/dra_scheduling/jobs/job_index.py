@@ -507,7 +507,7 @@ class JobIndex:
     def _without_leftover(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
         if others := self._leftovers.set_pod(pod, lineage, membership):
             self._regroup(self._pods(others))
-        return self._leftovers.resolved(pod, lineage, membership, self._grouping)
+        return self._leftovers.resolved(pod, lineage, membership, self._grouping, self._owners)
 
     def _with_siblings(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
         """Return the group that the pod's siblings name in place of its owner's, and let them follow the pod."""

@@ -157,15 +157,16 @@ def test_pods_without_a_gang_are_replaced_if_their_owner_has_run_without_the_gro
 
 @each_api
 @pytest.mark.parametrize("restarts", [False, True])
-@pytest.mark.parametrize("kind", ["StatefulSet", "ReplicaSet", "Job"])
+@pytest.mark.parametrize("kind", ["StatefulSet", "ReplicaSet"])
 def test_the_only_pod_of_such_an_owner_is_replaced_too(api, restarts, kind):
     site, marks = ForeignSite(2, restarts=restarts), in_group(api, "g")
-    version = "batch/v1" if kind == "Job" else "apps/v1"
-    site.save(manifest(version, kind, "old", spec={}))
+    site.save(manifest("apps/v1", kind, "old", spec={"replicas": 1}))
+    site.save(manifest("apps/v1", kind, "pair", spec={"replicas": 2}))
     site.pods("a", marks, gpus=0, owner=f"{kind}/old", nodeName="n0")
     site.run(600)
     site.end("a")
-    site.save(manifest(version, kind, "new", spec={}))
+    site.save(manifest("apps/v1", kind, "new", spec={"replicas": 1}))
+    site.pods("d", marks, owner=f"{kind}/pair")
     site.pods("b", marks, owner=f"{kind}/old")
     site.pods("c", marks, owner=f"{kind}/new")
 

@@ -11,7 +11,7 @@ from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import COSCHEDULING_GROUP, VOLCANO_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import Grouping, GroupSource, Membership, gang_by_owners, membership_of
-from dra_scheduling.jobs.owners.owner_index import Lineage
+from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -32,8 +32,8 @@ class LeftoverNames:
     """An index of the pods that name such a group. `groups` are those that exist, and may change.
 
     A missing group is a leftover if the owner's gang has its PodGroup, which is not made for pods that name another.
-    Where the owner makes no gang, it is one if a pod of that owner runs without it, and for a pod that is much
-    younger than its owner: the pod that it replaces may have been the only one, and have gone before a restart.
+    Where the owner makes no gang, it is one if a pod of that owner runs without it. The only pod of an owner
+    leaves no such proof behind, so there it is enough that the pod is much younger than the owner.
     """
 
     def __init__(self, groups: Container[JobKey], unread_kinds: Container[str] = ()) -> None:
@@ -65,13 +65,15 @@ class LeftoverNames:
         """Forget a pod."""
         self._set_naming(key, None)
 
-    def resolved(self, pod: Pod, lineage: Lineage, named: Membership | None, grouping: Grouping) -> Membership | None:
+    def resolved(
+        self, pod: Pod, lineage: Lineage, named: Membership | None, grouping: Grouping, owners: OwnerIndex
+    ) -> Membership | None:
         """Return what `membership_of` has said, or if that is a leftover, the membership without it."""
         naming = _naming(pod, lineage, named)
         if naming is None or naming.group in self._groups:
             return named
         if naming.gang is None:
-            is_late = naming.group.kind not in self._unread_kinds and _is_late(pod, lineage)
+            is_late = naming.group.kind not in self._unread_kinds and _replaces_only_pod(pod, lineage, owners)
             if not self._is_leftover.get(naming, is_late):
                 return named
         elif naming.gang not in self._groups:
@@ -91,9 +93,11 @@ class LeftoverNames:
             self._is_leftover.pop(before, None)
 
 
-def _is_late(pod: Pod, lineage: Lineage) -> bool:
-    since = seconds_of(lineage.created)
-    return bool(lineage.created) and seconds_of(pod.metadata.creation_timestamp) >= since + ARRIVAL_SECONDS
+def _replaces_only_pod(pod: Pod, lineage: Lineage, owners: OwnerIndex) -> bool:
+    """With more pods the group may be meant as a gang, and must be awaited."""
+    wanted = owners.wanted_pods(pod)
+    age = seconds_of(pod.metadata.creation_timestamp) - seconds_of(lineage.created)
+    return wanted is not None and wanted[1] == 1 and bool(lineage.created) and age >= ARRIVAL_SECONDS
 
 
 def _naming(pod: Pod, lineage: Lineage, named: Membership | None) -> _Naming | None:
