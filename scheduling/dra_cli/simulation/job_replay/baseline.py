@@ -45,7 +45,7 @@ def baseline_of(kube_like: ReplayResult, ours: ReplayResult) -> ReplayBaseline:
     # No table says how many nodes an autoscaler had.
     present = 0 if kube_like.nodes.launched or kube_like.nodes.removed else kube_like.gpus.most_gpus
     samples = list(_samples(seen, present))
-    gpus, timeline = gpu_use(lambda: iter(samples), jobs[-1].submit, samples[-1].time)
+    gpus, timeline, _ = gpu_use(lambda: iter(samples), jobs[-1].submit, samples[-1].time)
     observed = ReplayResult(
         jobs=seen,
         evictions=(),

@@ -81,8 +81,7 @@ class UseMeter:
         self, last_arrival: float, end: float, hopeless: Sequence[tuple[float, float]]
     ) -> tuple[GpuUse, NodeUse, tuple[UsePoint, ...]]:
         """Return the sums until `end`. `hopeless` has the time and the GPUs of each wait that never ends."""
-        gpus, timeline = gpu_use(lambda: self._samples(hopeless), last_arrival, end)
-        whole = _sums(_spans(self._samples(()), 0, end))
+        gpus, timeline, whole = gpu_use(lambda: self._samples(hopeless), last_arrival, end)
         has_price = whole.unpriced < whole.nodes
         nodes = NodeUse(
             first=self._first,
@@ -174,8 +173,8 @@ class UseMeter:
 
 def gpu_use(
     samples: Callable[[], Iterator[UseSample]], last_arrival: float, end: float
-) -> tuple[GpuUse, tuple[UsePoint, ...]]:
-    """Return the sums of the GPUs until `end`, and the timeline."""
+) -> tuple[GpuUse, tuple[UsePoint, ...], UseSample]:
+    """Return the use of the GPUs until `end`, the timeline, and each figure summed over the seconds."""
 
     def use_while_waiting(until: float) -> float | None:
         sums = _sums((one, seconds) for one, seconds in _spans(samples(), 0, until) if one.waiting_jobs)
@@ -189,7 +188,7 @@ def gpu_use(
         most_gpus=int(max(one.present for one in samples())),
         while_waiting=use_while_waiting(end) if early is None else early,
     )
-    return gpus, tuple(_timeline(_spans(samples(), 0, end), end))
+    return gpus, tuple(_timeline(_spans(samples(), 0, end), end)), whole
 
 
 def _spans(samples: Iterator[UseSample], since: float, until: float) -> Iterator[tuple[UseSample, float]]:
