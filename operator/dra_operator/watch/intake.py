@@ -20,6 +20,7 @@ from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
@@ -27,7 +28,7 @@ from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.metadata.format_versions import format_problems
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read_as
-from dra_scheduling.wire.interning import drop_plain_volumes
+from dra_scheduling.wire.interning import drop_plain_volumes, keep_only_requests
 
 Raw = Mapping[str, Any]
 PodRefused = Callable[[Pod, str, str], None]
@@ -225,6 +226,8 @@ class Intake:
         kind = type(value)
         if isinstance(value, Pod):
             drop_plain_volumes(value)
+        elif isinstance(value, KueueWorkload):
+            keep_only_requests(value)
         novelty = self._cache.put_listed(value) if event is None else self._cache.put(value)
         if novelty is Novelty.NEWS:
             for path, problem in format_problems(value.metadata.annotations) if kind in WITH_JSON else ():

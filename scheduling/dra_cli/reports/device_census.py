@@ -8,7 +8,6 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.charges.charge_book import ChargeBook
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
@@ -149,7 +148,7 @@ def pool_devices(
             uses = [SHARED if result.share_id else USED for _, result in own if not result.admin_access]
             is_tainted = bool(indexed.taints.get(number))
             state = uses[-1] if uses else _idle_state(pool, device, spent, taken, is_tainted=is_tainted)
-            holders = tuple([_holder(cluster, claim, result, device, book) for claim, result in own])
+            holders = tuple([_holder(claim, result, device, book) for claim, result in own])
             taints = cluster.faults.taints(id_) if may_be_tainted else []
             blocking = [one.cause for one in taints if is_blocking(one)]
             yield DeviceEntry(
@@ -181,11 +180,9 @@ def plugin_gpus(cluster: Cluster, node: NodeState, book: ChargeBook | None = Non
         used = min(sum(users.values()), total)
         free = min(max(node.free[resource], 0), total - used)
         faults = {key: [one for one in cluster.faults.pods.get(key, ()) if one.device is None] for key, _ in pods}
-        charged = {key: entry.own.payer.queue for key, _ in pods if book and (entry := book.pods.get(key))}
+        charged = {key: entry.own.payer.shown for key, _ in pods if book and (entry := book.pods.get(key))}
         holders = (
-            DeviceHolder(
-                key.namespace, "", (key.name,), _payer(cluster, charged.get(key, ""), (key,)), count, bool(faults[key])
-            )
+            DeviceHolder(key.namespace, "", (key.name,), charged.get(key, ""), count, bool(faults[key]))
             for key, count in pods
         )
         yield DeviceEntry(
@@ -211,26 +208,12 @@ def plugin_totals(cluster: Cluster) -> tuple[int, int]:
 
 
 def claim_queue(key: ObjectKey, book: ChargeBook | None) -> str:
-    """Return the queue that is charged for a claim, if any is."""
+    """Return the queue that is charged for a claim as it is shown, if any is."""
     entry = book.claims.get(key) if book else None
-    return entry.own.payer.queue if entry else ""
-
-
-def claim_payer(cluster: Cluster, claim: ResourceClaim, book: ChargeBook | None) -> str:
-    """Return the `claim_queue` as it is shown."""
-    users = (ObjectKey(claim.metadata.namespace, one.name) for one in claim.status.reserved_for)
-    return _payer(cluster, claim_queue(claim.key, book), users)
-
-
-def _payer(cluster: Cluster, queue: str, users: Iterable[ObjectKey]) -> str:
-    """Return the queue, or the manager of our pods, which are charged like those of other schedulers."""
-    pods = filter(None, map(cluster.pod, users)) if queue == OTHER_SCHEDULERS else ()
-    managers = (cluster.jobs.job_of(pod).manager for pod in pods if pod.spec.scheduler_name in cluster.scheduler_names)
-    return next((f"~{name}" for name in managers if name), queue)
+    return entry.own.payer.shown if entry else ""
 
 
 def _holder(
-    cluster: Cluster,
     claim: ResourceClaim,
     result: DeviceRequestAllocationResult,
     device: Device,
@@ -242,7 +225,7 @@ def _holder(
         taken = {full_name(name, result.driver): one.nano for name, one in result.consumed_capacity.items()}
         amount = max((taken[name] / own for name, own in whole.items() if min(taken.get(name, 0), own) > 0), default=1)
     key, pods = claim.key, tuple([user.name for user in claim.status.reserved_for if user.resource == "pods"])
-    return DeviceHolder(*key, pods, claim_payer(cluster, claim, book), amount)
+    return DeviceHolder(*key, pods, claim_queue(claim.key, book), amount)
 
 
 def _unhealthy(cluster: Cluster, device: DeviceID) -> list[str]:

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dra_cli.reports.claim_report import claim_report
-from dra_cli.reports.device_census import DeviceEntry, claim_payer
+from dra_cli.reports.device_census import DeviceEntry, claim_queue
 from dra_cli.reports.device_racks import NodeRack, node_racks
 from dra_cli.reports.device_report import claims_in, device_report, entries_in, is_reserved_by, node_devices
 from dra_cli.reports.explain.hold_rows import what_is_held, why_it_is_held
@@ -117,7 +117,7 @@ def claim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     values = {
         "claim": report,
         "age": age_text(report.created, snapshot.now),
-        "queue": claim_payer(cluster, claim, cluster.charges.book()),
+        "queue": claim_queue(claim.key, cluster.charges.book()),
         "pods": [_pod_line(snapshot, ObjectKey(key.namespace, name)) for name in pods],
         "unpublished": sorted(set(report.devices) - {DeviceID(*one[:3]) for one in entries}),
     }

@@ -138,13 +138,13 @@ class ChargeBook:
         is_foreign = payer.queue == OTHER_SCHEDULERS
         if payer.tolerations:
             add_under(self.barriers.asked, payer.tolerations, amounts, sign)
-        elif payer.stage in _STAYING or is_foreign:
+        elif payer.stage in _STAYING or (is_foreign and not (payer.manager and payer.stage is Stage.STUCK)):
             self.barriers.hold(payer.barrier, amounts, sign, is_foreign=is_foreign)
         for name, amount in amounts.items():
             if name in NODE_RESOURCES:
                 continue
-            if payer.stage in _USING and not is_foreign:
-                add_count(self.in_use, (payer.queue, namespace, name), sign * amount)
+            if payer.stage in _USING and payer.shown != OTHER_SCHEDULERS:
+                add_count(self.in_use, (payer.shown, namespace, name), sign * amount)
             if part := amount % ONE_DEVICE:
                 add_count(self.parts, (name, part), sign)
 

@@ -110,6 +110,11 @@ class ClusterCharges:
             book.refresh()
         return dict(book.in_use)
 
+    def measure(self) -> DeviceMeasure:
+        """Return the measure of the device resources, also without Queues."""
+        book = self.book()
+        return book.reader.measure if book else DeviceMeasure((self.gpu,))
+
     def demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods is expected to add; a claim that they share counts once."""
         return sum_of([one.demand.expected for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING])

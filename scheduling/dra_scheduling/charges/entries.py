@@ -104,13 +104,17 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             return None
         job = self.sources.jobs.job_of(pod)
         # Queues divide what the jobs of another manager leave, as with the pods of other schedulers.
-        if job.manager and not self._counts(pod, commitment, is_ours=False):
-            return None
-        queue = job.queue if is_ours and not job.manager else OTHER_SCHEDULERS
+        stage, manager = self._stage(pod, commitment), job.manager if is_ours else ""
+        if manager and not self._counts(pod, commitment, is_ours=False):
+            if stage in {Stage.PENDING, Stage.PROMISED}:
+                return None
+            # It takes nothing from the queues, but its device hours go on.
+            stage = Stage.STUCK
+        queue = job.queue if is_ours and not manager else OTHER_SCHEDULERS
         state = None if commitment is None else self.sources.nodes.get(commitment.node)
         barrier = OPEN if state is None else barrier_of(state.node)
         tolerations = effective_tolerations(pod, self.sources.pools.features) if commitment is None else ()
-        payer = Payer(queue, self._stage(pod, commitment), job.is_preemptible, barrier, tolerations)
+        payer = Payer(queue, stage, job.is_preemptible, barrier, tolerations, manager)
         claims = _claims_of(pod, self.sources.jobs.kubernetes.named_by(pod), payer) if pod.spec.resource_claims else {}
         if commitment is None:
             return PodEntry(ChargeEntry(payer, self.estimator.of_requests(pod_requests(pod))), claims)
@@ -227,11 +231,14 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         if not payers[1:]:
             only = payers[0]
             is_preemptible = only.is_preemptible or only.stage > Stage.PROMISED
-            return Payer(labelled_queue(claim) or only.queue, only.stage, is_preemptible, only.barrier)
+            return Payer(
+                labelled_queue(claim) or only.queue, only.stage, is_preemptible, only.barrier, (), only.manager
+            )
         queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in payers})
         staying = [one for one in payers if one.stage <= Stage.PROMISED]
         stage, barrier = min(one.stage for one in payers), min(one.barrier for one in payers)
-        return Payer(queue, stage, all(one.is_preemptible for one in staying), barrier)
+        manager = max(one.manager for one in payers)
+        return Payer(queue, stage, all(one.is_preemptible for one in staying), barrier, (), manager)
 
     def _group_queue(self, group: JobKey, pending: Collection[ClaimUser]) -> str:
         """Return the queue of a group without placed pods: that of its pending pods, or else the one that it names."""

@@ -23,7 +23,7 @@ class Stage(IntEnum):
     LEAVING = auto()
     PENDING = auto()
     STUCK = auto()
-    """Terminating on a node that is down. It may never go, so it is in no figure of its queue."""
+    """In no figure: terminating on a node that is down, or of a managed job on a node that adds no capacity."""
 
 
 class Payer(OldTuple, frozen=True):
@@ -34,6 +34,13 @@ class Payer(OldTuple, frozen=True):
     is_preemptible: bool = True
     barrier: NodeBarrier = OPEN
     tolerations: Tolerations = ()
+    manager: str = ""
+    """That of the job, if this scheduler places it."""
+
+    @property
+    def shown(self) -> str:
+        """The name in reports: the queue, or the manager of pods that are charged like those of other schedulers."""
+        return f"~{self.manager}" if self.manager and self.queue == OTHER_SCHEDULERS else self.queue
 
 
 class ChargeEntry(OldTuple, frozen=True):

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, admin_refusal, leftover_refusal, resolve
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.cluster.admitted_devices import beyond_admission
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.node_allocatable_resources import is_mapped
 from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal
@@ -24,7 +25,7 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
     leftovers = claims.special_claims_of(pod)
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
     if refusal is None and job is not None and job.manager:
-        refusal = cluster.jobs.kueue.excess(pod.key)
+        refusal = cluster.jobs.excess(pod) or beyond_admission(cluster, pod)
     if refusal is None and cluster.placements.plans.is_awaiting:
         refusal = _promised_away(cluster, pod)
     if refusal is None and cluster.jobs.drivers.drivers:

@@ -46,10 +46,8 @@ def gang_protection(jobs: JobIndex, moved: Iterable[Pod]) -> str:
     """
     for pod in moved:
         job = jobs.group_of(pod)
-        if job is not None and job.manager:
-            return f"pod {pod.key} is admitted by {job.manager}"
-        if job is not None and job.is_unread:
-            return f"pod {pod.key} is of a group that cannot be listed"
+        if job is not None and job.immunity:
+            return f"pod {pod.key} is {job.immunity}"
         if job is not None and (job.is_gang or job.disruption is DisruptionMode.ALL):
             return f"pod {pod.key} is a member of a running gang, {job.key}"
     return ""

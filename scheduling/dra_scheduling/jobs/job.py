@@ -150,12 +150,14 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     manager: str = ""
     """The system that owns its quota and its eviction, empty for this one.
 
-    Such a job has no queue, is no victim, and evicts nobody.
+    Such a job has no queue.
     """
+    claims_remark: str = ""
+    """What a member with claims adds to its message if no node takes it."""
     deadline: float | None = None
     """When its manager stops it, in seconds since 1970."""
     is_unread: bool = False
-    """Whether it stands for a pod whose group cannot be read. That may be a gang, so the pod is no victim."""
+    """Whether it stands for a pod whose group cannot be read, and may be a gang."""
     fault: Refusal | None = None
     """Why no member can be scheduled: the group is missing or invalid."""
 
@@ -169,6 +171,13 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
         if segments is not None and segments.subgroup == subgroup:
             return f"{subgroup}-{(index - segments.first) // segments.size}"
         return replica_leaf(subgroup, replica) if subgroup in self.replicated else subgroup
+
+    @property
+    def immunity(self) -> str:
+        """Why no member is evicted for another job or to free a node, as in "the pod is ..."; empty if one may be."""
+        if self.manager:
+            return f"admitted by {self.manager}"
+        return "of a group that cannot be listed" if self.is_unread else ""
 
     @property
     def is_gang(self) -> bool:

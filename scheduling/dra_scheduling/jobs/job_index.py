@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import exchange, move_member
-from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replacement
@@ -147,6 +147,14 @@ class JobIndex:
     def is_stopped(self, pod: Pod) -> bool:
         """Whether the pod's manager has taken its job back, so that no pod replaces it."""
         return bool(self.manager_of(pod)) and self.kueue.is_stopped(pod, self._owners.former_lineage(pod))
+
+    def excess(self, pod: Pod) -> Refusal | None:
+        """Return why the pod waits, if its job has all the pods that its manager has admitted."""
+        return self.kueue.excess(pod.key)
+
+    def admitted_template(self, pod: Pod) -> Pod | None:
+        """Return the pod that the job's manager has admitted in this one's place, None if that is unknown."""
+        return self.kueue.template_of(pod.key)
 
     def membership(self, pod: Pod) -> Membership | None:
         """Return the group that the pod belongs to, whether or not it exists."""

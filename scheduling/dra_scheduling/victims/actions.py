@@ -178,7 +178,7 @@ def rights_of(
     if preemptor.is_system:
         yield SystemPreempt(occupants, preemptor)
         return
-    if occupants.cluster.queues and not preemptor.job.manager:
+    if occupants.cluster.queues:
         if settings.consolidation and may_move(occupants, preemptor):
             yield Consolidate(occupants, preemptor)
         if least is None or Reclaim.may_apply(occupants, preemptor.job, least):
@@ -197,10 +197,8 @@ def rights_of(
 def ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
     """Return why the job may not evict now under any rights, None if it may."""
     job = preemptor.job
-    if job.manager:
-        return SearchResult(message=f"preemption: left to {job.manager}")
-    if preemptor.never_preempts:
-        return SearchResult(message="preemption: not eligible due to preemptionPolicy=Never")
+    if why := preemptor.prohibition:
+        return SearchResult(message=f"preemption: {why}")
     if job.preemption_delay:
         start = max(job.created, min(pod.metadata.creation_timestamp for pod in preemptor.pods))
         if now < (end := seconds_of(start) + job.preemption_delay):

@@ -124,6 +124,8 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     victims = [one for one in occupants.of(one.pod for one in found.pods) if not one.is_leaving]
     if not victims:
         return
+    if manager := cluster.jobs.job_of(preemptor.pods[0]).manager:
+        yield f"{preemptor.job.key} is admitted by {manager}, and evicts nobody"
     rights = _rights(eviction, victims)
     yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.attributes], str))
     units = _units(occupants, rights, found, victims)

@@ -57,7 +57,7 @@ class VictimAttributes(NamedTuple):
     is_preemptibility_set: bool
     is_infrastructure: bool
     manager: str = ""
-    is_unread: bool = False
+    immunity: str = ""
 
 
 class Occupant:
@@ -80,7 +80,7 @@ class Occupant:
             bool(job.preemptibility),
             _is_infrastructure(pod),
             job.manager,
-            job.is_unread,
+            job.immunity,
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups

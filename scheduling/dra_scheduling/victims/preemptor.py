@@ -54,18 +54,23 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]
         own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
-        policy = self.never_preempts, self.is_system
+        policy = self.prohibition, self.is_system
         return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, policy
 
     @property
     def never_preempts(self) -> bool:
-        """Whether the job has a manager or the policy Never. Only a PodGroup of Kubernetes overrides its pods'."""
+        """Whether it has a `prohibition`."""
+        return bool(self.prohibition)
+
+    @property
+    def prohibition(self) -> str:
+        """Why the job never evicts, empty if it may. Only a PodGroup of Kubernetes overrides its pods' policy."""
         job = self.job
         if job.manager:
-            return True
-        if job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy:
-            return job.preemption_policy == NEVER
-        return job.preemption_policy == NEVER or any(pod.spec.preemption_policy == NEVER for pod in self.pods)
+            return f"left to {job.manager}"
+        overrides = job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy
+        of_pods = not overrides and any(pod.spec.preemption_policy == NEVER for pod in self.pods)
+        return "not eligible due to preemptionPolicy=Never" if of_pods or job.preemption_policy == NEVER else ""
 
     @property
     def is_system(self) -> bool:

@@ -78,11 +78,7 @@ class Rights:
             return FREE
         if state is OccupantState.FOREIGN:
             return FOREIGN
-        if attributes.manager:
-            return f"admitted by {attributes.manager}"
-        if attributes.is_unread:
-            return "of groups that cannot be listed"
-        rank = self._exemption(attributes) or self._queue_rank(attributes)
+        rank = attributes.immunity or self._exemption(attributes) or self._queue_rank(attributes)
         if isinstance(rank, str):
             return rank
         return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, attributes.priority)

@@ -15,10 +15,13 @@ from msgspec.structs import force_setattr, replace
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.expiry import expiring
-from dra_scheduling.model.pods import ContainerImage, Node, Pod, PodSpec, PodStatus
+from dra_scheduling.model.metadata.fractions import FRACTION_ANNOTATIONS
+from dra_scheduling.model.pods import Container, ContainerImage, Node, Pod, PodSpec, PodStatus
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCapacity, ResourceSlice
 from dra_scheduling.model.volume_sources import Volume
+from dra_scheduling.model.workloads import PodTemplate
 
 T = TypeVar("T")
 
@@ -111,6 +114,21 @@ def drop_plain_volumes(pod: Pod) -> None:
     """Take ConfigMaps, Secrets and the like from a pod that was just read. Every pod has one under a random name."""
     if pod.spec.volumes:
         force_setattr(pod.spec, "volumes", tuple([one for one in pod.spec.volumes if one != Volume(one.name)]))
+
+
+def keep_only_requests(workload: KueueWorkload) -> None:
+    """Cut the templates of a Workload that was just read down to what they ask for. Only tables of jobs read more."""
+    for pod_set in workload.spec.pod_sets:
+        notes, spec = pod_set.template.metadata.annotations, pod_set.template.spec
+        containers, init = (
+            tuple(Container(one.name, one.resources, restart_policy=one.restart_policy) for one in some)
+            for some in (spec.containers, spec.init_containers)
+        )
+        kept = PodTemplate(
+            ObjectMeta(annotations={key: notes[key] for key in FRACTION_ANNOTATIONS if key in notes}),
+            PodSpec(containers=containers, init_containers=init, resource_claims=spec.resource_claims),
+        )
+        force_setattr(pod_set, "template", _like("template", kept))
 
 
 def _pod_metadata(own: ObjectMeta) -> ObjectMeta:

@@ -13,14 +13,15 @@ from dra_cases.web_sites import site_of_objects
 from dra_histories.checker import events as ev
 from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.failures import judged
-from dra_histories.manifests import RACK, RESOURCES, claim_spec, manifest
+from dra_histories.manifests import GPU, RACK, RESOURCES, claim_spec, manifest
 from dra_histories.plans import KUEUE, Plan, Step, Wish
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.disruption.do_not_disrupt import gang_protection
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.run_times import end_of
 from dra_scheduling.model.pods import Pod, PodCondition
-from dra_scheduling.wire import write
+from dra_scheduling.wire import read, write
+from dra_scheduling.wire.interning import keep_only_requests
 
 MARKS, TEAM = admitted_as("w"), {"labels": {"kai.scheduler/queue": "team"}}
 EVICTED = ("Admitted", "Evicted")
@@ -47,6 +48,7 @@ def test_pods_wait_for_their_workload_its_admission_and_room_for_all(restarts, q
 
     site.save(kueue_workload("w", {"main": 4}, priority=1000))
     assert (site.run().keys(), site.victims) == ({"other"}, set())
+    assert "preemption: left to Kueue" in site.reasons["a"]
 
     site.end("other")
     assert site.run().keys() == {*"abcd"}
@@ -156,6 +158,48 @@ def test_its_pods_are_no_victims_and_queues_divide_what_they_leave(restarts, que
     assert (site.run().keys(), site.victims) == ({"a"}, set())
     assert (charges.charged("team"), charges.total().get("gpu")) == ({}, 10**9 if queues else None)
     assert "admitted by Kueue" in gang_protection(site.cluster.jobs, [site.find(Pod, "a")])
+
+
+@with_queues
+def test_its_gpu_hours_are_under_its_name_also_on_a_node_that_is_down(queues):
+    site = ForeignSite(4, queues=queues)
+    site.save(kueue_workload("w", {"main": 1}))
+    site.pods("a", merged(MARKS, TEAM), gpus=3)
+    site.run()
+    charges, used = site.cluster.charges, {("~Kueue", "default", "gpu"): 3 * 10**9}
+    assert (charges.in_use(), charges.charged("team")) == (used, {})
+
+    down = {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}
+    site.put(read(merged(write(site.cluster.nodes["n0"].node), down)))
+    assert charges.in_use() == used
+    site.end("a")
+    assert charges.in_use() == {}
+
+
+@with_queues
+@pytest.mark.parametrize(("gpus", "claimed", "starts"), [(2, 0, True), (1, 1, True), (3, 0, False), (0, 3, False)])
+def test_a_pod_gets_no_more_gpus_than_its_template_has(queues, gpus, claimed, starts):
+    site = ForeignSite(4, queues=queues)
+    spec = {"containers": [{"name": "main", "image": "train", "resources": {"limits": {GPU: "2"}}}]}
+    raw = kueue_workload("w", {"main": {"count": 1, "template": {"spec": spec}}})
+    workload = read(merged(raw, {"metadata": {"namespace": "default", "uid": "w"}}))
+    keep_only_requests(workload)
+    site.put(workload)
+    site.save(manifest(RESOURCES, "ResourceClaim", "c", spec=claim_spec(claimed or 1)))
+    site.pods("a", MARKS, gpus=gpus, resourceClaims=[{"name": "gpu", "resourceClaimName": "c"}] if claimed else [])
+
+    assert ("a" in site.run()) == starts
+    assert starts or "asks for 1 gpu more than Kueue has admitted" in site.reasons["a"]
+    assert "train" not in json.dumps(write(workload))
+
+
+@pytest.mark.parametrize(("kind", "bound"), [("Pod", 1), ("Job", 1), ("JobSet", 3)])
+def test_only_a_job_that_can_restart_may_use_the_quota_of_reclaimed_pods(kind, bound):
+    site, status = ForeignSite(4), {"reclaimablePods": [{"name": "main", "count": 2}]}
+    site.save(kueue_workload("w", {"main": 3}, status=status), ownerReferences=owned_by(kind, "j"))
+    site.pods("a b c", MARKS)
+
+    assert len(site.run()) == bound
 
 
 @pytest.mark.parametrize(("owner", "is_charged"), [(None, True), ("other", True), ("j", False)])
@@ -359,6 +403,7 @@ def test_commands_and_pages_show_the_workload_without_a_queue():
 
     for words in ("simulate", "explain workload/w", "check"):
         assert "room for 3 of 4 pods" in dra(*words.split(), "-f", "-", text=text).out, words
+    assert json.loads(dra("explain", "pod", "a", "-o", "json", "-f", "-", text=text).out)["queues"] == []
     assert [one["name"] for one in json.loads(dra("queues", "-f", "-", text=text).out)] == ["team"]
     assert "admitted by Kueue" in pages.get("/jobs/default/w/Workload.kueue.x-k8s.io").html
     assert "does not exist" not in pages.get("/queues").html

@@ -228,7 +228,7 @@ def _with_job(kept: ExplainCache, pod: Pod, eviction: EvictionSettings, time: fl
     path = {name: name for name in reversed(cluster.queues.path(job.queue))} if job.queue else {}
     # The scores of one pod do not say where its gang goes.
     scores = () if job.gang else explanation.scores
-    return replace(explanation, scores=scores, queues=queue_report(cluster, path))
+    return replace(explanation, scores=scores, queues=queue_report(cluster, path) if job.queue else QueueReport())
 
 
 def explain(cluster: Cluster, pod: Pod) -> Explanation:

@@ -217,8 +217,8 @@ class JobAttempts:
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
         remark = held_place_remark(self.cluster, found) or reservation_remark(self.cluster, found)
-        if found and isinstance(found[0], Unschedulable):
-            remark = "; ".join(filter(None, (remark, self.cluster.jobs.kueue.remark(found[0].pod))))
+        if found and isinstance(found[0], Unschedulable) and found[0].pod.spec.resource_claims:
+            remark = "; ".join(filter(None, (remark, self.cluster.jobs.job_of(found[0].pod).claims_remark)))
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             outcomes[outcome.pod.metadata.uid] = with_remark(self._forced.explained(outcome), remark)

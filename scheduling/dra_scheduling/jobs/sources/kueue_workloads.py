@@ -90,11 +90,14 @@ class KueueWorkloads:
         found, self._may_start = self._may_start, set()
         return found
 
-    def remark(self, pod: Pod) -> str:
-        """Return what a pod that no node takes should add to its message, if anything."""
-        pod_set = self._pod_set_of(pod.key) if self._joined and pod.spec.resource_claims else None
+    def template_of(self, pod: ObjectKey) -> Pod | None:
+        """Return the pod that Kueue has reserved quota for in the pod's set, None if that is unknown."""
+        pod_set = self._pod_set_of(pod)
         workload = self._workloads.get(pod_set.workload) if pod_set else None
-        return CHOSEN_NODES if pod_set and workload and pod_set.name in _assigned(workload) else ""
+        if pod_set is None or workload is None:
+            return None
+        found = (one.template for one in workload.spec.pod_sets if one.name == pod_set.name)
+        return next((Pod(one.metadata, one.spec) for one in found if one.spec.containers), None)
 
     def is_reclaiming(self, pod: ObjectKey) -> bool:
         """Whether Kueue takes finished pods off the count of the pod's set."""
@@ -212,6 +215,7 @@ class KueueWorkloads:
             priority=job.priority if workload.spec.priority is None else workload.spec.priority,
             root=root,
             deadline=_deadline(workload),
+            claims_remark=CHOSEN_NODES if _assigned(workload) else "",
             fault=job.fault or _fault(workload, requests.values()),
         )
 
@@ -377,7 +381,13 @@ def _limits(workload: KueueWorkload) -> dict[str, int]:
     """Return, by pod set, how many pods may run. A JobSet that restarts runs those again that had finished."""
     # A RayService starts a second cluster for an upgrade, under the same Workload.
     copies = 2 if any(one.kind == "RayService" for one in workload.metadata.owner_references) else 1
-    return {name: size * copies for name, _, size in _pod_sets(workload)}
+    limits = {name: size * copies for name, _, size in _pod_sets(workload)}
+    # Kueue has given the quota of reclaimed pods to others, and these owners never run them again.
+    is_final = {one.kind for one in workload.metadata.owner_references} in ({"Pod"}, {"Job"})
+    if is_final and all(one.min_count is None for one in workload.spec.pod_sets):
+        for one in workload.status.reclaimable_pods:
+            limits[one.name] = max(limits.get(one.name, 0) - one.count, 0)
+    return limits
 
 
 def _deadline(workload: KueueWorkload) -> float | None:
