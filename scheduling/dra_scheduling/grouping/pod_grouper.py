@@ -95,7 +95,7 @@ class PodGrouper:
         self._stored: dict[JobKey, OwnerReference] = {}
         """The groups of custom workloads that exist, with or without pods."""
         self._managed: set[JobKey] = set()
-        self._leftovers = LeftoverNames(self._managed)
+        self._leftovers = LeftoverNames(self._managed, self._owners)
 
     @property
     def groups(self) -> list[JobKey]:

@@ -89,7 +89,7 @@ class JobIndex:
         self.raised = RaisedMinimums(self._lifecycles, self.tally)
         self._has_queues = False
         self.groups: dict[JobKey, GroupObject] = {}
-        self._leftovers = LeftoverNames(self.groups, unread_kinds)
+        self._leftovers = LeftoverNames(self.groups, self._owners, unread_kinds)
         self.kubernetes = KubernetesTrees()
         self.kueue = KueueWorkloads(placements.is_committed, is_unread=KUEUE_WORKLOAD in unread_kinds)
         self._placements = placements
@@ -515,7 +515,7 @@ class JobIndex:
     def _without_leftover(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
         if others := self._leftovers.set_pod(pod, lineage, membership):
             self._regroup(self._pods(others))
-        return self._leftovers.resolved(pod, lineage, membership, self._grouping, self._owners)
+        return self._leftovers.resolved(pod, lineage, membership, self._grouping)
 
     def _with_siblings(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
         """Return the group that the pod's siblings name in place of its owner's, and let them follow the pod."""

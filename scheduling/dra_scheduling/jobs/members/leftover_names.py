@@ -36,8 +36,8 @@ class LeftoverNames:
     leaves no such proof behind, so there it is enough that the pod is much younger than the owner.
     """
 
-    def __init__(self, groups: Container[JobKey], unread_kinds: Container[str] = ()) -> None:
-        self._groups, self._unread_kinds = groups, unread_kinds
+    def __init__(self, groups: Container[JobKey], owners: OwnerIndex, unread_kinds: Container[str] = ()) -> None:
+        self._groups, self._owners, self._unread_kinds = groups, owners, unread_kinds
         self._namings: dict[ObjectKey, _Naming] = {}
         self._pods: dict[_Naming, set[ObjectKey]] = {}
         self._by_group: dict[JobKey, set[ObjectKey]] = {}
@@ -65,15 +65,13 @@ class LeftoverNames:
         """Forget a pod."""
         self._set_naming(key, None)
 
-    def resolved(
-        self, pod: Pod, lineage: Lineage, named: Membership | None, grouping: Grouping, owners: OwnerIndex
-    ) -> Membership | None:
+    def resolved(self, pod: Pod, lineage: Lineage, named: Membership | None, grouping: Grouping) -> Membership | None:
         """Return what `membership_of` has said, or if that is a leftover, the membership without it."""
         naming = _naming(pod, lineage, named)
         if naming is None or naming.group in self._groups:
             return named
         if naming.gang is None:
-            is_late = naming.group.kind not in self._unread_kinds and _replaces_only_pod(pod, lineage, owners)
+            is_late = naming.group.kind not in self._unread_kinds and _replaces_only_pod(pod, lineage, self._owners)
             if not self._is_leftover.get(naming, is_late):
                 return named
         elif naming.gang not in self._groups:
