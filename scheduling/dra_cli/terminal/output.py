@@ -15,6 +15,8 @@ from dra_scheduling.basics.refusals import in_short
 _FORMULA = re.compile(r"(?<![A-Za-z0-9._-])(?=[-=+@\uff0d\uff1d\uff0b\uff20])")
 GAP = "   "
 SHOWN = 3
+UNITS = ((72 * 3_600, 86_400, "{:.1f}d"), (3_570, 3_600, "{:.1f}h"), (59.5, 60, "{:.0f}m"), (0, 1, "{:.0f}s"))
+"""From how many seconds on a unit is used, its length, and its format."""
 
 
 class Table(msgspec.Struct, frozen=True, kw_only=True):
@@ -47,6 +49,11 @@ Block = Table | str
 def counted(number: int, thing: str) -> str:
     """Return a number of things in words: `1 pod`, `2 pods`."""
     return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
+
+
+def span_text(seconds: float) -> str:
+    """Return a length of time in its largest handy unit: `40s`, `12m`, `3.5h`, `6.1d`."""
+    return next(form.format(seconds / unit) for least, unit, form in UNITS if seconds >= least)
 
 
 def chosen_format(wanted: str | None, stream: TextIO) -> str:

@@ -19,7 +19,7 @@ from dra_cli.simulation.job_tables.number_cells import DECIMALS
 from dra_cli.simulation.job_tables.public_traces import PHILLY_LOG, philly_jobs
 from dra_cli.simulation.job_tables.rows import DAY, JobRow, JobTable
 from dra_cli.simulation.job_tables.sheet import SACCT, JobSheet
-from dra_cli.terminal.output import counted
+from dra_cli.terminal.output import counted, span_text
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.queues.amounts import DeviceResource
@@ -71,7 +71,7 @@ def _with_backlog(table: JobTable, seconds: float | None) -> JobTable:
         return table
     gpus, longest = sum(one.gpus for one in table.backlog), table.end - min(one.submit for one in table.backlog)
     jobs = f"{counted(len(table.backlog), 'job')} still waiting for {counted(ceil(gpus), 'GPU')}"
-    jobs += f", up to {longest / 3_600:,.1f}h so far"
+    jobs += f" (longest wait so far: {span_text(longest)})" if longest >= 1 else ""
     if seconds is None:
         note = f"left out: {jobs}. All waits shown are too low for that; --backlog 2h plays them with that run time"
         return replace(table, notes=(*table.notes, note))

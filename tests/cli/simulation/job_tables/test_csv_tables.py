@@ -43,7 +43,7 @@ SAVED = {
 }
 EIGHT = datetime(2026, 3, 14, 8, tzinfo=UTC).timestamp()
 BACKLOG = (
-    "left out: 1 job still waiting for {}, up to 0.0h so far. All waits shown are too low for that; "
+    "left out: 1 job still waiting for {}. All waits shown are too low for that; "
     "--backlog 2h plays them with that run time"
 )
 
@@ -303,7 +303,7 @@ def test_a_later_row_replaces_one_of_the_same_job_and_an_open_job_runs_until_the
     assert table.notes == (
         "left out: 3 rows of jobs that have a later row",
         "1 job had not ended: the run time so far is used",
-        BACKLOG.format("1 GPU"),
+        BACKLOG.format("1 GPU (longest wait so far: 40s)"),
     )
 
 

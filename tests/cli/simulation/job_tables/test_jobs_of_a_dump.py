@@ -88,7 +88,7 @@ def test_a_finished_job_runs_from_the_start_of_its_first_pod(write, form):
 
     assert table.rows == (ROW,)
     assert table.notes[0] == "left out: 1 job that never ran"
-    assert table.notes[1].startswith("left out: 1 job still waiting for 8 GPUs, up to 2.0h so far. All waits shown are")
+    assert table.notes[1].startswith("left out: 1 job still waiting for 8 GPUs (longest wait so far: 2.0h). All waits")
 
 
 def test_a_dump_of_the_same_objects_gives_the_same_job_also_through_a_pipe(write, monkeypatch):

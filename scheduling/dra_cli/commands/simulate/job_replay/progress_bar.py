@@ -5,9 +5,9 @@ from contextlib import ExitStack, contextmanager
 from time import monotonic
 from typing import TYPE_CHECKING, TextIO
 
-from dra_cli.commands.simulate.job_replay.text_output import span_text
 from dra_cli.simulation.job_replay.player import JobReplay
 from dra_cli.terminal.escaping import escaped
+from dra_cli.terminal.output import span_text
 
 if TYPE_CHECKING:
     from rich.progress import Progress

@@ -5,14 +5,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dra_cli.commands.simulate.job_replay.flags import AS_GIVEN, KUBE_LIKE, OBSERVED
 from dra_cli.simulation.job_replay.baseline import ReplayBaseline, ReplayGap
 from dra_cli.simulation.job_replay.result import ReplayResult, WaitTimes
-from dra_cli.terminal.output import Block, Table, counted, paragraph
+from dra_cli.terminal.output import Block, Table, counted, paragraph, span_text
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import grouped_by
 
 Runs = Sequence[tuple[str, ReplayResult]]
 """The name and the result of each run."""
 HOUR = 3_600
-UNITS = ((72 * HOUR, 24 * HOUR, "{:.1f}d"), (HOUR - 30, HOUR, "{:.1f}h"), (59.5, 60, "{:.0f}m"), (0, 1, "{:.0f}s"))
-"""From how many seconds on a unit is used, its length, and its format."""
 SHOWN_UNFINISHED = 10
 _OF_JOBS = ("jobs finished", "first arrival to last end", "mean wait", "longest wait")
 _OF_USE = ("use", "use while a job waits")
@@ -60,11 +59,6 @@ def figure_tables(runs: Runs) -> list[Table]:
         _waits("GPUS OF JOB", runs, lambda one: {**one.waits_by_size, "all jobs": one.waits}),
         _waits("QUEUE", runs, lambda one: one.waits_by_queue),
     ]
-
-
-def span_text(seconds: float) -> str:
-    """Return a length of time in its largest handy unit: `40s`, `12m`, `3.5h`, `6.1d`."""
-    return next(form.format(seconds / unit) for least, unit, form in UNITS if seconds >= least)
 
 
 def _known_figures(result: ReplayResult) -> dict[str, str]:
@@ -159,3 +153,6 @@ def _unfinished(run: str, result: ReplayResult) -> Iterator[Block]:
         jobs = counted(len(result.unfinished), "job")
         yield f"{f'{run}: ' if run else ''}{jobs} could not finish (not counted as waiting){more}"
         yield Table(headers=("JOB", "AT", "QUEUE", "GPUS", "WHY"), rows=tuple(rows[:SHOWN_UNFINISHED]), style="yellow")
+
+
+keep_old_names(__name__)
