@@ -122,6 +122,14 @@ def test_a_job_is_recorded_once_its_claim_template_arrives(table):
     assert [one.gpus for one in read_job_table(str(table), backlog=60).rows] == [8]
 
 
+def test_a_pod_that_names_two_groups_is_in_the_one_that_schedules_it(table):
+    ours = other_group("scheduling.run.ai/v2alpha2", "ours", queue="vision")
+    notes = in_group(VOLCANO_API, "ring")["annotations"] | {"pod-group-name": "ours"}
+    groups = (change(one) for one in (ours, *(other_group(VOLCANO_API, one, queue="x") for one in ("ring", "ours"))))
+    with recording(table, *groups, pod("ring-0", 0, annotations=notes)):
+        assert [(one.name, one.queue) for one in read_job_table(str(table)).rows] == [("a/ours", "vision")]
+
+
 def test_a_users_text_is_no_formula(table):
     group = change(other_group(VOLCANO_API, "ring", queue="=1+1\n"))
     with recording(table, group, pod("ring-0", 0, **in_group(VOLCANO_API, "ring"))):

@@ -5,7 +5,7 @@ import unicodedata
 from collections import Counter
 from collections.abc import Callable, Iterator
 from math import ceil, inf
-from typing import NamedTuple, TypeVar
+from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -13,7 +13,17 @@ from dra_cli.manifests.input_limits import MOST_DAYS
 from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobField, letters_of
 from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
 from dra_cli.simulation.job_tables.pod_sets import pod_sets_in
-from dra_cli.simulation.job_tables.rows import DAY, MOST_PROBLEMS, JobPodSet, JobRow, JobTable, broken_limit, gpu_amount
+from dra_cli.simulation.job_tables.rows import (
+    DAY,
+    MOST_PROBLEMS,
+    JobPodSet,
+    JobRow,
+    JobTable,
+    TresAmounts,
+    amounts_of,
+    broken_limit,
+    gpu_amount,
+)
 from dra_cli.simulation.job_tables.sheet import NOTHING, JobSheet, SheetRow
 from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, seconds_in
 from dra_cli.terminal.output import counted
@@ -45,15 +55,6 @@ _SHARES = ("gres/shard", "gres/mps")
 _MIG = r"(?<![a-z0-9])(?:[1-7]g|mig)(?![a-z])|[0-9]g\.[0-9]+gb"
 _TYPE = re.compile(r"(?:^|,) *gres/gpu:([^,=]+)=0*[1-9]")
 _PART = re.compile(rf"(?:^|,) *(?:(gres/shard|gres/mps)[^,=]*|gres/gpu:[^,=]*(?:{_MIG})[^,=]*)=0*[1-9]")
-
-
-class TresAmounts(NamedTuple):
-    """What a whole job has; memory is in bytes."""
-
-    gpus: float
-    cpu: float
-    memory: int
-    nodes: int
 
 
 class _RowError(Exception):
@@ -322,9 +323,7 @@ class _RowReader:
         has_size = JobField.TRES in cells or JobField.GPUS in cells or JobField.GPUS_EACH in cells
         if not has_size or not self._is_empty(JobField.POD_SETS):
             sets = self._read(JobField.POD_SETS, lambda _, text: pod_sets_in(text))
-            gpus, cpu = sum(one.pods * one.gpus for one in sets), sum(one.pods * one.cpu for one in sets)
-            memory = sum(one.pods * one.memory for one in sets)
-            return TresAmounts(gpu_amount(gpus), cpu, memory, sum(one.pods for one in sets)), sets
+            return amounts_of(sets), sets
         if JobField.TRES in cells:
             return self._read(JobField.TRES, lambda _, text: tres_amounts(text)), ()
         return self._amounts()

@@ -5,18 +5,15 @@ from typing import NamedTuple, TypeVar
 
 from dra_scheduling.jobs.families.built_in import JOB
 from dra_scheduling.jobs.families.family import GroupedBy, Lifetime
+from dra_scheduling.jobs.job import COSCHEDULING_GROUP, KUBERNETES_GROUP, POD_GROUP, VOLCANO_GROUP, JobKey
+from dra_scheduling.jobs.members.membership import named_group
 from dra_scheduling.jobs.owners.owner_kinds import group_and_kind, lifetime_by_kind, owner_kind
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds import kueue
 from dra_scheduling.model.crds.kueue import KueueWorkload, LocalQueue
-from dra_scheduling.model.crds.other_podgroups import (
-    COSCHEDULING_LABEL,
-    VOLCANO_ANNOTATION,
-    CoschedulingPodGroup,
-    VolcanoPodGroup,
-)
-from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup, PriorityClass
+from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, VolcanoPodGroup
+from dra_scheduling.model.crds.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pods import Pod
@@ -28,11 +25,16 @@ from dra_scheduling.wire import KubernetesObject, read, read_as
 K = TypeVar("K", bound=KubernetesObject)
 Kind = type[KubernetesObject]
 AnyPodGroup = VolcanoPodGroup | CoschedulingPodGroup | PodGroup | KubernetesPodGroup
-GROUP_KINDS: tuple[type[AnyPodGroup], ...] = (VolcanoPodGroup, CoschedulingPodGroup, PodGroup, KubernetesPodGroup)
+GROUP_KINDS: Mapping[str, Kind] = {
+    VOLCANO_GROUP: VolcanoPodGroup,
+    COSCHEDULING_GROUP: CoschedulingPodGroup,
+    POD_GROUP: PodGroup,
+    KUBERNETES_GROUP: KubernetesPodGroup,
+}
 MAIN_KINDS: tuple[Kind, ...] = (Pod, BatchJob, KueueWorkload)
 JOB_KINDS: tuple[Kind, ...] = (
     *MAIN_KINDS,
-    *GROUP_KINDS,
+    *GROUP_KINDS.values(),
     LocalQueue,
     ResourceClaim,
     ResourceClaimTemplate,
@@ -116,8 +118,9 @@ class JobParts:
 
     def group_of(self, namespace: str, pod: Pod) -> AnyPodGroup | None:
         """Return the PodGroup that the pod names, whichever scheduler's it is."""
-        found = (self._objects[kind].get(ObjectKey(namespace, _group_name(pod))) for kind in GROUP_KINDS)
-        return next((one for one in found if isinstance(one, AnyPodGroup)), None)
+        group = _group_key(pod)
+        found = self.find(GROUP_KINDS[group.kind], namespace, group.name)
+        return found if isinstance(found, AnyPodGroup) else None
 
     def classes(self) -> Iterator[DeviceClass]:
         """Yield the DeviceClasses."""
@@ -134,10 +137,11 @@ def owning_job(meta: ObjectMeta) -> OwnerReference | None:
     return next((one for one in meta.owner_references if group_and_kind(one) == (JOB.group, JOB.kind)), None)
 
 
-def _group_name(pod: Pod) -> str:
-    labels, notes = pod.metadata.labels, pod.metadata.annotations
-    named = notes.get(VOLCANO_ANNOTATION) or labels.get(COSCHEDULING_LABEL) or notes.get(POD_GROUP_ANNOTATION)
-    return named or pod.spec.scheduling_group.pod_group_name
+def _group_key(pod: Pod) -> JobKey:
+    """Return the group that a pod names, with an empty name if there is none."""
+    meta = pod.metadata
+    named = named_group(meta.namespace, meta.labels, meta.annotations)
+    return named or JobKey(meta.namespace, pod.spec.scheduling_group.pod_group_name, KUBERNETES_GROUP)
 
 
 def _names(key: ObjectKey, value: KubernetesObject | None) -> Iterator[JobName]:
@@ -163,7 +167,7 @@ def _names_of_pod(pod: Pod) -> Iterator[tuple[str, str]]:
         return
     elif lifetime_by_kind(meta, None) is Lifetime.SERVICE:
         yield "Pod", meta.name
-    elif group := _group_name(pod):
+    elif group := _group_key(pod).name:
         yield "PodGroup", group
     elif owner and owner_kind(owner).plural and owner_kind(owner).grouped_by is not GroupedBy.POD:
         yield owner.kind, owner.name

@@ -9,12 +9,13 @@ from msgspec.structs import replace
 
 from dra_cli.manifests.load import EXPECTED_TIME
 from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, WholeJob, is_marked_by_kueue, owning_job
-from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY, JobPodSet, JobRow, gpu_amount
+from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY, JobPodSet, JobRow, amounts_of
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of, counts_for
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import time_terms
+from dra_scheduling.jobs.sources.kueue_workloads import pod_set_counts
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL, KueueWorkload, LocalQueue
@@ -77,19 +78,19 @@ class ObservedJob(msgspec.Struct, frozen=True, kw_only=True):
 
     def row(self, now: float, place: str) -> JobRow:
         """Return the job to replay. If it has not ended, it runs until `now`."""
-        sets = self.pod_sets
+        sets, amounts = self.pod_sets, amounts_of(self.pod_sets)
         return JobRow(
             name=self.name,
             submit=self.submit,
             start=max(self.start, self.submit) if self.start else None,
             duration=self.run_time(now),
-            gpus=gpu_amount(sum(one.pods * one.gpus for one in sets)),
+            gpus=amounts.gpus,
             queue=self.queue,
             time_limit=self.limit(now) or None,
             priority=self.priority,
-            cpu=sum(one.pods * one.cpu for one in sets),
-            memory=sum(one.pods * one.memory for one in sets),
-            nodes=sum(one.pods for one in sets),
+            cpu=amounts.cpu,
+            memory=amounts.memory,
+            nodes=amounts.nodes,
             pod_sets=sets if sets[1:] else (),
             device_class=self.device_class,
             place=place,
@@ -128,11 +129,8 @@ class _JobReader:
 
     def of_workload(self, workload: KueueWorkload, pods: Sequence[Pod]) -> ObservedJob:
         meta, spec, admission = workload.metadata, workload.spec, workload.status.admission
-        admitted = {one.name: one.count for one in admission.pod_set_assignments} if admission else {}
-        sets = [
-            (one.count if (count := admitted.get(one.name)) is None else count, Pod(ObjectMeta(), one.template.spec))
-            for one in spec.pod_sets
-        ]
+        admitted = {name: count for name, count, _ in pod_set_counts(workload)}
+        sets = [(admitted[one.name], Pod(ObjectMeta(), one.template.spec)) for one in spec.pod_sets]
         times = {one.type: seconds_of(one.last_transition_time) for one in workload.status.conditions if one.is_true}
         state, start = _progress(workload, times, pods, sum(count for count, _ in sets))
         job = ObservedJob(

@@ -1,5 +1,6 @@
 """One job of a table, in the same units and within the same limits whichever file it came from."""
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -20,6 +21,15 @@ class JobPodSet(NamedTuple):
     gpus: float
     cpu: float
     memory: int
+
+
+class TresAmounts(NamedTuple):
+    """What a whole job has; memory is in bytes."""
+
+    gpus: float
+    cpu: float
+    memory: int
+    nodes: int
 
 
 class JobRow(msgspec.Struct, frozen=True, kw_only=True):
@@ -72,6 +82,16 @@ def gpu_amount(value: float) -> float:
     """Return a number of GPUs to a thousandth, as an `int` if it is whole. A tiny part stays a part."""
     rounded = max(round(value, 3), 0.001) if value > 0 else value
     return rounded if rounded % 1 else int(rounded)
+
+
+def amounts_of(sets: Sequence[JobPodSet]) -> TresAmounts:
+    """Return the sums over all pods."""
+    return TresAmounts(
+        gpus=gpu_amount(sum(one.pods * one.gpus for one in sets)),
+        cpu=sum(one.pods * one.cpu for one in sets),
+        memory=sum(one.pods * one.memory for one in sets),
+        nodes=sum(one.pods for one in sets),
+    )
 
 
 def broken_limit(job: JobRow) -> tuple[JobField, str] | None:

@@ -362,7 +362,7 @@ def _outlasts_pods(workload: KueueWorkload) -> bool:
     return len(workload.spec.pod_sets) == 1 and not is_of_gang and not _why_stopped(workload)
 
 
-def _pod_sets(workload: KueueWorkload) -> Iterator[tuple[str, int, int]]:
+def pod_set_counts(workload: KueueWorkload) -> Iterator[tuple[str, int, int]]:
     """Yield the name of each pod set, its admitted count, and its size with the pods that had finished by then."""
     admission = workload.status.admission
     admitted = {one.name: one.count for one in (admission.pod_set_assignments if admission else ())}
@@ -374,14 +374,14 @@ def _pod_sets(workload: KueueWorkload) -> Iterator[tuple[str, int, int]]:
 def _counts(workload: KueueWorkload) -> dict[str, int]:
     """Return, by pod set, how many admitted pods have yet to finish."""
     finished = {one.name: one.count for one in workload.status.reclaimable_pods}
-    return {name: max(min(count, size - finished.get(name, 0)), 0) for name, count, size in _pod_sets(workload)}
+    return {name: max(min(count, size - finished.get(name, 0)), 0) for name, count, size in pod_set_counts(workload)}
 
 
 def _limits(workload: KueueWorkload) -> dict[str, int]:
     """Return, by pod set, how many pods may run. A JobSet that restarts runs those again that had finished."""
     # A RayService starts a second cluster for an upgrade, under the same Workload.
     copies = 2 if any(one.kind == "RayService" for one in workload.metadata.owner_references) else 1
-    limits = {name: size * copies for name, _, size in _pod_sets(workload)}
+    limits = {name: size * copies for name, _, size in pod_set_counts(workload)}
     # Kueue has given the quota of reclaimed pods to others, and these owners never run them again.
     is_final = {one.kind for one in workload.metadata.owner_references} in ({"Pod"}, {"Job"})
     if is_final and all(one.min_count is None for one in workload.spec.pod_sets):
