@@ -109,7 +109,7 @@ def test_a_preemptible_job_of_a_high_priority_borrows_in_a_replay(tmp_path):
     (tmp_path / "jobs.csv").write_text(
         "submit_s,duration_s,gpus,queue,priority,preemptibility\n0,60,3,speech,1000,preemptible\n0,60,3,speech,1000,\n"
     )
-    cluster = json.dumps(manifests.node("n1", resources={GPU: "8"}))
+    cluster = json.dumps(manifests.node("n1", labels={"model": "a100"}, resources={GPU: "8"}))
 
     ended = dra("simulate", "-", "--jobs", str(tmp_path / "jobs.csv"), text=f"{imported(*KUEUE).out}---\n{cluster}")
 

@@ -114,6 +114,24 @@ def test_a_job_and_its_workload_are_one_job_with_all_pod_sets(table):
     assert (row.queue, row.start - T, [(one.pods, one.gpus) for one in row.pod_sets]) == ("all", 4, [(1, 0), (2, 1)])
 
 
+def test_the_flavors_and_the_selector_of_the_pods_with_gpus_outlast_the_workload(table):
+    term = {"matchExpressions": [{"key": "model", "operator": "In", "values": ["a100", "h100"]}]}
+    affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}
+    spec = ONE_GPU | {"nodeSelector": {"zone": "a", "no key": "x"}, "affinity": affinity}
+    sets = {
+        "launcher": {"count": 1, "admitted": {"flavors": {"cpu": "small"}}},
+        "worker": {"count": 2, "template": {"spec": spec}, "admitted": {"flavors": {"cpu": "any", "gpu": "h100"}}},
+    }
+    workload = change(kueue_workload("job-train", sets, since=time_of(T + 4)), **owned_by("train"))
+    others = job("train"), pod("train-0", 5, **owned_by("train"))
+    with recording(table, workload, *others, now=5):
+        pass
+    with recording(table, job("train", end=8), others[1], now=9):
+        (row,) = read_job_table(str(table)).rows
+
+    assert (row.flavors, row.node_selector) == (("any", "h100"), "zone=a,model in (a100,h100)")
+
+
 def test_a_job_is_recorded_once_its_claim_template_arrives(table):
     spec = {"resourceClaims": [manifests.from_template("gpu", "four")]}
     with recording(table, job("train", suspend=True, spec=spec)) as recorder:

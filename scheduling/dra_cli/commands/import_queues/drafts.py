@@ -29,12 +29,13 @@ class QueueDraft:
     weight: float = 1.0
     quota: dict[str, float] = field(default_factory=dict)
     limit: dict[str, float] = field(default_factory=dict)
+    annotations: dict[str, str] = field(default_factory=dict)
 
     def queue(self) -> Queue:
         """Return the Queue."""
         terms = {name: self._terms(name) for name in (GPU, *self.quota, *self.limit)}
         spec = QueueSpec(parent_queue=self.parent, priority=self.priority, resources=QueueResources(**terms))
-        return Queue(ObjectMeta(name=self.name), spec)
+        return Queue(ObjectMeta(name=self.name, annotations=self.annotations), spec)
 
     def _terms(self, resource: str) -> QueueResource:
         # An unlimited quota of GPUs would let the queue keep what others are guaranteed.

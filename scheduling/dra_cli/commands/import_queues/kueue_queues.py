@@ -1,15 +1,16 @@
 """Kueue's ClusterQueues and Cohorts as drafts. Source: `apis/kueue/v1beta2` and `v1beta1` of Kueue."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
 from dra_cli.commands.import_queues.drafts import ImportLosses, QueueDraft, with_ancestors
+from dra_cli.simulation.job_replay.kueue_terms import FlavorQuota, KueueTerms
 from dra_scheduling.model.base import ClusterScopedObject, ObjectMeta, Value
 from dra_scheduling.queues.amounts import GPU
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
 
-_NEVER = "Never"
+_NEVER, _STRICT = "Never", "StrictFIFO"
 
 
 class _Quota(Value, frozen=True):
@@ -59,7 +60,7 @@ class _Spec(Value, frozen=True):
     # LocalQueue
     cluster_queue: str = ""
     # ResourceFlavor
-    node_labels: object = None
+    node_labels: dict[str, str] | None = None
     node_taints: object = None
     tolerations: object = None
     topology_name: str = ""
@@ -88,8 +89,9 @@ def kueue_drafts(objects: Sequence[KueueObject], losses: ImportLosses) -> list[Q
         while names[name] in leaves or (names[name] != name and names[name] in cohorts):
             names[name] += "-cohort"
             losses.add(f"Cohort {name}", "its name is that of a ClusterQueue, and gets the ending -cohort")
-    drafts = {names[name]: _draft(one, names[name], names[one.parent], losses) for name, one in cohorts.items()}
-    drafts |= {name: _draft(one, name, names[one.parent], losses) for name, one in leaves.items()}
+    flavors = {one.name: one.spec.node_labels or {} for one in objects if one.kind == "ResourceFlavor"}
+    sources = {names[name]: one for name, one in cohorts.items()} | leaves
+    drafts = {name: _draft(one, name, names[one.parent], flavors, losses) for name, one in sources.items()}
     for one in objects:
         for loss in _losses(one):
             losses.add(f"{one.kind} {'/'.join(filter(None, (one.metadata.namespace, one.name)))}", loss)
@@ -103,24 +105,45 @@ def kueue_drafts(objects: Sequence[KueueObject], losses: ImportLosses) -> list[Q
     return _summed(drafts)
 
 
-def _draft(source: KueueObject, name: str, parent: str, losses: ImportLosses) -> QueueDraft:
+def _draft(
+    source: KueueObject, name: str, parent: str, flavors: Mapping[str, dict[str, str]], losses: ImportLosses
+) -> QueueDraft:
     """Return a queue with its own quota, and with what it may borrow in place of its limit."""
     subject, weight = f"{source.kind} {source.name}", source.spec.fair_sharing.weight.nano / NANO_PER_UNIT
     draft = QueueDraft(name=name, subject=subject, parent=parent, weight=weight)
     parts: defaultdict[str, list[str]] = defaultdict(list)
+    by_flavor: defaultdict[tuple[str, str], list[_Quota]] = defaultdict(list)
     for flavor in (one for group in source.spec.resource_groups for one in group.flavors):
+        if flavor.name not in flavors:
+            losses.add(f"ResourceFlavor {flavor.name}", "it is not in the input, so in a replay it has all nodes")
         for quota in flavor.resources:
             if resource := losses.resource(subject, quota.name):
                 more = inf if quota.borrowing_limit is None else quota.borrowing_limit.nano
                 draft.quota[resource] = draft.quota.get(resource, 0) + quota.nominal_quota.nano
                 draft.limit[resource] = draft.limit.get(resource, 0) + more
                 parts[resource].append(f"{quota.name} of {flavor.name}")
+                by_flavor[flavor.name, resource].append(quota)
             if quota.lending_limit is not None:
                 losses.add(subject, "lendingLimit: idle quota is always lent, and reclaimed when it is needed")
     for resource, summed in parts.items():
         if summed[1:]:
             losses.add(subject, f"the quotas for {' and '.join(summed)} become one of {resource}, for any node")
+    draft.annotations = KueueTerms(
+        quotas=tuple(_flavor_quota(*key, quotas) for key, quotas in by_flavor.items()),
+        node_labels={flavor: flavors[flavor] for flavor, _ in by_flavor if flavors.get(flavor)},
+        is_strict=source.spec.queueing_strategy == _STRICT,
+    ).annotations()
     return draft
+
+
+def _flavor_quota(flavor: str, resource: str, quotas: Sequence[_Quota]) -> FlavorQuota:
+    """Return the sum of the quotas that count for one of our resources."""
+    nominal = sum(one.nominal_quota.nano for one in quotas) / NANO_PER_UNIT
+    borrowed = sum(inf if one.borrowing_limit is None else one.borrowing_limit.nano for one in quotas)
+    lent = sum(inf if one.lending_limit is None else one.lending_limit.nano for one in quotas)
+    return FlavorQuota(
+        flavor, resource, nominal, *(None if one == inf else one / NANO_PER_UNIT for one in (borrowed, lent))
+    )
 
 
 def _summed(drafts: dict[str, QueueDraft]) -> list[QueueDraft]:
@@ -148,7 +171,7 @@ def _losses(source: KueueObject) -> Iterator[str]:
             spec.node_labels or spec.node_taints or spec.tolerations
         ),
         "topologyName: jobs name a Topology themselves": spec.topology_name,
-        "StrictFIFO: a job that does not fit blocks no other": spec.queueing_strategy == "StrictFIFO",
+        "StrictFIFO: a job that does not fit blocks no other": spec.queueing_strategy == _STRICT,
         "stopPolicy: the Queue takes jobs": spec.stop_policy != "None",
         "admission checks are not made": spec.admission_checks or spec.admission_checks_strategy,
         "admissionScope: past usage counts only between Queues, and with a QueueUsage": spec.admission_scope,

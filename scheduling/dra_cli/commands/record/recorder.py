@@ -131,6 +131,7 @@ class JobRecorder:
 def _merged(before: ObservedJob, job: ObservedJob) -> ObservedJob:
     """Return the job with what its objects no longer show, as its first pods or its claim template are gone."""
     job = replace(job, uid=before.uid, submit=min(before.submit, job.submit), queue=job.queue or before.queue)
+    job = replace(job, flavors=job.flavors or before.flavors, node_selector=job.node_selector or before.node_selector)
     has_run = before.state is ObservedState.RUNNING and job.state is not ObservedState.QUEUED
     if has_run:
         job = replace(job, start=before.start, duration=0.0, state=job.state if job.has_ended else before.state)

@@ -9,13 +9,14 @@ from contextlib import contextmanager
 
 from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, ObservedState
 from dra_cli.simulation.job_tables.pod_sets import pod_sets_in, pod_sets_text
+from dra_cli.simulation.job_tables.workload_flavors import flavors_in
 from dra_cli.terminal.output import write_rows
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.times import seconds_of, time_of
 
 HEADER = (
     b"job_uid,name,queue,state,submit,start,end,duration_s,time_limit_s,priority,preemptibility,device_class,"
-    b"pod_sets,as_of\n"
+    b"pod_sets,flavors,node_selector,as_of\n"
 )
 
 
@@ -56,9 +57,8 @@ class RecordedTable:
 
     def _parsed(self, number: int, line: bytes) -> tuple[ObservedJob, float]:
         try:
-            uid, name, queue, state, submit, start, end, duration, limit, priority, preemptibility, kind, sets, time = (
-                next(csv.reader([line.decode()]))
-            )
+            uid, name, queue, state, submit, start, end, duration, limit, *terms = next(csv.reader([line.decode()]))
+            priority, preemptibility, kind, sets, flavors, selector, time = terms
             job = ObservedJob(
                 uid=uid,
                 name=name,
@@ -73,6 +73,8 @@ class RecordedTable:
                 preemptibility=preemptibility,
                 device_class=kind,
                 pod_sets=pod_sets_in(sets),
+                flavors=flavors_in(flavors),
+                node_selector=selector,
             )
         except (ValueError, csv.Error) as error:
             raise self._refusal(number, "expected a row as dra record writes it: mend or remove the line") from error
@@ -89,8 +91,9 @@ def cells_of(job: ObservedJob, now: float) -> list[str | float]:
     end = 0.0 if job.duration else job.end and max(job.end, start)
     times = (time_of(one) if one else "" for one in (job.submit, start, end))
     spans = (f"{one:.0f}" if one else "" for one in (job.duration, job.limit(now)))
-    terms = (job.preemptibility, job.device_class, pod_sets_text(job.pod_sets), time_of(now))
-    return [job.uid, job.name, job.queue, job.state, *times, *spans, job.priority, *terms]
+    terms = (job.preemptibility, job.device_class, pod_sets_text(job.pod_sets))
+    nodes = ("|".join(job.flavors), job.node_selector)
+    return [job.uid, job.name, job.queue, job.state, *times, *spans, job.priority, *terms, *nodes, time_of(now)]
 
 
 @contextmanager

@@ -6,7 +6,6 @@ from itertools import groupby
 from operator import itemgetter
 
 import msgspec
-from msgspec.structs import replace
 
 from dra_cli.simulation.job_replay.result import JobOutcome, LoopCost, NodeUse, ReplayResult, waits_of
 from dra_cli.simulation.job_replay.use_meter import UseSample, gpu_use
@@ -36,10 +35,9 @@ class ReplayBaseline(msgspec.Struct, frozen=True, kw_only=True):
     peak: float
 
 
-def baseline_of(kube_like: ReplayResult, ours: ReplayResult) -> ReplayBaseline:
-    """Return the baseline of two replays of a table with at least one start."""
-    # Without Queues, a replay keeps the table's spelling of their names.
-    jobs = tuple(replace(one, queue=own.queue) for one, own in zip(kube_like.jobs, ours.jobs, strict=True))
+def baseline_of(kube_like: ReplayResult) -> ReplayBaseline:
+    """Return the baseline from the kube-like replay of a table with at least one start."""
+    jobs = kube_like.jobs
     pairs = [(_as_observed(one, one.row.start), one) for one in jobs if one.row.start is not None]
     seen = tuple(one for one, _ in pairs)
     # No table says how many nodes an autoscaler had.
@@ -60,7 +58,7 @@ def baseline_of(kube_like: ReplayResult, ours: ReplayResult) -> ReplayBaseline:
     use = kube_like.gpus.overall - gpus.overall if present and len(both) == len(jobs) else None
     return ReplayBaseline(
         observed=observed,
-        kube_like=replace(kube_like, jobs=jobs),
+        kube_like=kube_like,
         gap=_gap(both, use) if both else None,
         peak=max(one.allocated for one in samples),
     )

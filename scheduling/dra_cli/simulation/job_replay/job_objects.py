@@ -19,6 +19,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup, PodGroupSpec
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Container, Pod, PodResourceClaim, PodSpec
 from dra_scheduling.model.workloads import BatchJob, BatchJobSpec
 from dra_scheduling.wire import KubernetesObject
@@ -54,11 +55,13 @@ class JobObjects:
         spec = PodGroupSpec(min_member=pods, queue=queue, preemptibility=row.preemptibility)
         return with_uid(job), with_uid(PodGroup(meta, spec))
 
-    def members(self, job: BatchJob, row: JobRow, sizes: Sequence[PodSize], run: int) -> Iterator[KubernetesObject]:
+    def members(
+        self, job: BatchJob, row: JobRow, sizes: Sequence[PodSize], run: int, nodes: NodeSelector | None = None
+    ) -> Iterator[KubernetesObject]:
         """Yield pods in the order of `sizes`, after their templates and claims. Each `run` has names of its own."""
         name, now, owners = job.metadata.name, time_of(self._api.time), (owned_by(job),)
         device_class = self._shapes.class_of(row)
-        specs = {size: self._spec(row, size, device_class if size.gpus else "") for size in dict.fromkeys(sizes)}
+        specs = {size: self._spec(row, size, device_class if size.gpus else "", nodes) for size in dict.fromkeys(sizes)}
         for size, spec in specs.items():
             for entry in spec.resource_claims:
                 key = ObjectKey(NAMESPACE, entry.resource_claim_template_name)
@@ -84,7 +87,9 @@ class JobObjects:
             return _template(key, device_class, ceil(gpus))
         return with_uid(replace(shared, metadata=ObjectMeta(name=key.name, namespace=key.namespace)))
 
-    def _spec(self, row: JobRow, size: PodSize, device_class: str) -> PodSpec:
+    def _spec(self, row: JobRow, size: PodSize, device_class: str, nodes: NodeSelector | None) -> PodSpec:
+        # The launcher of a job with GPUs has a flavor of its own, which no table names.
+        affinity = core.NodeAffinity(nodes if size.gpus or not row.gpus else None)
         requests = {
             "cpu": Quantity(size.cpu * NANO_PER_MILLI),
             "memory": Quantity(size.memory * NANO_PER_UNIT, Family.BINARY),
@@ -101,7 +106,8 @@ class JobObjects:
             restart_policy="Never",
             containers=(Container("main", resources),),
             resource_claims=tuple(PodResourceClaim(CLAIM, resource_claim_template_name=one) for one in templates),
-            tolerations=self._shapes.tolerations if row.gpus else (),
+            affinity=core.Affinity(affinity),
+            tolerations=self._shapes.tolerations if row.gpus or nodes else (),
             priority=row.priority,
             active_deadline_seconds=ceil(row.time_limit) if row.time_limit else None,
         )

@@ -7,6 +7,7 @@ from math import ceil
 from typing import NamedTuple
 
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
+from dra_cli.simulation.job_replay.job_flavors import JobFlavors
 from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_tables.rows import JobRow, gpu_amount
 from dra_cli.terminal.near_names import name_among
@@ -24,6 +25,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import GPU_FRACTION
 from dra_scheduling.model.node_selectors import Taint, Toleration
 from dra_scheduling.queues.amounts import GPU, DeviceResource
+from dra_scheduling.queues.queue_tree import QueueTree
 
 SHOWN = 6
 MOST_PODS = 10_000
@@ -43,8 +45,15 @@ class PodSize(NamedTuple):
 class JobShapes:
     """The queue, class and pods of each row of `file`. Raises `UnusableInputError` for what the cluster lacks."""
 
-    def __init__(self, cluster: Cluster, rows: Sequence[JobRow], options: ReplayOptions, file: str) -> None:
-        self._cluster, self._options, self._file = cluster, options, file
+    def __init__(
+        self, cluster: Cluster, rows: Sequence[JobRow], options: ReplayOptions, file: str, tree: QueueTree | None = None
+    ) -> None:
+        self._cluster, self._options, self._file, self._rows = cluster, options, file, rows
+        tree = cluster.queues if tree is None else tree
+        self.flavors = JobFlavors(tree)
+        self.tree = QueueTree() if options.ignores_queues else tree
+        """The Queues whose quotas count, whether the scheduler knows them or not."""
+        self._measure = DeviceMeasure((cluster.charges.gpu, *self.tree.device_resources.values()))
         if not cluster.nodes and not cluster.inventory.pools:
             message = "expected Nodes or NodePools in the other files, to run the jobs on"
             raise UnusableInputError(InputProblem(file, "", "", message))
@@ -67,13 +76,16 @@ class JobShapes:
     @property
     def uncharged(self) -> list[str]:
         """The classes of the jobs that no quota counts, in a cluster with Queues."""
-        tree = self._cluster.queues
-        measure = DeviceMeasure((self._cluster.charges.gpu, *tree.device_resources.values()))
-        names = set(self.classes.values()) if tree else ()
-        return sorted(name for name in names if not measure.counting(name, name))
+        names = set(self.classes.values()) if self.tree else ()
+        return sorted(name for name in names if not self.resources_of(name))
+
+    def resources_of(self, device_class: str) -> list[str]:
+        """Return the resources of Queues that count the GPUs of a class."""
+        return [one.name for one in self._measure.counting(device_class, device_class)]
 
     def notes(self) -> Iterator[str]:
         """Yield where the jobs get other GPUs than the table names."""
+        yield from self.flavors.notes(self._rows)
         rows = self._with_gpus
         if types := {name for row in rows if not self._class_name(row) for name in row.gpu_type.split("|") if name}:
             advice = f"tell them apart with {CLASS_FLAG} {min(types)}=CLASS"
@@ -151,7 +163,7 @@ class JobShapes:
         return self._options.gpus_per_pod or self._offered.get(self.class_of(row)) or ceil(row.gpus)
 
     def _queue(self, name: str, rows: Sequence[JobRow]) -> str:
-        tree = self._cluster.queues
+        tree = self.tree
         if not tree:
             return name or DEFAULT_QUEUE
         found = name_among(name or DEFAULT_QUEUE, tree.objects)

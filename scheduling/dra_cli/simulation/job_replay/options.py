@@ -32,6 +32,10 @@ class ReplayOptions(msgspec.Struct, frozen=True, kw_only=True):
     """How long a failed GPU keeps its taint."""
     hang_seconds: float = 600.0
     """How long a pod runs on with a failed GPU, unless it is evicted. PyTorch's NCCL watchdog waits this long."""
+    ignores_queues: bool = False
+    """Whether the Queues only say which nodes each flavor has."""
+    admits_by_quota: bool = False
+    """Whether a job gets its pods only once its queue has quota, as under Kueue. The scheduler then has no Queues."""
     now: float = 0.0
     """The earliest time of the first arrival, in seconds since 1970."""
 

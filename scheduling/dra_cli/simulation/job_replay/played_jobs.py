@@ -11,9 +11,11 @@ from msgspec.structs import replace
 
 from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.cluster import SimulatedCluster
+from dra_cli.simulation.job_replay.job_flavors import Choices, nodes_of
 from dra_cli.simulation.job_replay.job_objects import JobObjects, around_names, job_name
 from dra_cli.simulation.job_replay.job_shapes import JobShapes, PodSize
 from dra_cli.simulation.job_replay.options import ReplayOptions
+from dra_cli.simulation.job_replay.quota_admission import QuotaAdmission
 from dra_cli.simulation.job_replay.result import GpuFailure, JobEviction, JobOutcome, run_seconds
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.basics.mappings import add_count
@@ -21,6 +23,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.state.assignments import Assignment
@@ -55,6 +58,8 @@ class _Job:
     """The seconds to run from its last checkpoint."""
     since: float
     """When it began to wait or to run."""
+    nodes: NodeSelector | None = None
+    """Those of its flavors."""
     pods: dict[ObjectKey, PodSize] = field(default_factory=dict)
     unbound: set[ObjectKey] = field(default_factory=set)
     leaving: set[ObjectKey] = field(default_factory=set)
@@ -83,6 +88,7 @@ class PlayedJobs:
     ) -> None:
         self._played, self._api, self._rows, self._shapes, self._options = played, played.api, rows, shapes, options
         self._objects = JobObjects(played.api, shapes)
+        self._admission = QuotaAdmission(shapes) if options.admits_by_quota and shapes.tree else None
         self.start = self.changed = played.api.time
         self._arrived = 0
         self._live: dict[int, _Job] = {}
@@ -106,7 +112,7 @@ class PlayedJobs:
     def are_all_waiting(self) -> bool:
         """Whether no job runs, terminates or is yet to arrive."""
         is_quiet = self._arrived == len(self._rows) and len(self.waiting) == len(self._live)
-        return is_quiet and all(job.unbound and not job.leaving for job in self._live.values())
+        return is_quiet and all((job.unbound or not job.creations) and not job.leaving for job in self._live.values())
 
     def groups(self) -> Mapping[int, PodGroup]:
         """Return the PodGroups of the waiting jobs."""
@@ -118,13 +124,15 @@ class PlayedJobs:
         return None if job is None else job.pods[pod.key]
 
     def next_time(self) -> float:
-        """Return when the next job arrives, saves its work or ends."""
+        """Return when the next job arrives, saves its work, ends or may be admitted."""
+        if self._admission is not None and self._admission.is_due:
+            return self._api.time
         while self._timers and not self._is_current(*self._timers[0][2:4]):
             heapq.heappop(self._timers)
         return min(self._timers[0][0] if self._timers else inf, self._arrival(self._arrived))
 
     def advance(self) -> None:
-        """End the jobs whose time has come, and then create those that arrive."""
+        """End the jobs whose time has come, and then create those that arrive or get quota."""
         now = self._api.time
         while self._timers and self._timers[0][0] <= now:
             _, _, index, stops, action = heapq.heappop(self._timers)
@@ -133,10 +141,15 @@ class PlayedJobs:
         while self._arrival(self._arrived) <= now:
             self._arrive(self._arrived)
             self._arrived += 1
+        for index, choice in self._admission.admit() if self._admission else ():
+            self._create(self._live[index], (choice,))
 
     def give_up(self) -> None:
         """Record the jobs that still wait as unfinished, each with what the scheduler last reported."""
         for job in list(self._live.values()):
+            if self._admission is not None and not job.creations:
+                self._record(job, None, self._admission.reason(job.index))
+                continue
             outcomes = (self._played.outcomes.get(key) for key in job.pods)
             messages = (one.message for one in outcomes if one is not None and not isinstance(one, Assignment))
             self._record(job, None, *around_names(" ".join(next(messages, "it never had a turn").split()), job.index))
@@ -264,15 +277,23 @@ class PlayedJobs:
         sizes = self._shapes.pods_of(row)
         owner, group = self._objects.owners(index, row, len(sizes))
         job = self._live[index] = _Job(index, row, owner, group, sizes, run_seconds(row), self._api.time)
-        self._api.put(owner)
-        self._api.put(group)
         self._set_waiting(job, 1)
-        self._create_pods(job, sizes)
+        if self._admission is None:
+            self._create(job, self._shapes.flavors.choices(row))
+        else:
+            self._admission.submit(index, row)
+            self.changed = self._api.time
+
+    def _create(self, job: _Job, choices: Choices) -> None:
+        job.nodes = nodes_of(choices)
+        self._api.put(job.owner)
+        self._api.put(job.group)
+        self._create_pods(job, job.sizes)
 
     def _create_pods(self, job: _Job, sizes: Sequence[PodSize]) -> None:
         job.missing, job.is_evicted, self.changed = [], False, self._api.time
         each = iter(sizes)
-        for value in self._objects.members(job.owner, job.row, sizes, job.creations):
+        for value in self._objects.members(job.owner, job.row, sizes, job.creations, job.nodes):
             if isinstance(value, Pod):
                 job.pods[value.key], self._by_pod[value.key] = next(each), job
                 job.unbound.add(value.key)
@@ -308,6 +329,8 @@ class PlayedJobs:
         self._record(job, end, reason)
         self._api.remove(job.group)
         self._api.remove(job.owner)
+        if self._admission is not None:
+            self._admission.release(job.index)
         self.changed = self._api.time
 
     def _forget(self, job: _Job, key: ObjectKey) -> None:

@@ -28,6 +28,8 @@ from dra_scheduling.cycle.scheduler import UNLIMITED, Scheduler
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queues import Queue, QueueUsage
+from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.wire import KubernetesObject
 
 FIRST_DAY = seconds_of("2001-01-01T00:00:00Z")
@@ -74,6 +76,12 @@ class JobReplay:
         self.rows, there = sorted(rows, key=lambda row: row.submit), tuple(objects)
         if not self.rows:
             raise UnusableInputError(InputProblem(file, "", "", "expected at least one job"))
+        tree = None
+        if options.ignores_queues or options.admits_by_quota:
+            tree = QueueTree()
+            for queue in (one for one in there if isinstance(one, Queue)):
+                tree.apply(queue)
+            there = tuple(one for one in there if not isinstance(one, Queue | QueueUsage))
         if not options.keeps_settings and any(isinstance(one, NodePool) for one in there):
             interval = settings.disruption_seconds or options.disruption_seconds
             settings = replace(settings, plan=settings.plan or PlanSettings(), disruption_seconds=interval)
@@ -82,7 +90,7 @@ class JobReplay:
         self._played = SimulatedCluster(there, settings, watchers, time_of(self.start), self._scheduler_of)
         self.cluster, self.api = self._played.cluster, self._played.api
         self.api.time = self.start
-        self.shapes = JobShapes(self.cluster, self.rows, options, file)
+        self.shapes = JobShapes(self.cluster, self.rows, options, file, tree)
         self._jobs = PlayedJobs(self._played, self.rows, self.shapes, options)
         self._nodes = SimulatedNodes(self._played, self.scheduler, options.launch_seconds)
         supply = GpuSupply(self.cluster, self.shapes.classes.values())

@@ -35,6 +35,8 @@ class JobField(StrEnum):
     PREEMPTIBILITY = "preemptibility"
     CLASS = "device_class"
     GPU_TYPE = "gpu_type"
+    FLAVORS = "flavors"
+    SELECTOR = "node_selector"
     STATE = "state"
 
 
@@ -97,6 +99,8 @@ _NAMES: Mapping[JobField, tuple[str, Mapping[str, float]]] = {
     JobField.PREEMPTIBILITY: ("preemptibility", {}),
     JobField.CLASS: ("deviceclass deviceclassname", {}),
     JobField.GPU_TYPE: ("gputype, gpumodel, gpuspec", {}),
+    JobField.FLAVORS: ("flavors, flavor resourceflavor", {}),
+    JobField.SELECTOR: ("nodeselector", {}),
     JobField.STATE: ("state, status, podphase", {}),
 }
 """The names of each field without spaces or punctuation, better ones before a comma, and the units that may follow."""

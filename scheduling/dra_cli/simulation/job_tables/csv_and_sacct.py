@@ -26,6 +26,8 @@ from dra_cli.simulation.job_tables.rows import (
 )
 from dra_cli.simulation.job_tables.sheet import NOTHING, JobSheet, SheetRow
 from dra_cli.simulation.job_tables.time_cells import DateReader, is_date, seconds_in
+from dra_cli.simulation.job_tables.workload_flavors import flavors_in
+from dra_cli.terminal.label_selectors import parse_selector
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
@@ -34,8 +36,9 @@ T = TypeVar("T")
 _MOMENTS = (JobField.SUBMIT, JobField.ELIGIBLE, JobField.START, JobField.END, JobField.UPDATED)
 _OF_POD = (JobField.GPUS_EACH, JobField.FRACTION, JobField.CPU_EACH, JobField.MEMORY_EACH)
 _AMOUNTS = (JobField.DURATION, JobField.LIMIT, JobField.GPUS, JobField.CPU, JobField.MEMORY, *_OF_POD)
-_LISTS = frozenset({JobField.TRES, JobField.POD_SETS})
+_LISTS = frozenset({JobField.TRES, JobField.POD_SETS, JobField.FLAVORS, JobField.SELECTOR})
 _NO_LIMIT = NOTHING | {"unlimited", "infinite", "inf", "partition_limit"}
+_BLANK = frozenset({"", "-"})
 _STEP_NAMES = frozenset({"batch", "extern"})
 _FLAG = ": pass --"
 """In the message about a cell that is ambiguous."""
@@ -170,6 +173,8 @@ class _RowReader:
             else self._text(JobField.GPU_TYPE).lower(),
             place=f"line {row.line}",
             preemptibility=self._optional(JobField.PREEMPTIBILITY, _preemptibility) or "",
+            flavors=self._optional(JobField.FLAVORS, lambda _, text: flavors_in(text), _BLANK) or (),
+            node_selector=self._optional(JobField.SELECTOR, _selector) or "",
         )
         if (broken := broken_limit(job)) is not None:
             raise _RowError(self._source_of(broken[0]), broken[1])
@@ -426,6 +431,13 @@ def _preemptibility(_field: JobField, text: str) -> str:
     if text.lower() not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
         raise expected(f"{PREEMPTIBLE} or {NON_PREEMPTIBLE}", text)
     return text.lower()
+
+
+def _selector(_field: JobField, text: str) -> str:
+    try:
+        return parse_selector(text).text
+    except ValueError as error:
+        raise CellError(str(error)) from error
 
 
 def _plain(text: str) -> str:

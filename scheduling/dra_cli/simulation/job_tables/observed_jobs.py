@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from dra_cli.manifests.load import EXPECTED_TIME
 from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, WholeJob, is_marked_by_kueue, owning_job
 from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY, JobPodSet, JobRow, amounts_of
+from dra_cli.simulation.job_tables.workload_flavors import flavors_and_selector
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of, counts_for
@@ -60,6 +61,8 @@ class ObservedJob(msgspec.Struct, frozen=True, kw_only=True):
     time_limit: float = 0.0
     device_class: str = ""
     pod_sets: tuple[JobPodSet, ...] = ()
+    flavors: tuple[str, ...] = ()
+    node_selector: str = ""
     remark: str = ""
     """Why there are no pod sets, or what they lack."""
 
@@ -95,6 +98,8 @@ class ObservedJob(msgspec.Struct, frozen=True, kw_only=True):
             device_class=self.device_class,
             place=place,
             preemptibility=self.preemptibility,
+            flavors=self.flavors,
+            node_selector=self.node_selector,
         )
 
 
@@ -133,6 +138,7 @@ class _JobReader:
         sets = [(admitted[one.name], Pod(ObjectMeta(), one.template.spec)) for one in spec.pod_sets]
         times = {one.type: seconds_of(one.last_transition_time) for one in workload.status.conditions if one.is_true}
         state, start = _progress(workload, times, pods, sum(count for count, _ in sets))
+        flavors, selector = flavors_and_selector(workload, self._gpu)
         job = ObservedJob(
             uid=_owner_uid(meta) or meta.uid,
             name=str(self._name.key),
@@ -144,6 +150,8 @@ class _JobReader:
             priority=min(spec.priority or 0, HIGHEST_PRIORITY),
             preemptibility=PREEMPTIBLE,
             time_limit=spec.maximum_execution_time_seconds or 0,
+            flavors=flavors,
+            node_selector=selector,
         )
         return self._shaped(job, sets)
 

@@ -65,6 +65,10 @@ class JobRow(msgspec.Struct, frozen=True, kw_only=True):
     """Where the job is in its file, for messages: `line 7`."""
     preemptibility: str = ""
     """As in a PodGroup. If empty, the priority decides."""
+    flavors: tuple[str, ...] = ()
+    """Those that Kueue has admitted it to."""
+    node_selector: str = ""
+    """A valid selector of `kubectl get -l`. It only chooses among flavors."""
 
 
 class JobTable(msgspec.Struct, frozen=True, kw_only=True):

@@ -53,6 +53,8 @@ class PodSetAssignment(Value, frozen=True):
     name: str = "main"
     count: int | None = None
     topology_assignment: TopologyAssignment | None = None
+    flavors: dict[str, str] = {}
+    """By resource. Only tables of jobs read them."""
 
 
 class Admission(Value, frozen=True):

@@ -17,8 +17,8 @@ from dra_cli.simulation.job_tables.columns import JobField, meaning_of
 from dra_cli.sources.scheduler_flags import REPLAY_SETTINGS, add_setting_flags
 
 AS_GIVEN, OBSERVED, KUBE_LIKE = "as given", "observed", "kube-like"
-KUBE_LIKE_CHANGES = "scoring=kube close-attributes=none reservation=off no-repair no-consolidation no-queues"
-"""They turn off what kube-scheduler lacks, except that gangs start whole."""
+KUBE_LIKE_CHANGES = "scoring=kube close-attributes=none reservation=off no-repair no-consolidation admit-by-quota"
+"""They turn off what kube-scheduler lacks, except that gangs start whole, and leave quotas to an admission."""
 MOST_NODES = 100_000
 MOST_FAILURES = 1_000
 NOT_WITH_JOBS = {"explain": "--explain", "trace": "--trace", "seconds": "--for", "all_pods": "--all-pods"}
@@ -79,6 +79,8 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
     repeated("--limit", "QUEUE=[+-]GPUS", _of_queue, "change the limit of a queue; none takes it away")
     repeated("--device-class", "[NAME=]CLASS", _device_class, "the DeviceClass or extended resource of the jobs' GPUs")
     group.add_argument("--no-queues", action="store_true", help="leave out the Queues of the files")
+    meaning = "hold jobs back until their queue has quota, as Kueue does; the scheduler then has no Queues"
+    group.add_argument("--admit-by-quota", action="store_true", help=meaning)
     group.add_argument("--keep-pods", action="store_true", help="let the running pods of the files run on for ever")
     single("--gpus-per-pod", "N", _count, "the size of a large job's pods (default: the largest node)")
     single("--checkpoint", "DURATION", _interval, "how often jobs save their work, or never (default: 1h)")

@@ -31,7 +31,6 @@ from dra_cli.terminal.problems import UnusableInputError, raise_if_any
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.model.crds.nodepools import NodePool
-from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
 from dra_scheduling.wire import KubernetesObject
@@ -65,7 +64,7 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
         name, replay = replays.pop(0)
         title = f"{name} ({len(runs) + 1}/{len(planned)})" if planned[1:] else ""
         runs.append((name, _played(replay, title)))
-    baseline = baseline_of(runs.pop()[1], runs[0][1]) if has_baseline else None
+    baseline = baseline_of(runs.pop()[1]) if has_baseline else None
     blocks = replay_blocks(runs, baseline)
     emit(replay_json(runs, baseline), blocks, arguments.output, sys.stdout)
     if arguments.report is not None:
@@ -115,8 +114,7 @@ def _objects(manifests: LoadedManifests, run: argparse.Namespace) -> list[Kubern
     for field in ("quota", "limit"):
         for change in getattr(run, field):
             objects = changed_cluster.with_terms(objects, field, change)
-    objects = changed_cluster.without_workloads(objects, keeps_running=run.keep_pods)
-    return [one for one in objects if not (run.no_queues and isinstance(one, Queue | QueueUsage))]
+    return changed_cluster.without_workloads(objects, keeps_running=run.keep_pods)
 
 
 def _options(run: argparse.Namespace, manifests: LoadedManifests) -> ReplayOptions:
@@ -132,6 +130,8 @@ def _options(run: argparse.Namespace, manifests: LoadedManifests) -> ReplayOptio
         failure_seed=run.failure_seed or 0,
         mend_seconds=run.mend_time or DEFAULT_OPTIONS.mend_seconds,
         hang_seconds=DEFAULT_OPTIONS.hang_seconds if run.hang_time is None else run.hang_time,
+        ignores_queues=run.no_queues,
+        admits_by_quota=run.admit_by_quota,
         now=seconds_of(manifests.now),
     )
 

@@ -18,7 +18,8 @@ _OF_USE = ("use", "use while a job waits")
 _ABOUT = (
     f'"{OBSERVED}" is what the table says. Its use is measured against the GPUs of the files.',
     f'"{KUBE_LIKE}" is not kube-scheduler, Kueue or Slurm. It is this scheduler with the scores of kube-scheduler,',
-    "and without quotas, reservations and consolidation. Gangs still start whole, and pods start at once.",
+    "and without reservations and consolidation. Gangs still start whole, and pods start at once. With Queues,",
+    "jobs are admitted by quota as by Kueue, but none is evicted for quota.",
     f'"{AS_GIVEN}" is this scheduler. Compare it with "{KUBE_LIKE}", not with "{OBSERVED}": a difference that is',
     "smaller than the replay's error is no evidence of a gain or a loss.",
 )
