@@ -8,6 +8,7 @@ import yaml
 from dra_builders import manifests
 from dra_builders.foreign_jobs import VOLCANO_API, kueue_queue
 from dra_cases.command import as_list, dra, findings
+from dra_cases.replays import team
 
 GPU = "nvidia.com/gpu"
 
@@ -103,6 +104,13 @@ def test_a_quota_under_another_name_is_a_loss_until_it_is_named():
     assert "pass --gpu example.com/gpu" in imported(queue).err
     assert gpu_terms(imported(queue))["team"] == (None, 0, -1, 1)
     assert gpu_terms(imported(queue, flags=("--gpu", "example.com/gpu")))["team"] == (None, 2, 2, 1)
+
+
+def test_an_existing_default_queue_is_not_printed_and_another_clash_is_named():
+    ended = imported(volcano("speech"), volcano("vision"), team("default-queue", 2), team("vision", 1))
+
+    assert list(gpu_terms(ended)) == ["speech", "vision"]
+    assert "differs: Queue vision: a Queue of that name exists" in ended.err
 
 
 def test_a_preemptible_job_of_a_high_priority_borrows_in_a_replay(tmp_path):

@@ -21,28 +21,32 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.queue_spec import terms_of
 from dra_scheduling.wire import InvalidObjectError, read_as, write, write_value
 
-KUEUE, VOLCANO = "kueue.x-k8s.io", "scheduling.volcano.sh"
+KUEUE, VOLCANO, OURS = "kueue.x-k8s.io", "scheduling.volcano.sh", "scheduling.run.ai"
 _PLURALS = {
     (KUEUE, "ClusterQueue"): "clusterqueues",
     (KUEUE, "Cohort"): "cohorts",
     (KUEUE, "LocalQueue"): "localqueues",
     (KUEUE, "ResourceFlavor"): "resourceflavors",
     (VOLCANO, "Queue"): "queues",
+    (OURS, "Queue"): "queues",
 }
-_VERSIONS = ("v1beta2", "v1beta1")
+_VERSIONS = {KUEUE: ("v1beta2", "v1beta1"), VOLCANO: ("v1beta1",), OURS: ("v2",)}
 
 
 def run_import(arguments: argparse.Namespace) -> int:
     """Print the Queues, and their losses on standard error. Raises `UnusableInputError`."""
     losses = ImportLosses(simulated_settings(**given_settings(arguments)).gpu)
-    drafts = _drafts(arguments, losses)
+    drafts, existing = _drafts(arguments, losses)
     source = ", ".join(arguments.paths) or "cluster"
     if not drafts:
         raise UnusableInputError(InputProblem(source, "", "", "expected ClusterQueues of Kueue or Queues of Volcano"))
     if twice := [name for name, count in Counter(one.name for one in drafts).items() if count > 1]:
         message = f"expected one queue {twice[0]}, but Kueue and Volcano both have it: import the files of one with -f"
         raise UnusableInputError(InputProblem(source, "", "", message))
-    if all(one.name != DEFAULT_QUEUE for one in drafts):
+    for one in (one for one in drafts if one.name in existing):
+        advice = "applying this one replaces it; in a replay, pass this file to --compare"
+        losses.add(one.subject, f"a Queue of that name exists: {advice}")
+    if DEFAULT_QUEUE not in {*existing, *(one.name for one in drafts)}:
         drafts.append(QueueDraft(name=DEFAULT_QUEUE, subject=DEFAULT_QUEUE))
         losses.add("jobs without a queue", f"they are in {DEFAULT_QUEUE}, which has no quota of GPUs and no limit")
     label = f"{PREEMPTIBILITY_LABEL}: {PREEMPTIBLE}"
@@ -57,11 +61,13 @@ def run_import(arguments: argparse.Namespace) -> int:
     return DONE
 
 
-def _drafts(arguments: argparse.Namespace, losses: ImportLosses) -> list[QueueDraft]:
+def _drafts(arguments: argparse.Namespace, losses: ImportLosses) -> tuple[list[QueueDraft], set[str]]:
+    """Return the drafts, and the names of our Queues that are there already."""
     loaded = load(arguments.paths)
     problems = list(loaded.problems)
     of_kueue: list[KueueObject] = []
     of_volcano: list[VolcanoQueue] = []
+    existing: set[str] = set()
     for one in loaded.manifests if arguments.paths else _of_cluster(arguments):
         group = str(one.raw.get("apiVersion")).partition("/")[0]
         if (group, str(one.raw.get("kind"))) not in _PLURALS:
@@ -69,14 +75,16 @@ def _drafts(arguments: argparse.Namespace, losses: ImportLosses) -> list[QueueDr
         try:
             if group == KUEUE:
                 of_kueue.append(read_as(KueueObject, one.raw))
-            else:
+            elif group == VOLCANO:
                 of_volcano.append(read_as(VolcanoQueue, one.raw))
+            else:
+                existing.add(read_as(Queue, one.raw).name)
         except InvalidObjectError as error:
             problems.append(InputProblem(one.file, error.subject, error.path, error.problem))
         if not metadata_of(one.raw).get("name"):
             problems.append(InputProblem(one.file, one.place, "$.metadata.name", "expected a name"))
     raise_if_any(problems)
-    return [*kueue_drafts(of_kueue, losses), *volcano_drafts(of_volcano, losses)]
+    return [*kueue_drafts(of_kueue, losses), *volcano_drafts(of_volcano, losses)], existing
 
 
 def _of_cluster(arguments: argparse.Namespace) -> Iterator[Manifest]:
@@ -86,7 +94,7 @@ def _of_cluster(arguments: argparse.Namespace) -> Iterator[Manifest]:
     refused: list[InputProblem] = []
     for (group, kind), plural in _PLURALS.items():
         # Unlike a list, discovery tells a kind that is absent from one that is forbidden.
-        apis = (f"{group}/{version}" for version in _VERSIONS)
+        apis = (f"{group}/{version}" for version in _VERSIONS[group])
         api = next((one for one in apis if live.request("GET", f"/apis/{one}")[0] != HTTPStatus.NOT_FOUND), "")
         status, answer = live.request("GET", f"/apis/{api}/{plural}") if api else (HTTPStatus.NOT_FOUND, None)
         if status == HTTPStatus.OK and isinstance(answer, dict):
