@@ -148,6 +148,27 @@ def test_a_pod_that_names_two_groups_is_in_the_one_that_schedules_it(table):
         assert [(one.name, one.queue) for one in read_job_table(str(table)).rows] == [("a/ours", "vision")]
 
 
+def test_a_shared_claim_counts_once_while_its_users_overlap(table):
+    spec = {"resourceClaims": [{"name": "gpu", "resourceClaimName": "four"}]}
+    claim = change(manifests.claim("four", manifests.request("gpu", "gpu.nvidia.com", count=4)))
+
+    def user(name, start, **meta):
+        return change(manifests.pod(name, **spec) | {"status": {"startTime": time_of(T + start)}}, **meta)
+
+    first = [job("train", spec=spec), *(user(f"train-{at}", 0, **owned_by("train")) for at in range(2))]
+    with recording(table, claim, *first) as recorder:
+        recorder.take([user("guest", 2)], T + 2)
+        recorder.take([*map(gone, first), user("guest", 2)], T + 4)
+        recorder.take([gone(user("guest", 2)), user("later", 6)], T + 6)
+
+    rows = read_job_table(str(table)).rows
+    assert [(one.name, one.nodes, one.gpus) for one in rows] == [
+        ("a/train", 2, 4),
+        ("a/guest", 1, 0),
+        ("a/later", 1, 4),
+    ]
+
+
 def test_a_users_text_is_no_formula(table):
     group = change(other_group(VOLCANO_API, "ring", queue="=1+1\n"))
     with recording(table, group, pod("ring-0", 0, **in_group(VOLCANO_API, "ring"))):

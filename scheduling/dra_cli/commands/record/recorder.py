@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_cli.commands.record.table_file import RecordedTable, cells_of
 from dra_cli.simulation.job_tables.job_parts import JobName, JobParts
 from dra_cli.simulation.job_tables.observed_jobs import ObservedJob, ObservedState, observed_job
-from dra_cli.simulation.job_tables.rows import broken_limit
+from dra_cli.simulation.job_tables.rows import amounts_of, broken_limit
 from dra_cli.sources.live_cluster import Change
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.kueue import LocalQueue
@@ -135,7 +135,8 @@ def _merged(before: ObservedJob, job: ObservedJob) -> ObservedJob:
     has_run = before.state is ObservedState.RUNNING and job.state is not ObservedState.QUEUED
     if has_run:
         job = replace(job, start=before.start, duration=0.0, state=job.state if job.has_ended else before.state)
-    is_smaller = sum(one.pods for one in job.pod_sets) < sum(one.pods for one in before.pod_sets)
-    if not job.pod_sets or (has_run and is_smaller):
+    # Nor does a shared claim pass to this job when the pods of its first user are gone.
+    has_grown = amounts_of(job.pod_sets).nodes > amounts_of(before.pod_sets).nodes
+    if not job.pod_sets or (has_run and not has_grown):
         job = replace(job, pod_sets=before.pod_sets, device_class=before.device_class, remark="")
     return job

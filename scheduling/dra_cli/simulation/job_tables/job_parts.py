@@ -1,8 +1,9 @@
 """A cluster's objects, sorted by the job that each is a part of. A change costs the same in a cluster of any size."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeVar
 
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.jobs.families.built_in import JOB
 from dra_scheduling.jobs.families.family import GroupedBy, Lifetime
 from dra_scheduling.jobs.job import COSCHEDULING_GROUP, KUBERNETES_GROUP, POD_GROUP, VOLCANO_GROUP, JobKey
@@ -92,10 +93,18 @@ class JobParts:
     def __init__(self) -> None:
         self._objects: dict[type, dict[ObjectKey, KubernetesObject]] = {kind: {} for kind in JOB_KINDS}
         self.by_job: dict[JobName, dict[tuple[Kind, ObjectKey], KubernetesObject]] = {}
+        self._by_claim: dict[ObjectKey, dict[ObjectKey, Pod]] = {}
 
     def change(self, kind: Kind, key: ObjectKey, value: KubernetesObject | None) -> list[JobName]:
         """Take in the new state of an object, None if it is gone. Return the jobs that it was or is a part of."""
-        old, new = list(_names(key, self._objects[kind].pop(key, None))), list(_names(key, value))
+        before = self._objects[kind].pop(key, None)
+        old, new = list(_names(key, before)), list(_names(key, value))
+        if isinstance(before, Pod):
+            for claim in _named_claims(key, before):
+                remove_member(self._by_claim, claim, key)
+        if isinstance(value, Pod):
+            for claim in _named_claims(key, value):
+                self._by_claim.setdefault(claim, {})[key] = value
         for name in old:
             del self.by_job[name][kind, key]
             if not self.by_job[name]:
@@ -116,6 +125,10 @@ class JobParts:
         found = self._objects[kind].get(ObjectKey(namespace, name))
         return found if isinstance(found, kind) else None
 
+    def naming(self, claim: ObjectKey) -> Iterable[Pod]:
+        """Return the pods that name a ResourceClaim."""
+        return self._by_claim.get(claim, {}).values()
+
     def group_of(self, namespace: str, pod: Pod) -> AnyPodGroup | None:
         """Return the PodGroup that the pod names, whichever scheduler's it is."""
         group = _group_key(pod)
@@ -135,6 +148,11 @@ def is_marked_by_kueue(meta: ObjectMeta) -> bool:
 def owning_job(meta: ObjectMeta) -> OwnerReference | None:
     """Return the Job that owns an object."""
     return next((one for one in meta.owner_references if group_and_kind(one) == (JOB.group, JOB.kind)), None)
+
+
+def _named_claims(key: ObjectKey, pod: Pod) -> set[ObjectKey]:
+    names = (one.resource_claim_name for one in pod.spec.resource_claims)
+    return {ObjectKey(key.namespace, name) for name in names if name and not is_tied_to_node(pod)}
 
 
 def _group_key(pod: Pod) -> JobKey:

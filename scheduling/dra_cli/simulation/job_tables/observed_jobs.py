@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
+from math import inf
 
 import msgspec
 from msgspec.structs import replace
@@ -22,6 +23,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL, KueueWorkload, LocalQueue
 from dra_scheduling.model.crds.other_podgroups import VolcanoPodGroup
 from dra_scheduling.model.crds.podgroups import PREEMPTIBLE, PodGroup, PriorityClass
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import POD_READY, Pod, claim_names
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import InvalidObjectError
@@ -131,6 +133,9 @@ class _JobReader:
         self._parts, self._name, self._gpu = parts, name, gpu
         self._namespace = name.key.namespace
         self._remark = ""
+        self._claims: set[str] = set()
+        """The named claims that one of the job's pods has been given."""
+        self._has_gpus = False
 
     def of_workload(self, workload: KueueWorkload, pods: Sequence[Pod]) -> ObservedJob:
         meta, spec, admission = workload.metadata, workload.spec, workload.status.admission
@@ -207,7 +212,7 @@ class _JobReader:
         )
         job = self._shaped(self._with_terms(job, first, first.metadata, None), [(1, one) for one in members])
         # The services of a cluster would outnumber its jobs, and most of them arrived long ago.
-        return job if not job.pod_sets or any(one.gpus for one in job.pod_sets) else None
+        return job if not job.pod_sets or self._has_gpus else None
 
     def _with_terms(self, job: ObservedJob, pod: Pod, owner: ObjectMeta, deadline: int | None) -> ObservedJob:
         terms = OwnerTerms.of(owner).over(OwnerTerms.of(pod.metadata))
@@ -234,24 +239,41 @@ class _JobReader:
         sizes: Counter[tuple[int, float, int]] = Counter()
         classes: list[str] = []
         try:
-            for count, pod in sets:
+            for count, pod in (one for one in sets if one[0] > 0):
                 requests, devices = pod_requests(pod), list(self._devices(pod))
-                sizes[sum(number for _, number in devices), requests.get("cpu") / 1000, requests.get("memory")] += count
-                classes += (name for name, _ in devices)
+                claims = {claim for _, _, claim in devices if claim} - self._claims
+                self._claims |= claims
+                self._has_gpus |= any(number for _, number, _ in devices)
+                # A named claim has its devices once, however many pods use it.
+                for pods, counted in ((1, {"", *filter(self._is_first_user, claims)}), (count - 1, {""})):
+                    gpus = sum(number for _, number, claim in devices if claim in counted)
+                    sizes[gpus, requests.get("cpu") / 1000, requests.get("memory")] += pods
+                classes += (name for name, _, _ in devices)
         except _NoShapeError as why:
             return replace(job, remark=str(why))
         shape = tuple(JobPodSet(count, *size) for size, count in sorted(sizes.items()) if count > 0)
         remark = self._remark if shape else "without any pod"
         return replace(job, pod_sets=shape, device_class=classes[0] if classes else "", remark=remark)
 
-    def _devices(self, pod: Pod) -> Iterator[tuple[str, int]]:
-        """Yield the number of each request for GPUs, and its name if the cluster may have several kinds."""
+    def _is_first_user(self, claim: str) -> bool:
+        """Whether no pod of another job used the claim when this job came to it. Without pods that is not known."""
+        own = {one.metadata.name: _turn(one) for one in self._parts.of(self._name, Pod)}
+        if (turn := min(own.values(), default=None)) is None:
+            return True
+        others = (one for one in self._parts.naming(ObjectKey(self._namespace, claim)) if one.metadata.name not in own)
+        if any((not one.is_finished or _stopped_at(one) > turn[0]) and _turn(one) < turn for one in others):
+            self._remark = "with a ResourceClaim that an earlier job still used: its GPUs count only for that job"
+            return False
+        return True
+
+    def _devices(self, pod: Pod) -> Iterator[tuple[str, int, str]]:
+        """Yield each request for GPUs: its name if there may be several kinds, its number, and any named claim."""
         served = {
             one.spec.extended_resource_name for one in self._parts.classes() if one.name in self._gpu.device_classes
         }
         for name, count in pod_requests(pod).items():
             if name in served or counts_for(self._gpu, name):
-                yield name if name in served else "", count
+                yield name if name in served else "", count, ""
         for entry in pod.spec.resource_claims:
             claim = self._parts.find(ResourceClaim, self._namespace, claim_names(pod).get(entry.name, ""))
             template = self._parts.find(ResourceClaimTemplate, self._namespace, entry.resource_claim_template_name)
@@ -265,7 +287,7 @@ class _JobReader:
                 elif asked.mode == "All":
                     raise _NoShapeError("asking for all devices of a node")
                 else:
-                    yield asked.device_class_name, asked.count or 1
+                    yield asked.device_class_name, asked.count or 1, entry.resource_claim_name
 
     def _end_of(self, job: WholeJob) -> float:
         true = (one for one in job.status.conditions if isinstance(one, dict) and one.get("status") == "True")
@@ -307,6 +329,11 @@ def _owner_uid(meta: ObjectMeta) -> str:
 def _bound_at(pod: Pod) -> float:
     bound = seconds_of(pod.bound_at) if pod.spec.node_name else 0.0
     return bound or _seconds(f"Pod {pod.key}", "$.status.startTime", pod.status.start_time)
+
+
+def _turn(pod: Pod) -> tuple[float, str, str]:
+    """Return the place of a pod among the users of a claim."""
+    return _bound_at(pod) or inf, pod.metadata.creation_timestamp, pod.metadata.name
 
 
 def _stopped_at(pod: Pod) -> float:
