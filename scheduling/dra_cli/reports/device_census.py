@@ -13,12 +13,12 @@ from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.devices.pool_validity import Pool
+from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device, DeviceAttribute
 from dra_scheduling.state.node_state import NodeState
-from dra_scheduling.victims.mass_fault_guard import is_blocking
 
 DRA, DEVICE_PLUGIN = "DRA", "DevicePlugin"
 FREE, USED, SHARED, HELD, TAINTED, OVERLAPPED = "free", "used", "shared", "held", "tainted", "overlapped"

@@ -10,13 +10,13 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import Key, add_count, exchange, plus
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
-from dra_scheduling.model.pods import CORDON_TAINT, Node
+from dra_scheduling.model.pods import CORDON_TAINT, NOT_READY_TAINT, UNREACHABLE_TAINT, Node
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
 Tolerations = tuple[Toleration, ...]
 ANYWHERE: Tolerations = (Toleration(operator="Exists"),)
 CORDON = (CORDON_TAINT, "", "NoSchedule")
-DOWN_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+DOWN_TAINTS = (NOT_READY_TAINT, UNREACHABLE_TAINT)
 
 
 class NodeBarrier(NamedTuple):

@@ -8,13 +8,12 @@ from dra_scheduling.basics.features import DEVICE_TAINT_RULES, DEVICE_TAINTS
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Holder, Ledger, holder_of, special_holder
-from dra_scheduling.devices.taints import BLOCKING_EFFECTS
+from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.device_faults import CLAIM_PREFIX, DeviceFault, GuardState, health_fault, unhealthy_resources
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintSelector
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
-from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.claim_book import ClaimBook
@@ -176,8 +175,8 @@ class FaultyPods:
             for result in _results(claim):
                 for one in self.taints(result.device_id) if self.may_be_tainted(result.device_id.pool_key) else ():
                     # Other effects only inform: NVIDIA's driver sets them on healthy GPUs, and never removes them.
-                    if one.taint is not None and one.taint.effect in BLOCKING_EFFECTS:
-                        is_tolerated = _is_tolerated(one.taint, claim, result)
+                    if is_blocking(one):
+                        is_tolerated = _is_tolerated(one, claim, result)
                         yield replace(one, is_tolerated=is_tolerated, is_claim_shared=is_shared)
 
     def _set(self, key: ObjectKey, uid: str, faults: tuple[DeviceFault, ...], holders: set[Holder]) -> None:
@@ -207,12 +206,13 @@ def _results(claim: ResourceClaim) -> list[DeviceRequestAllocationResult]:
     return [one for one in allocation.devices.results if not one.admin_access] if allocation else []
 
 
-def _is_tolerated(taint: Taint, claim: ResourceClaim, result: DeviceRequestAllocationResult) -> bool:
+def _is_tolerated(fault: DeviceFault, claim: ResourceClaim, result: DeviceRequestAllocationResult) -> bool:
     name, _, alternative = result.request.partition("/")
     requests = [one for one in claim.spec.devices.requests if one.name == name]
     asked = [one.exactly.tolerations for one in requests if one.exactly]
     asked += (sub.tolerations for one in requests for sub in one.first_available if sub.name == alternative)
-    return any(one.tolerates(taint) for tolerations in (result.tolerations, *asked) for one in tolerations)
+    tolerations = (one for some in (result.tolerations, *asked) for one in some)
+    return (taint := fault.taint) is not None and any(one.tolerates(taint) for one in tolerations)
 
 
 def _health_faults(pod: Pod, claims: dict[str, ResourceClaim]) -> Iterator[DeviceFault]:

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.node_selectors import Taint
@@ -10,6 +11,11 @@ from dra_scheduling.model.slices import Device
 
 BLOCKING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
 """A device with such a taint is for those who tolerate it; other effects, unknown ones too, mean nothing here."""
+
+
+def is_blocking(fault: DeviceFault) -> bool:
+    """Whether it is a taint that keeps new claims off the device."""
+    return fault.taint is not None and fault.taint.effect in BLOCKING_EFFECTS
 
 
 class SliceTaints(NamedTuple):

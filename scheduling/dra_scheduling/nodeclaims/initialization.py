@@ -15,7 +15,7 @@ from dra_scheduling.devices.pool_validity import Generation
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory import requested_drivers
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import NOT_READY_TAINT, UNREACHABLE_TAINT, Node
 from dra_scheduling.model.slices import Device, ResourceSlice
 from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
@@ -25,9 +25,9 @@ EMPTY = "DRADriverPoolsEmpty"
 TIMEOUT = "DRADriverPoolsTimeout"
 EPHEMERAL = frozenset(
     {
-        ("node.kubernetes.io/not-ready", "NoSchedule"),
-        ("node.kubernetes.io/not-ready", "NoExecute"),
-        ("node.kubernetes.io/unreachable", "NoSchedule"),
+        (NOT_READY_TAINT, "NoSchedule"),
+        (NOT_READY_TAINT, "NoExecute"),
+        (UNREACHABLE_TAINT, "NoSchedule"),
         ("node.cloudprovider.kubernetes.io/uninitialized", "NoSchedule"),
         ("node.cluster.x-k8s.io/uninitialized", "NoSchedule"),
         (UNREGISTERED_TAINT.key, UNREGISTERED_TAINT.effect),

@@ -16,7 +16,7 @@ from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.pool_shares import PARENT, UUID
-from dra_scheduling.devices.taints import BLOCKING_EFFECTS
+from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.model.device_faults import DeviceFault, GuardState
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.slices import Device
@@ -50,11 +50,6 @@ def stored_guard(message: str) -> GuardState | None:
 def listed_faults(faults: Iterable[DeviceFault], settings: EvictionSettings) -> list[DeviceFault]:
     """Return the taints whose keys the settings list."""
     return [one for one in faults if one.taint is not None and one.taint.key in settings.fault_taints]
-
-
-def is_blocking(fault: DeviceFault) -> bool:
-    """Whether it is a taint that keeps new claims off the device."""
-    return fault.taint is not None and fault.taint.effect in BLOCKING_EFFECTS
 
 
 def added_at(fault: DeviceFault) -> float:
