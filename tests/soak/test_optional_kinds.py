@@ -75,6 +75,27 @@ def test_a_scheduler_starts_without_a_kind_that_cannot_be_listed_and_takes_it_up
     site.run(story)
 
 
+def test_a_kind_is_left_out_if_only_a_later_object_needs_the_webhook():
+    site = KueueSite()
+    site.is_down, handle = True, site.server.handle
+
+    def first_is_readable(verb, path, *rest):
+        site.is_down = path != f"{WORKLOADS.path}?limit=1"
+        try:
+            return handle(verb, path, *rest)
+        finally:
+            site.is_down = True
+
+    site.server.handle = first_is_readable
+    site.add_pods()
+
+    async def story(_):
+        await asyncio.sleep(30)
+        assert site.bound() == {"other"}
+
+    site.run(story)
+
+
 def test_a_leader_that_loses_a_kind_goes_on_with_what_it_has_seen():
     site = KueueSite()
 

@@ -7,15 +7,17 @@ A kind of another program that cannot be listed counts as not served, unless the
 import asyncio
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from urllib.parse import quote
 
 from dra_deprecated.old_members import OldAttribute
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
+from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api_resources import EVERY_KIND, FOREIGN_JOBS, WatchedKinds
 from dra_operator.logs import log
-from dra_operator.watch.freshness import list_metadata
+from dra_operator.watch.freshness import NAMES_ONLY
 
 PERIOD_SECONDS = 60.0
 MISSING_SECONDS = 10.0
@@ -23,8 +25,10 @@ MISSING_SECONDS = 10.0
 # Kinds come one after the other, and while API servers are replaced they do not all say the same.
 CONFIRMATIONS = 4
 CONFIRM_SECONDS = 2.5
-LIST_PAUSES = (0.0, 0.5, 1.0)
-"""Before each try. One list may fail by chance, and to take its kind up later costs a restart."""
+LISTS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0), repeated=(ApiError,), longest_asked=5.0)
+"""One list may fail by chance, and to take its kind up later costs a restart."""
+NO_OBJECT = "a,!a"
+"""The server sends no object for this selector, but reads all: only some of them may need the conversion webhook."""
 
 _log = log("upgrades")
 
@@ -114,18 +118,12 @@ async def unlistable(api: Api, served: Iterable[Resource]) -> dict[Resource, Api
 
 
 async def _error_of_list(api: Api, resource: Resource) -> ApiError | None:
-    last = None
-    for pause in LIST_PAUSES:
-        await asyncio.sleep(pause)
-        try:
-            # To the end: only some of the objects may need the webhook.
-            async for _ in list_metadata(api, resource):
-                pass
-        except ApiError as error:
-            last = error
-        else:
-            return None
-    return last
+    path = f"{resource.path}?limit=1&labelSelector={quote(NO_OBJECT)}"
+    try:
+        await retry(lambda: api.request("GET", path, accept=NAMES_ONLY), LISTS, asyncio.sleep)
+    except ApiError as error:
+        return error
+    return None
 
 
 def _names(some: Iterable[Resource], others: Iterable[Resource]) -> str:
