@@ -3,7 +3,7 @@
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import ceil, inf
 from typing import TypeVar
 
@@ -33,6 +33,8 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.crds.podgroups import NON_PREEMPTIBLE, PREEMPTIBLE
 
 T = TypeVar("T")
+SharesPerGpu = Sequence[tuple[str, int]]
+"""How many of `shard` or `mps` make a GPU, or one of a type as in `shard:l40`. No output of `sacct` has that."""
 _MOMENTS = (JobField.SUBMIT, JobField.ELIGIBLE, JobField.START, JobField.END, JobField.UPDATED)
 _OF_POD = (JobField.GPUS_EACH, JobField.FRACTION, JobField.CPU_EACH, JobField.MEMORY_EACH)
 _AMOUNTS = (JobField.DURATION, JobField.LIMIT, JobField.GPUS, JobField.CPU, JobField.MEMORY, *_OF_POD)
@@ -56,7 +58,7 @@ _TRES_AMOUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]+)?)([kmgtp]?)")
 _GPU = "gres/gpu"
 _SHARES = ("gres/shard", "gres/mps")
 _MIG = r"(?<![a-z0-9])(?:[1-7]g|mig)(?![a-z])|[0-9]g\.[0-9]+gb"
-_TYPE = re.compile(r"(?:^|,) *gres/gpu:([^,=]+)=0*[1-9]")
+_TYPE = re.compile(r"(?:^|,) *gres/(?:gpu|shard|mps):([^,=]+)=0*[1-9]")
 _PART = re.compile(rf"(?:^|,) *(?:(gres/shard|gres/mps)[^,=]*|gres/gpu:[^,=]*(?:{_MIG})[^,=]*)=0*[1-9]")
 
 
@@ -66,9 +68,9 @@ class _RowError(Exception):
         self.field = field
 
 
-def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str) -> JobTable:
+def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str, shares: SharesPerGpu = ()) -> JobTable:
     """Return the jobs in the order of their rows. Raises `UnusableInputError` with the first wrong cell of each row."""
-    reader = _RowReader(sheet, date_order, decimal)
+    reader = _RowReader(sheet, date_order, decimal, shares)
     jobs: list[JobRow] = []
     problems: dict[object, InputProblem] = {}
     for row in sheet.rows:
@@ -89,8 +91,9 @@ def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str) -> Job
 
 
 class _RowReader:
-    def __init__(self, sheet: JobSheet, date_order: str, decimal: str) -> None:
+    def __init__(self, sheet: JobSheet, date_order: str, decimal: str, shares: SharesPerGpu) -> None:
         self._sheet = sheet
+        self._shares = {f"gres/{name}": count for name, count in shares}
         self._row = SheetRow(0, {})
         amounts = (text for _, text in self._cells(*_AMOUNTS, *_MOMENTS) if not is_date(text))
         # Where a comma is the decimal mark, spreadsheets separate with semicolons.
@@ -133,7 +136,7 @@ class _RowReader:
         self._deferred += job.submit > self._read(JobField.SUBMIT, self._moment)
         if self._text(JobField.STATE).lower() == "vanished":
             self._assumed["vanished during a gap in the table: the run time until the gap is used"] += 1
-        if part := _PART.search(self._text(JobField.TRES).lower()):
+        if not job.pod_sets and (part := _PART.search(self._text(JobField.TRES).lower())):
             self._parts[part[1] or "MIG partitions"] += 1
         return job
 
@@ -203,8 +206,10 @@ class _RowReader:
             yield f"{sheet.columns[JobField.ELIGIBLE]} is the arrival of {jobs} that could not start at once"
         for kind, count in self._parts.items():
             jobs = counted(count, "job")
-            unless = "" if kind in _SHARES else ", unless --device-class maps their type"
-            whole = f"but the replay gives whole ones{unless}"
+            remedy = "--device-class maps their type"
+            if kind in _SHARES:
+                remedy = f"--gres-per-gpu {kind.removeprefix('gres/')}=N says how many make a GPU"
+            whole = f"but the replay gives whole ones, unless {remedy}"
             yield f"{jobs} had parts of GPUs ({kind}), {whole}: use and waits are too high"
 
     def _notes_on_columns(self) -> Iterator[str]:
@@ -330,8 +335,18 @@ class _RowReader:
             sets = self._read(JobField.POD_SETS, lambda _, text: pod_sets_in(text))
             return amounts_of(sets), sets
         if JobField.TRES in cells:
-            return self._read(JobField.TRES, lambda _, text: tres_amounts(text)), ()
+            return self._read(JobField.TRES, self._tres)
         return self._amounts()
+
+    def _tres(self, _field: JobField, text: str) -> tuple[TresAmounts, tuple[JobPodSet, ...]]:
+        amounts = tres_amounts(text)
+        if not self._shares or not (gpus := _shared_gpus(_tres_counts(text), self._shares)):
+            return amounts, ()
+        # Slurm can be set to take a job's shares on a node from several GPUs, and a pod has at most one part.
+        pods = max(amounts.nodes, 1)
+        pods *= ceil(gpus / pods) if gpus / pods % 1 else 1
+        each = JobPodSet(pods, gpu_amount(gpus / pods), amounts.cpu / pods, amounts.memory // pods)
+        return amounts._replace(gpus=gpu_amount(gpus), nodes=pods), (each,)
 
     def _amounts(self) -> tuple[TresAmounts, tuple[JobPodSet, ...]]:
         nodes = self._optional(JobField.NODES, self._whole) or 0
@@ -445,8 +460,7 @@ def _plain(text: str) -> str:
     return text if text.isascii() else unicodedata.normalize("NFKC", text).replace("\u2212", "-").strip()
 
 
-def tres_amounts(text: str) -> TresAmounts:
-    """Return the amounts of a TRES list of Slurm: `cpu=8,gres/gpu:a100=2,gres/gpu=2,mem=62.50G`. Raises `CellError`."""
+def _tres_counts(text: str) -> dict[str, float]:
     amounts: dict[str, float] = {}
     for entry in text.lower().split(","):
         name, equals, value = entry.strip().partition("=")
@@ -456,6 +470,25 @@ def tres_amounts(text: str) -> TresAmounts:
             raise expected("a resource such as gres/gpu=2 or mem=64G", entry)
         # Slurm counts memory in MiB, and its prefixes are powers of 1024.
         amounts[name] = float(found[1]) * 1024 ** " kmgtp".index(found[2] or ("m" if name == "mem" else " "))
+    return amounts
+
+
+def _shared_gpus(amounts: Mapping[str, float], per_gpu: Mapping[str, int]) -> float:
+    """Return the GPUs that a job's shares add up to; 0 if it has none, or some of an unknown size."""
+    gpus = 0.0
+    for kind in _SHARES:
+        counts = {name: count for name, count in amounts.items() if name.startswith(f"{kind}:")}
+        counts[kind] = amounts.get(kind, 0) - sum(counts.values())
+        for name in (name for name, count in counts.items() if count > 0):
+            if (size := per_gpu.get(name, per_gpu.get(kind))) is None:
+                return 0.0
+            gpus += counts[name] / size
+    return gpus
+
+
+def tres_amounts(text: str) -> TresAmounts:
+    """Return the amounts of a TRES list of Slurm: `cpu=8,gres/gpu:a100=2,gres/gpu=2,mem=62.50G`. Raises `CellError`."""
+    amounts = _tres_counts(text)
     # GPUs that are tracked by type appear twice.
     gpus = amounts.get(_GPU, sum(count for name, count in amounts.items() if name.startswith(f"{_GPU}:")))
     if not gpus and any(count and name.startswith(_SHARES) for name, count in amounts.items()):

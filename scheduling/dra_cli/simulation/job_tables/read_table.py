@@ -13,7 +13,7 @@ from dra_cli.manifests.input_limits import MOST_DAYS
 from dra_cli.manifests.load import load, load_text
 from dra_cli.manifests.syntax_errors import BrokenTextError
 from dra_cli.simulation.job_tables.columns import GivenColumns
-from dra_cli.simulation.job_tables.csv_and_sacct import sheet_jobs
+from dra_cli.simulation.job_tables.csv_and_sacct import SharesPerGpu, sheet_jobs
 from dra_cli.simulation.job_tables.jobs_of_a_dump import finished_jobs
 from dra_cli.simulation.job_tables.number_cells import DECIMALS
 from dra_cli.simulation.job_tables.public_traces import PHILLY_LOG, philly_jobs
@@ -34,7 +34,7 @@ _EARLY_PART = 20
 """One in so many jobs may be among those that arrive long before the rest."""
 
 
-def read_job_table(
+def read_job_table(  # noqa: PLR0913  one for each flag
     file: str,
     date_order: str = "",
     decimal: str = "",
@@ -42,6 +42,7 @@ def read_job_table(
     columns: GivenColumns = (),
     *,
     backlog: float | None = None,
+    shares: SharesPerGpu = (),
 ) -> JobTable:
     """Return the jobs of a CSV, of the output of `sacct --parsable2` or of a dump; `-` is standard input.
 
@@ -50,7 +51,7 @@ def read_job_table(
     otherwise left out. Raises `UnusableInputError`.
     """
     try:
-        table = _table_of(file, date_order, DECIMALS.get(decimal, ""), gpu, columns)
+        table = _table_of(file, date_order, DECIMALS.get(decimal, ""), gpu, columns, shares=shares)
     except BrokenTextError as error:
         raise UnusableInputError(InputProblem(file, error.place.strip("-"), "", error.message)) from error
     table = _with_backlog(table, backlog)
@@ -88,7 +89,9 @@ def _notes(rows: Sequence[JobRow]) -> Iterator[str]:
         yield f"{rows[0].place} arrives {early / DAY:,.1f} days before most jobs: the time between lowers the use"
 
 
-def _table_of(file: str, date_order: str, decimal: str, gpu: DeviceResource, columns: GivenColumns) -> JobTable:
+def _table_of(
+    file: str, date_order: str, decimal: str, gpu: DeviceResource, columns: GivenColumns, *, shares: SharesPerGpu
+) -> JobTable:
     if os.path.isdir(file):  # noqa: PTH112  never raises
         _refuse_columns(columns)
         return finished_jobs(file, load([file]), gpu)
@@ -104,7 +107,7 @@ def _table_of(file: str, date_order: str, decimal: str, gpu: DeviceResource, col
         is_philly = PHILLY_LOG.match(text, 0, _LOOKED_AT)
         table = philly_jobs(file, text) if is_philly else finished_jobs(file, load_text(file, text), gpu)
     else:
-        table = sheet_jobs(file, JobSheet(text, columns), date_order, decimal)
+        table = sheet_jobs(file, JobSheet(text, columns), date_order, decimal, shares)
     return replace(table, notes=(*warnings, *table.notes))
 
 

@@ -102,9 +102,9 @@ def test_output_that_cannot_be_used_says_how_to_get_other(write, text, said):
         read_job_table(write("week.txt", text))
 
 
-def table_of(tmp_path, *lines):
+def table_of(tmp_path, *lines, **flags):
     (path := tmp_path / "jobs.txt").write_text("\n".join(lines))
-    return read_job_table(str(path))
+    return read_job_table(str(path), **flags)
 
 
 @pytest.mark.parametrize(
@@ -121,6 +121,26 @@ def test_parts_of_gpus_are_replayed_as_whole_ones_with_a_note(tmp_path, tres, gp
     table = table_of(tmp_path, "JobID|Submit|Elapsed|AllocTRES", f"1|{DAY}08:00:00|01:00:00|cpu=1,{tres}")
     assert table.rows[0].gpus == gpus
     assert f"1 job had parts of GPUs ({named})" in table.notes[0]
+
+
+@pytest.mark.parametrize(
+    ("tres", "pods", "each", "gpu_type"),
+    [
+        ("gres/shard=2,node=1", 1, 0.25, ""),
+        ("gres/shard=8,node=2", 2, 0.5, ""),
+        ("gres/shard:l40=2,gres/shard=2,node=1", 1, 0.5, "l40"),
+        ("gres/shard:a40=2", 1, 0.25, "a40"),
+        ("gres/shard=12,node=1", 2, 0.75, ""),
+        ("gres/shard=16,node=1", 1, 2, ""),
+    ],
+)
+def test_shares_of_a_given_size_are_fractions(tmp_path, tres, pods, each, gpu_type):
+    lines = (f"{id_}|{DAY}08:00:00|01:00:00|cpu=4,{one}" for id_, one in enumerate((tres, "gres/mps=50")))
+    table = table_of(tmp_path, "JobID|Submit|Elapsed|AllocTRES", *lines, shares=[("shard", 8), ("shard:l40", 4)])
+    sized, other = table.rows
+    assert (sized.gpus, sized.pod_sets, sized.gpu_type) == (pods * each, ((pods, each, 4 / pods, 0),), gpu_type)
+    (note,) = (one for one in table.notes if "parts of GPUs" in one)
+    assert (other.gpus, "--gres-per-gpu mps=N" in note) == (1, True)
 
 
 def test_each_run_of_a_requeued_job_counts_and_a_later_output_replaces_an_earlier_one(tmp_path):

@@ -59,6 +59,8 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
     group.add_argument("--backlog", metavar="DURATION", type=_period, help=meaning)
     meaning = "read the table's column THEIRS as OURS, such as submit=created or duration_h=wall; OURS= reads none"
     add_repeated(group, "--column", metavar="OURS=THEIRS", type=_column, help=f"{meaning} (may be repeated)")
+    meaning = "how many of Slurm's shares make a GPU, such as shard=8, shard:l40=4 or mps=100 (may be repeated)"
+    add_repeated(group, "--gres-per-gpu", metavar="GRES=N", type=_gres, help=meaning)
     meaning = "for a table with starts, leave out what was observed and the kube-like replay"
     group.add_argument("--no-baseline", action="store_true", help=meaning)
     add_run_flags(group)
@@ -233,6 +235,12 @@ def _column(text: str) -> tuple[str, str]:
             f"expected OURS=THEIRS, where OURS is one of {', '.join(JobField)}, got {text!r}"
         )
     return ours, theirs.strip()
+
+
+def _gres(text: str) -> tuple[str, int]:
+    if (found := re.fullmatch(r"(?:gres/)?((?:shard|mps)(?::[^,=]+)?)=(.*)", text.lower())) is None:
+        raise argparse.ArgumentTypeError(f"expected shard=N, shard:TYPE=N, mps=N or mps:TYPE=N, got {text!r}")
+    return found[1], _count(found[2])
 
 
 def _count(text: str) -> int:

@@ -51,6 +51,7 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
         gpu=gpu,
         columns=arguments.column,
         backlog=arguments.backlog,
+        shares=arguments.gres_per_gpu,
     )
     has_baseline = not arguments.no_baseline and any(row.start is not None for row in table.rows)
     planned = [*arguments.runs, *[(KUBE_LIKE, arguments.kube_like)] * has_baseline]
