@@ -133,10 +133,11 @@ manifests: sync ## write anew what is generated from the version, settings, metr
 	@$(TOOLS) $(PY) -m dra_operating.pages
 	@$(TOOLS) $(PY) -m dra_manifests
 
-release: sync ## build wheel, source archive, chart and install.yaml into dist/ (IMAGE=registry.example.com/dra-scheduler)
+release: sync ## build wheel, source archive, chart, crds.yaml and install.yaml into dist/ (IMAGE=registry.example.com/dra-scheduler)
 	$(PY) -m hatchling build --clean --directory $(DIST)
 	helm=$$($(TOOLS) $(PY) -m dra_tools helm) && "$$helm" package manifests/chart --destination $(DIST)
-	$(BIN)/dra install --offline $(if $(IMAGE),--image $(IMAGE)) >$(DIST)/install.yaml
+	$(BIN)/dra install --offline --without kai --without karpenter $(if $(IMAGE),--image $(IMAGE)) >$(DIST)/install.yaml
+	$(BIN)/dra install --offline --replace kai --replace karpenter --crds >$(DIST)/crds.yaml
 
 run: sync ## run the operator against the current kubeconfig
 	$(BIN)/kopf run -m dra_operator --all-namespaces --standalone

@@ -110,7 +110,7 @@ def test_the_crds_of_another_program_are_replaced_only_on_request(admin) -> None
         return {one["metadata"]["name"] for one in yaml.load_all(ended.out, yaml.CSafeLoader) if one}, ended.err
 
     names, notes = printed()
-    assert printed("--offline")[0] - names == {QUEUES, POOLS}
+    assert printed("--replace=kai", "--replace=karpenter")[0] - names == {QUEUES, POOLS}
     assert f"CRD {QUEUES}: left out, since it is KAI's" in notes
     assert whose(admin, POOLS) == "theirs"
     removed = dra("uninstall", f"--kubeconfig={admin.plane.kubeconfig}").out

@@ -51,7 +51,8 @@ def test_every_command_has_valid_arguments() -> None:
 
 @pytest.mark.parametrize("words", [one for one in COMMANDS if needs_only_the_checkout(list(one))], ids=" ".join)
 def test_a_command_that_needs_no_cluster_succeeds(words: tuple[str, ...]) -> None:
-    ended = dra(*words, *["--offline"] * (words[0] == "install"))
+    offline = ["--offline", *(f"--replace={one}" for one in ("kai", "karpenter") if one not in words)]
+    ended = dra(*words, *offline * (words[0] == "install" and "--offline" not in words))
 
     assert ended.code == 0, ended.err
     assert ended.out

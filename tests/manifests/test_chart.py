@@ -103,11 +103,13 @@ def test_the_crds_of_another_owner_are_left_out(owner: str, groups: set[str]) ->
 
 
 def test_without_a_lookup_the_apis_of_a_cluster_show_whose_crds_it_has() -> None:
-    ours = ["--api-versions=karpenter.sh/v1,kai.scheduler/v1alpha1"]
+    ours = ["--api-versions=karpenter.sh/v1,kai.scheduler/v1alpha1,dra-scheduler.dev/v1alpha1"]
     theirs = [*ours, "--api-versions=karpenter.k8s.aws/v1"]
 
     with pytest.raises(RefusedValuesError, match=r"is Karpenter's\. To keep its CRDs, set crds\.karpenter=false"):
         render({}, flags=theirs)
+    with pytest.raises(RefusedValuesError, match="is Karpenter's"):
+        render({}, flags=["--api-versions=karpenter.sh/v1"])
     assert render({"crds": {"replace": ["karpenter"]}}, flags=theirs) == render({}, flags=ours)
 
 

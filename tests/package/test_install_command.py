@@ -1,4 +1,6 @@
 import json
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from threading import Thread
 
 import pytest
 import yaml
@@ -11,10 +13,12 @@ from dra_manifests.chart import WITHOUT_CRDS, render
 from dra_scheduling import __version__
 
 DEFINITION = "CustomResourceDefinition"
+ALL_CRDS = ("install", "--crds", "--offline", "--replace=kai", "--replace=karpenter")
 
 
 def printed(*words):
-    ended = dra("install", "--offline", *words)
+    replaced = (f"--replace={one}" for one in ("kai", "karpenter") if f"--without={one}" not in words)
+    ended = dra("install", "--offline", *replaced, *words)
     assert (ended.code, ended.err) == (0, "")
     return [one for one in yaml.load_all(ended.out, yaml.CSafeLoader) if one]
 
@@ -94,6 +98,8 @@ def test_another_namespace_is_named_everywhere_but_not_created() -> None:
         ('--set DRA_DEFAULT_QUEUE={"gpus":{}}', "expected a Queue's spec.resources as JSON"),
         ("--crds --image x", "apply to the operator"),
         ("--replace kai --without kai", "contradicts"),
+        ("--offline", "CRDs of KAI or Karpenter might be replaced"),
+        ("--offline --crds --without kai", "`--without karpenter` to leave ours out, or `--replace karpenter`"),
         ("--image=", "expected REPOSITORY[:TAG]"),
         ("-n My_Team", "expected the name of a namespace"),
         ("--sample nothing", "device-class"),
@@ -112,30 +118,51 @@ def test_without_any_kubeconfig_all_is_printed_with_a_warning(tmp_path, monkeypa
 
     ended = dra("install", "--crds")
 
-    assert (ended.code, ended.out) == (0, dra("install", "--crds", "--offline").out)
+    assert (ended.code, ended.out) == (0, dra(*ALL_CRDS).out)
     assert "CRDs of KAI or Karpenter might be replaced" in ended.err
     assert dra("install", "--crds", f"--kubeconfig={tmp_path / 'misspelt'}")[:2] == (2, "")
 
 
-def test_a_named_cluster_that_does_not_answer_gets_no_crd_that_could_be_anothers(tmp_path, monkeypatch) -> None:
+def write_kubeconfig(path, port):
     config = {
         "current-context": "away",
         "contexts": [{"name": "away", "context": {"cluster": "away"}}],
-        "clusters": [{"name": "away", "cluster": {"server": f"http://127.0.0.1:{free_port()}"}}],
+        "clusters": [{"name": "away", "cluster": {"server": f"http://127.0.0.1:{port}"}}],
     }
-    (tmp_path / "away").write_text(json.dumps(config))
+    path.write_text(json.dumps(config))
+
+
+@pytest.mark.parametrize("status", [403, 503, None])
+def test_a_cluster_that_kubectl_may_reach_gets_no_crd_unchecked(tmp_path, monkeypatch, status) -> None:
+    class Refusing(BaseHTTPRequestHandler):
+        def do_GET(self):
+            if status:
+                self.send_error(status)
+
+    with HTTPServer(("127.0.0.1", 0), Refusing) as server:
+        Thread(target=server.handle_request, daemon=True).start()
+        write_kubeconfig(tmp_path / "config", server.server_port)
+        monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
+        ended = dra("install", "--crds")
+
+    assert (ended.code, ended.out) == (2, "")
+    assert "might be replaced" in ended.err
+
+
+def test_a_named_cluster_that_does_not_answer_gets_no_crd_that_could_be_anothers(tmp_path, monkeypatch) -> None:
+    write_kubeconfig(tmp_path / "away", free_port())
     words = ("install", "--crds", f"--kubeconfig={tmp_path / 'away'}")
 
     ended, only_ours = dra(*words), dra(*words, "--without=kai", "--without=karpenter")
 
     assert (ended.code, ended.out) == (2, "")
     assert "no answer from" in ended.err
-    assert "--offline" in ended.err
+    assert "`--without kai --without karpenter`" in ended.err
     assert (only_ours.code, "holdsets" in only_ours.out) == (0, True)
 
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "away"))
     unnamed = dra("install", "--crds")
-    assert (unnamed.code, unnamed.out) == (0, dra("install", "--crds", "--offline").out)
+    assert (unnamed.code, unnamed.out) == (0, dra(*ALL_CRDS).out)
     assert "might be replaced" in unnamed.err
 
 

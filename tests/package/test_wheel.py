@@ -57,7 +57,8 @@ def test_the_wheel_alone_gets_a_gpu_pod_bound(wheel, programs, empty_plane, tmp_
     kubectl = partial(run, tmp_path, program("kubectl"), f"--kubeconfig={empty_plane.kubeconfig}")
     api, namespace = empty_plane.client(), "newcomer"
     assert wheel.name == f"dra_scheduler-{__version__}-py3-none-any.whl"
-    assert installed("install", "--offline") == dra("install", "--offline").out
+    everything = ("install", "--offline", "--replace=kai", "--replace=karpenter")
+    assert installed(*everything) == dra(*everything).out
     assert json.loads(installed("simulate", "--example")) == json.loads(dra("simulate", "--example").out)
 
     kubectl("apply", "-f", "-", text=installed("install", "--crds", f"--kubeconfig={empty_plane.kubeconfig}"))

@@ -22,6 +22,8 @@ judges it. Leaving it out instead could make Helm delete it, where an earlier re
   {{- $signs := dict "kai" (list "kai.scheduler/v1") "karpenter" (list "karpenter.sh/v1alpha1" "karpenter.k8s.aws/v1" "karpenter.azure.com/v1beta1") -}}
   {{- $apis := .root.Capabilities.APIVersions -}}
   {{- if $apis.Has (printf "%s/%s" .definition.spec.group (first .definition.spec.versions).name) -}}
+    {{- /* Before our first installation, the API can only be another program's. */ -}}
+    {{- $isForeign = not ($apis.Has "dra-scheduler.dev/v1alpha1") -}}
     {{- range index $signs .owner }}{{ $isForeign = or $isForeign ($apis.Has .) }}{{ end -}}
   {{- end -}}
 {{- end -}}

@@ -29,7 +29,7 @@ def _add_install(install: argparse.ArgumentParser) -> None:
     )
     meaning = "print our CRDs even where this program has installed its own (may be repeated)"
     add_repeated(install, "--replace", choices=OTHER_OWNERS, help=meaning)
-    meaning = "ask no cluster, and print all that --without does not name"
+    meaning = "ask no cluster; --without or --replace must then name kai and karpenter"
     install.add_argument("--offline", action="store_true", help=meaning)
     install.add_argument("--image", help="the operator's image; without a tag, this version is its tag")
     meaning = "a setting for all roles, as in dra-operator --help (may be repeated)"

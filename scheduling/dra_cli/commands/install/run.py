@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 import yaml
 
-from dra_cli.commands.install.target_cluster import MUTATING_POLICY, TargetCluster, examine_target
+from dra_cli.commands.install.target_cluster import MUTATING_POLICY, examine_target, unasked_target
 from dra_cli.manifests.shipped_files import FRACTIONS, OPERATOR, OWNER_NAMES, crd_files, owner_of, samples
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
@@ -55,18 +55,20 @@ def run_install(arguments: argparse.Namespace) -> int:
     if not arguments.crds:
         objects = operator_objects(arguments.image, arguments.namespace, dict(arguments.settings))
         objects = with_shards(objects, arguments.shards)
-        if FRACTIONS in without:
-            # This is how to install on a server without MutatingAdmissionPolicy.
-            objects = [one for one in objects if one["metadata"]["name"] not in {POLICY_NAME, OPT_IN_POLICY}]
     guarded = [name for name in files if owner_of(name.partition(".")[2]) not in {"", *arguments.replace}]
-    target = TargetCluster() if arguments.offline else examine_target(arguments.context, arguments.kubeconfig, guarded)
+    target = (
+        unasked_target(guarded)
+        if arguments.offline
+        else examine_target(arguments.context, arguments.kubeconfig, guarded)
+    )
     if target.warning:
         _note("", target.warning)
     for name, owner in target.owners.items():
         _note(f"CRD {name}", f"left out, since it is {OWNER_NAMES[owner]}'s; `--replace {owner}` would replace it")
     texts = [path.read_text(encoding="utf-8") for name, path in files.items() if name not in target.owners]
+    if FRACTIONS in without or not target.has_mutating_policies:
+        objects = _without_mutating_policies(objects, is_asked_for=FRACTIONS in without)
     if objects:
-        objects = objects if target.has_mutating_policies else _without_mutating_policies(objects)
         texts.append(yaml.dump_all(objects, Dumper=KubectlDumper, sort_keys=False, width=120))
     _print(texts)
     return 0
@@ -78,10 +80,10 @@ def _defined_in(path: Path) -> str:
     return f"{plural}.{group}"
 
 
-def _without_mutating_policies(objects: Sequence[Json]) -> list[Json]:
+def _without_mutating_policies(objects: Sequence[Json], *, is_asked_for: bool) -> list[Json]:
     """Return the objects without these policies, and without the bindings and validating policies of their names."""
     names = [one["metadata"]["name"] for one in objects if one["kind"] == MUTATING_POLICY]
-    for name in names:
+    for name in () if is_asked_for else names:
         _note(f"policy {name}", f"left out, since {MUTATING_POLICY} is not served; install again on Kubernetes 1.36")
     return [one for one in objects if "AdmissionPolicy" not in one["kind"] or one["metadata"]["name"] not in names]
 

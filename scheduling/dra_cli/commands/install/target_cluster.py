@@ -6,19 +6,15 @@ from typing import NamedTuple
 
 from dra_access.errors import NoAccessError
 from dra_access.kubeconfig import find_context
-from dra_cli.manifests.shipped_files import other_owner
+from dra_cli.manifests.shipped_files import OWNER_NAMES, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.sources.live_cluster import LiveCluster, NoServerError
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 POLICIES = "/apis/admissionregistration.k8s.io/v1"
 MUTATING_POLICY = "MutatingAdmissionPolicy"
-_UNCHECKED = (
-    "so CRDs of KAI or Karpenter might be replaced. Give `dra` the --context or --kubeconfig that kubectl gets, "
-    "or add --offline to print the manifests unchecked"
-)
 
 
 class TargetCluster(NamedTuple):
@@ -30,17 +26,33 @@ class TargetCluster(NamedTuple):
 
 
 def examine_target(context: str | None, kubeconfig: str | None, definitions: Sequence[str]) -> TargetCluster:
-    """Return what the cluster has of these CRDs. Raises `UnusableInputError` if a named one cannot be asked."""
+    """Return what the cluster has of these CRDs. Raises `UnusableInputError` if there is one that cannot be asked."""
     try:
         find_context(kubeconfig, context)
         return asyncio.run(_examine(ExaminedCluster(LiveCluster(context, kubeconfig)), definitions))
     except (NoAccessError, ApiError, UnusableInputError) as error:
-        cause = error.problems[0].message if isinstance(error, UnusableInputError) else error
-        message = f"not asked ({cause})" + (f", {_UNCHECKED}" if definitions else "")
-        # Scripts print the manifests into files, on machines that reach no cluster.
-        if not (definitions and (kubeconfig or context)):
+        cause = f"not asked ({error.problems[0].message if isinstance(error, UnusableInputError) else error})"
+        if not definitions:
+            return TargetCluster(warning=cause)
+        message = f"{cause}, {_risk(definitions, 'Give `dra` the --context or --kubeconfig that kubectl gets, or add')}"
+        # Scripts print the manifests into files on machines without a cluster, where kubectl reaches none either.
+        if isinstance(error, NoAccessError | NoServerError) and not (kubeconfig or context):
             return TargetCluster(warning=message)
         raise UnusableInputError(InputProblem("cluster", "", "", message)) from error
+
+
+def unasked_target(definitions: Sequence[str]) -> TargetCluster:
+    """Return any cluster. Raises `UnusableInputError` if there are CRDs that might be another program's there."""
+    if definitions:
+        raise UnusableInputError(InputProblem("--offline", "", "", f"no cluster is asked, {_risk(definitions, 'Add')}"))
+    return TargetCluster()
+
+
+def _risk(definitions: Sequence[str], advice: str) -> str:
+    owners = sorted({owner_of(name.partition(".")[2]) for name in definitions})
+    names = " or ".join(OWNER_NAMES[one] for one in owners)
+    without, replace = (" ".join(f"--{flag} {one}" for one in owners) for flag in ("without", "replace"))
+    return f"so CRDs of {names} might be replaced. {advice} `{without}` to leave ours out, or `{replace}` to print them"
 
 
 async def serves_mutating_policies(cluster: ExaminedCluster) -> bool:
