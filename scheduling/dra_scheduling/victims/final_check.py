@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey, MemberGroup
@@ -22,7 +23,7 @@ from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
 from dra_scheduling.victims.eviction_units import Tier, Unit, occupants_of
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
-from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, is_blocking, listed_faults
+from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, listed_faults
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
