@@ -1,4 +1,13 @@
-"""Reaching a cluster as kubectl does, for the operator and `dra`: `dra_access.connection.connect` is the way in."""
+"""Reaching a cluster as kubectl does, for the operator and `dra`: `dra_access.connection.connect` is the way in.
+
+The kubeconfig is the named file, else the files in KUBECONFIG, else ~/.kube/config, else the pod's service account.
+The operator prefers the service account to ~/.kube/config, but never to a file or context that was named.
+
+Tokens, passwords and client certificates are read again within a minute, and after a 401. An exec plugin runs again
+when its answer expires or gets a 401. If it fails, `dra` exits with 2 and a starting operator with 1; a running
+operator logs the error and keeps trying. Impersonation, `tls-server-name` and `proxy-url` (http, https or socks5) work
+as in kubectl.
+"""
 
 from dra_deprecated.old_places import keep_old_modules
 

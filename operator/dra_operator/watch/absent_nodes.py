@@ -1,6 +1,9 @@
 """Finds out whether a node that a shard does not see was deleted.
 
 A watch with a selector reports a node that has only got another label as deleted, and a list leaves it out.
+
+Gangs are repaired only for a deleted node. If a node is deleted after it has left the shard, repairs begin when
+Kubernetes deletes its pods.
 """
 
 from collections.abc import Callable, Coroutine

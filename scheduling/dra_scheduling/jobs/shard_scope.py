@@ -2,6 +2,15 @@
 
 The scheduling loop knows nothing of shards: it is shown no nodes of the others, and their pods as those of another
 scheduler.
+
+A pod waits for its Job, its ReplicaSet or its gang's PodGroup, but not for a label that is seen later from further up.
+The default shard keeps a pod in memory for good if it sees the pod before the label, as is usual for a JobSet. A
+ResourceSlice without a `nodeName` belongs to every shard that reaches it. If two shards choose the same device at once,
+one bind fails and that pod is scheduled again.
+
+Each shard writes the BindRequests, evictions and statuses of its own pods, groups and queues, the HoldSets of its
+nodes, and its own QueueUsage and DeviceUsage. Only the default shard writes the default Queue and the templates of
+fractions, for which it keeps all shareable devices and the pods that ask for fractions.
 """
 
 from collections.abc import Iterable, Mapping

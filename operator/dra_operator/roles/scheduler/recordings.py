@@ -1,4 +1,7 @@
-"""Recordings as files in a folder: each begins with a snapshot, and the oldest ones make room for the next."""
+"""Recordings as files in a folder: each begins with a snapshot, and the oldest ones make room for the next.
+
+A full or unwritable disk ends the recording with a log line, and scheduling goes on.
+"""
 
 import os
 from collections.abc import Iterable

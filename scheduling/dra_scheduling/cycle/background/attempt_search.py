@@ -2,6 +2,13 @@
 
 An attempt that exceeds the foreground time limit is given up, and repeated in full on a snapshot. Meanwhile jobs that
 rank behind it are kept from the nodes that it may need. Its next attempt checks the result instead of searching.
+
+A pod waits for a job's search only if it ranks behind the job, would get a node that the job may use, and asks for
+devices unless the job asks for none. A job whose last long search found nothing keeps no pod waiting.
+
+If a place was taken meanwhile or the job has changed, the search is repeated. If the second result fails too, or the
+copy dies, the loop searches by itself. If room was freed during a search that found nothing, the job is tried again
+and keeps its promise until then. If the search found victims, the loop first makes sure that the job still needs them.
 """
 
 from collections.abc import Callable, Sequence

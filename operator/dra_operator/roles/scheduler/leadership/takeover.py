@@ -1,4 +1,16 @@
-"""What a new leader does before its first decision: it sees all that the last one wrote, and revokes what is late."""
+"""What a new leader does before its first decision: it sees all that the last one wrote, and revokes what is late.
+
+Decisions, promises, holds and eviction counts are stored in objects. A restart loses only this:
+
+- Back-offs of pods, pauses of searches and refused evictions, which are then retried sooner.
+- The learned mix of pods, which devices were released recently, and the nodes where a pod's volumes failed, except the
+  latest.
+- The slices that are expected back, unless a standby saw them go. A needless node may then be launched.
+- The queue of an unlabelled claim without pods or group, which is then charged to nobody, and the size of a partition
+  whose slice is gone, which then counts 1.
+- A stale gang's grace period of 20 minutes, and the clocks of subgroups that `Stale` does not name. They start again.
+- A hold that was not stored yet.
+"""
 
 import asyncio
 import math

@@ -1,0 +1,51 @@
+"""The pages under docs/operate quote real messages, and their examples for shards do what they say."""
+
+import json
+import re
+
+from dra_cases.command import as_list, dra
+from dra_checkout import project_files
+from dra_docs import ROOT, blocks, text_of
+from dra_operator.settings import Settings
+
+SCALING = "docs/operate/scaling.md"
+
+
+def test_every_message_in_the_tables_of_troubleshooting_is_in_the_code() -> None:
+    folders = ("scheduling/dra_scheduling", "binder", "operator")
+    code = "".join(path.read_text() for folder in folders for path in project_files(ROOT / folder, "*.py"))
+    cells = re.findall(r"^\| (`[^|]*)\|", text_of("docs/operate/troubleshooting.md"), re.MULTILINE)
+    parts = {part.strip() for span in re.findall(r"`([^`]+)`", "".join(cells)) for part in span.split("…")}
+    unescaped = code.replace("\\'", "'")
+
+    assert len(parts) > 100
+    assert {part for part in parts if part not in unescaped} == set()
+
+
+def test_the_shards_by_hand_have_every_role_and_a_port_each() -> None:
+    (block,) = (one for one in blocks(SCALING, "sh") if "dra-operator" in one)
+
+    found = [Settings.from_environment(dict(re.findall(r"(\w+)=(\S+)", line))) for line in block.splitlines()]
+
+    assert [one.shard for one in found if "scheduler" in one.roles] == ["default", "east"]
+    assert {role for one in found for role in one.roles} == Settings.from_environment({}).roles
+    assert len({one.http_address for one in found}) == len(found)
+
+
+def test_the_job_of_the_page_about_scaling_runs_in_its_shard() -> None:
+    (job,) = (one for one in blocks(SCALING, "yaml") if "kind: Job" in one)
+    nodes = as_list(
+        {
+            "apiVersion": "v1",
+            "kind": "Node",
+            "metadata": {"name": name, "labels": labels},
+            "status": {"allocatable": {"cpu": "4", "memory": "8Gi", "pods": "10"}},
+        }
+        for name, labels in (("a-plain", {}), ("gpu-1", {"kai.scheduler/node-pool": "east"}))
+    )
+
+    def placed(shard: str) -> list[str]:
+        dump = dra("dump", "--shard", shard, "-f", "-", text=f"{nodes}\n---\n{job}").out
+        return [one["spec"]["selectedNode"] for one in json.loads(dra("simulate", "-", text=dump).out)["bindRequests"]]
+
+    assert (placed("east"), placed("default")) == (["gpu-1"], [])
