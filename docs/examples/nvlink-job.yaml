@@ -18,6 +18,8 @@ kind: Job
 metadata: {name: training}
 spec:
   parallelism: 2
+  podFailurePolicy:
+    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     metadata:
       annotations: {pod-group-name: training}

@@ -1,4 +1,4 @@
-# The cluster of the examples in use/placement.md.
+# The cluster of the examples in pod-rules.yaml.
 apiVersion: v1
 kind: Node
 metadata: {name: a1, labels: {topology.kubernetes.io/zone: a}}

@@ -73,18 +73,34 @@ def test_the_manifests_of_a_page_are_read_without_an_error(page: str) -> None:
             assert ended.code == 0, ended.err
 
 
-def test_the_pods_of_the_page_about_devices_get_theirs() -> None:
-    (example,) = blocks("docs/use/devices.md", "yaml")
+def test_the_manifests_of_the_pages_about_devices_are_those_that_their_commands_run() -> None:
+    *first_day, _ = blocks("docs/use/devices.md", "yaml")
+    (fraction,) = blocks("docs/use/fractions.md", "yaml")
 
-    result = json.loads(
-        dra("simulate", "manifests/samples/simulation", "manifests/samples/device-class.yaml", "-", text=example).out
-    )
+    assert text_of("docs/examples/nvidia-pods.yaml").startswith("---\n".join(first_day))
+    assert text_of("docs/examples/fractions-cluster.yaml").endswith(fraction)
 
-    assert sorted(one["spec"]["podName"] for one in result["bindRequests"]) == ["by-claim", "by-name"]
+
+def test_the_patch_of_the_page_about_devices_ends_the_wait_that_it_names() -> None:
+    page = "docs/use/devices.md"
+    pod, *_ = blocks(page, "yaml")
+    (command,) = blocks(page, "sh")
+    gpus, *others = yaml.safe_load_all(text_of("docs/examples/nvidia-cluster.yaml"))
+
+    def pending() -> list[str]:
+        text = yaml.safe_dump_all([gpus, *others, yaml.safe_load(pod)])
+        return [one["message"] for one in json.loads(dra("simulate", "-", text=text).out)["pending"]]
+
+    del gpus["spec"]["extendedResourceName"]
+    (message,) = pending()
+    gpus["spec"] |= json.loads(shlex.split(command)[-1])["spec"]
+
+    assert f"`{message.rpartition(': ')[2]}`" in text_of(page)
+    assert pending() == []
 
 
 def test_the_gang_of_the_page_about_nvlink_is_never_spread_over_two_cliques() -> None:
-    (example,) = blocks("docs/use/close-devices.md", "yaml")
+    *_, example = blocks("docs/use/devices.md", "yaml")
     assert example == (ROOT / "docs/examples/nvlink-job.yaml").read_text()
     # Three nodes are empty, but no clique has more than two.
     larger = re.sub(r"(minMember|parallelism): 2", r"\1: 3", example)
@@ -101,3 +117,13 @@ def test_the_pod_of_the_tutorial_waits_with_the_message_on_the_page() -> None:
     (pending,) = json.loads(dra("simulate", *samples).out)["pending"]
 
     assert f"```text\n{pending['message']}\n```" in text_of("docs/start/tutorial.md")
+
+
+@pytest.mark.parametrize(("limit", "bound"), [(2, 0), (3, 3)])
+def test_the_gang_of_the_tutorial_starts_whole_within_its_limit(limit: int, bound: int) -> None:
+    (example,) = blocks("docs/start/tutorial.md", "yaml")
+    samples = ("manifests/samples/simulation", "manifests/samples/device-class.yaml")
+
+    ended = dra("simulate", *samples, "-", text=example.replace("limit: 2", f"limit: {limit}"))
+
+    assert len(json.loads(ended.out)["bindRequests"]) == bound

@@ -1,4 +1,8 @@
-"""Plays the admission policy for GPU fractions, and the operator that makes their templates."""
+"""Plays the admission policy for GPU fractions, and the operator that makes their templates.
+
+A pod that already has a claim for a share is taken as admitted. The policy cannot read claims and would add a second
+share, so `dra check` warns of such a pod.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 

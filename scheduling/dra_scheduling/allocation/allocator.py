@@ -1,4 +1,9 @@
-"""Devices for the claims of a pod on one node: all of them at once, or the reason why not."""
+"""Devices for the claims of a pod on one node: all of them at once, or the reason why not.
+
+`allocationMode: All` needs at least one device. It fails where a matching one is taken, tainted or full, or where an
+unusable pool might hold one. A device that is too small does not match. An alternative of `firstAvailable` with a
+missing or broken class, or with too many devices, is skipped.
+"""
 
 from collections.abc import Collection, Sequence
 from itertools import repeat

@@ -4,6 +4,8 @@ A request without capacity means a whole card. Where the driver makes a share of
 
 This runs after the search, with its alternatives. It therefore changes neither whether claims fit nor any score, and
 the answers that nodes share stay valid.
+
+A device in cool-down is still taken if the pod's devices would otherwise be further apart.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence

@@ -2,6 +2,9 @@
 
 A claim asks for amounts and not for parts, so a fraction takes one alternative for each size of GPU that the cluster
 has or can get.
+
+The class is `gpu.nvidia.com`. If that does not exist, it is the first class of `DRA_GPU` with shareable devices, but
+never `mig.nvidia.com`. No size is preferred.
 """
 
 import json

@@ -1,4 +1,7 @@
-"""Which devices of a node are close to each other, and which are equal but for their place."""
+"""Which devices of a node are close to each other, and which are equal but for their place.
+
+Of an attribute that is a list, only the first value counts. A negative number counts as no value.
+"""
 
 from collections.abc import Hashable, Iterable, Mapping
 from functools import lru_cache

@@ -1,4 +1,7 @@
-"""What the devices of a pod take of the resources that nodes offer themselves: cpu, memory, hugepages (KEP-5517)."""
+"""What the devices of a pod take of the resources that nodes offer themselves: cpu, memory, hugepages (KEP-5517).
+
+These amounts count against the node's room, but do not steer the choice of devices.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple

@@ -1,4 +1,8 @@
-"""What a device may need of a scheduler beyond being free, and the feature gate that it needs for it."""
+"""What a device may need of a scheduler beyond being free, and the feature gate that it needs for it.
+
+Devices with `skipNodeOperations` also need a node that declares the feature. Planning for such a network-attached
+device needs it in the `declaredFeatures` of all InstanceTypes.
+"""
 
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,6 +1,8 @@
 """Shares on a node with cards of several sizes: the same memory is a smaller part of a larger card.
 
 The allocator knows no charges, so the dearer cards are hidden from it by one more selector.
+
+A node that is only planned is judged by its first card that fits.
 """
 
 import json

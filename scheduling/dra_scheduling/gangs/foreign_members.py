@@ -1,4 +1,8 @@
-"""The members of a gang that another scheduler places, as when its namespace opts in or out while it exists."""
+"""The members of a gang that another scheduler places, as when its namespace opts in or out while it exists.
+
+They count towards the minimum once they are bound. A required topology level holds for our members only, in the domains
+where the others run. Of such a gang, only pods that it can spare are preempted.
+"""
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, Job

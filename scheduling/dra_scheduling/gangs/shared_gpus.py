@@ -1,4 +1,8 @@
-"""The GPUs of which the members of a gang have shares. NCCL refuses two ranks on one GPU."""
+"""The GPUs of which the members of a gang have shares. NCCL refuses two ranks on one GPU.
+
+Members share a GPU only if the gang fits in no other way: nobody is evicted and no node is created to part them. MIG
+partitions are not parted.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -1,6 +1,10 @@
 """Fields that KAI's CRDs prune or refuse, carried in an annotation instead.
 
 Writers add the annotation only where the installed CRD may need it. Readers get the spec as it was meant.
+
+A BindRequest carries its volumes, claim UIDs and what devices take of the node, and for KAI up to 0.16 also the claim
+of extended resources. If a field is lost, the pod gets the reason `BindRequestNotWritten`, or the workload the Event
+`PodGrouperWarning`.
 """
 
 from collections.abc import Mapping

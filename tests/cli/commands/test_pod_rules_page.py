@@ -1,4 +1,4 @@
-"""`docs/use/placement.md` has every rule, and its examples do what their comments say."""
+"""`docs/use/placement.md` names every rule, and the examples that it links to do what their comments say."""
 
 import json
 import re
@@ -14,7 +14,8 @@ from dra_scheduling.fit.rules import RULES
 DOCS = Path(__file__).parents[3] / "docs"
 CLUSTER = str(DOCS / "examples/pod-rules-cluster.yaml")
 PAGE = (DOCS / "use/placement.md").read_text()
-EXAMPLES = dict(re.findall(r"^## ([^\n]+)\n(?:(?!^## ).)*?```yaml\n(.*?)```", PAGE, re.DOTALL | re.MULTILINE))
+FILE = (DOCS / "examples/pod-rules.yaml").read_text()
+EXAMPLES = dict(re.findall(r"^--- # ([^\n]+)\n(.*?)(?=^---|\Z)", FILE, re.DOTALL | re.MULTILINE))
 OUTCOME = re.compile(r"^# (web-\d): (.+)$", re.MULTILINE)
 
 
@@ -53,6 +54,16 @@ def test_a_pending_pod_is_explained_with_a_remedy(rule: str) -> None:
 
 def test_every_plugin_has_an_example() -> None:
     assert {rule.plugin for rule in RULES} <= {name for title in EXAMPLES for name in title.split(", ")}
+
+
+def test_the_page_names_every_plugin() -> None:
+    assert {rule.plugin for rule in RULES} <= set(re.findall(r"`(\w+)`", PAGE))
+
+
+def test_the_page_shows_a_real_message() -> None:
+    (pending,) = json.loads(simulate("NodeResourcesFit").out)["pending"]
+
+    assert f"```text\n{pending['message']}\n```" in PAGE
 
 
 def test_the_cluster_of_the_examples_has_no_findings() -> None:

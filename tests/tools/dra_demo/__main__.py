@@ -1,6 +1,9 @@
 """`make demo`: a control plane, the operator with its own rights, every kind of pod, a new node, and two queues.
 
 `KEEP=1` leaves it running. `KUEUE=1` adds the real Kueue. `NODE=real` runs the pods of the first half on real nodes.
+
+In a kept demo, PodDisruptionBudgets get no status, and nodes that are not Ready no taint. To try a setting, `kill` the
+first process of the printed stop line, which is the scheduler, and run `dra-operator` with the variable.
 """
 
 import os

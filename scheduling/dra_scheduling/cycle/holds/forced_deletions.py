@@ -5,6 +5,11 @@ may still be running, although the claim controller deallocates its claims at on
 
 Pods and claims have separate watches. If a claim is seen to drop a pod that may be running, its devices are held until
 the pod's own events show which kind of deletion it was. Even its Binding and its start may be among those.
+
+A deletion that a broken watch missed counts as forced. The cool-down does not cover a container that outlives it or
+that kubelet had not reported, a deletion that no replica saw, or new consumers of a claim that is still allocated. Nor
+does it cover a pod whose start and deletion both fell into the gap of a watch, or one that was bound, started and
+deleted while the watch of pods was behind, if its BindRequest goes before it shows success.
 """
 
 from collections.abc import Mapping

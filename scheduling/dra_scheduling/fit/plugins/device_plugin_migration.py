@@ -2,6 +2,9 @@
 
 Neither does the API: it has only a number for a device plugin. When a node changes from one to the other, the new one
 must therefore not be used until all pods that were served by the old one have ended.
+
+`extendedResourceClaimStatus` cannot be cleared. A pod that went to a plugin after a failed attempt with DRA is
+therefore recognized only by its BindRequest. Without that, it keeps new pods from the node's plugin until it ends.
 """
 
 from collections.abc import Sequence

@@ -192,16 +192,16 @@ def test_the_page_and_the_setting_know_every_weight() -> None:
     assert isinstance(pod_class.profile, Weights)
     weights = {one.plugin: one.weight for one in pod_class.profile.terms}
     weights |= {name: one.weight for name, one in pod_class.domain_scores.items()}
-    rows = re.findall(r"^\| `(\w+)` \| [^|]* \| [^|]* \| (\d) \|", PAGE, re.MULTILINE)
+    rows = re.findall(r"^\| (\d) \| (.*) \|$", PAGE, re.MULTILINE)
 
-    assert {name: int(weight) for name, weight in rows} == weights
+    assert {name: int(weight) for weight, names in rows for name in re.findall(r"\w+", names)} == weights
     assert set(SCORED_RULES["kube"]) == set(weights)
 
 
 def test_the_page_and_the_setting_know_every_tier() -> None:
     cluster, pod_class = _with_every_score(PACK)
     assert isinstance(pod_class.profile, Tiers)
-    rows = re.findall(r"^\| (\d+) \| `(\w+)` \|", PAGE, re.MULTILINE)
+    rows = re.findall(r"^(\d+)\. `(\w+)`:", PAGE, re.MULTILINE)
 
     assert rows == [(str(at), name) for at, name in enumerate(node_scores(cluster, pod_class)["a"].by_plugin, 1)]
     assert set(SCORED_RULES["pack"]) == {*pod_class.profile.terms, *pod_class.domain_scores}
