@@ -1,4 +1,9 @@
-"""Derives the charge entry of a pod from its commitment, and that of a claim from the allocation in the ledger."""
+"""Derives the charge entry of a pod from its commitment, and that of a claim from the allocation in the ledger.
+
+A pod whose Node is deleted stays charged, because a node that the scheduler does not see may still exist. A pod that
+terminates on a node that is not Ready is not, since it may stay until the node is deleted. If that node comes back, the
+queue can be above its limit until the pod has ended. A pending pod requests in full even if no node could hold it.
+"""
 
 from collections.abc import Collection, Mapping
 from functools import lru_cache

@@ -2,6 +2,9 @@
 
 Most pods are settled before any node is asked: their least charge is too much, or their largest one fits. The others
 get a `Headroom`, which the rule QueueLimits holds against the devices that each host finds.
+
+The cpu and memory that devices take of their node are charged, but not checked beforehand, so one pod can exceed a
+limit by that much.
 """
 
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence

@@ -2,6 +2,9 @@
 
 Free room behind a cordon or a taint counts only as far as pending pods that can pass ask for it. What queues hold
 there always counts, so that cordoning or losing a busy node changes no share.
+
+So GPU nodes with the usual taint count, and control plane nodes do not. Node selectors, affinity and the size of a pod
+are not considered.
 """
 
 from collections.abc import Mapping

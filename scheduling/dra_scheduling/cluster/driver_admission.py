@@ -2,6 +2,8 @@
 
 A driver is *idle* while none of its executors has a place. Idle drivers get at most half of the CPU, memory and
 devices, so a burst of applications starts in waves. Nothing is held: the answer follows from the pods.
+
+An executor that needs more than the drivers leave may still find no room.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence

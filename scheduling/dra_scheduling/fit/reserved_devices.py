@@ -1,4 +1,7 @@
-"""The devices and shares that a reserving job will take. To the pods that it keeps out, they look taken."""
+"""The devices and shares that a reserving job will take. To the pods that it keeps out, they look taken.
+
+Devices that many nodes reach are kept only from pods on the reserved nodes. Volumes are not reserved.
+"""
 
 from collections import Counter
 from collections.abc import Iterable

@@ -2,6 +2,9 @@
 
 The state is a list of goals. Expanding the first goal yields the lists that may replace it. The generators are kept on
 a stack of their own, so that a gang of thousands needs no recursion.
+
+It does not reconsider which PersistentVolume a claim gets on a node, nor how the requests of one pod divide a given set
+of devices among themselves.
 """
 
 from collections.abc import Hashable, Iterator

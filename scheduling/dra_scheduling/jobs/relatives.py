@@ -2,6 +2,9 @@
 
 That is only a guess, so such a pod passes reservations only while one of them awaits a relative, and only that one
 and those of younger jobs. The oldest thus waits for no other, and no stream that others need can starve it.
+
+Some dependencies are not seen: a daemon step that is younger than the reserving job, a client-mode driver in another
+namespace, and a pod that creates Jobs and waits for them. Both sides then wait until the reservation is given up.
 """
 
 from collections.abc import Callable, Iterator, Mapping

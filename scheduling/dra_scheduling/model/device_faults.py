@@ -1,4 +1,8 @@
-"""What is wrong with a device that a pod runs on: a taint, or the health that kubelet reports."""
+"""What is wrong with a device that a pod runs on: a taint, or the health that kubelet reports.
+
+NVIDIA's driver sets taints with the effect None for errors of applications, and on GPUs that it cannot monitor. These
+are no faults, and neither is the health Unknown.
+"""
 
 from collections.abc import Iterator, Sequence
 from enum import Enum, auto

@@ -1,4 +1,8 @@
-"""Adds up device time by queue and namespace, without decay."""
+"""Adds up device time by queue and namespace, without decay.
+
+A pod's time is off by up to one sample, and a shorter pod can be missed. After a restart, each entry gets the smaller
+of the devices in use before and after the gap. Pods that start or end in the gap lose their part of it.
+"""
 
 import re
 from collections.abc import Mapping

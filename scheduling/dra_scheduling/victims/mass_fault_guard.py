@@ -4,6 +4,8 @@ Taints of one driver within ten minutes of each other are a wave. Nobody is evic
 it is one machine's. A card counts once, however many partitions of it are published.
 
 Only `timeAdded` is read, so the guard holds as long as the taints stay, also after a restart.
+
+If taints spread slowly, the pods on the first devices are evicted before the limit is reached.
 """
 
 from bisect import bisect_left, bisect_right

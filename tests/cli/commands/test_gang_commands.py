@@ -28,11 +28,17 @@ def world(**changes: Json) -> str:
     return as_list(manifests(SOUND | changes))
 
 
+def placed(example: str, gpus: int) -> int:
+    node = world(nodes={"a": {"cpu": 4, "has": {"nvidia.com/gpu": gpus}}}, groups={}, pods={})
+    return len(json.loads(dra("simulate", "-", text=f"{node}\n---\n{example}").out)["bindRequests"])
+
+
 @pytest.mark.parametrize("example", EXAMPLES, ids=lambda text: text.splitlines()[0])
 def test_an_example_ends_as_its_comment_says(example: str) -> None:
-    result = json.loads(dra("simulate", "-", text=f"{world(groups={}, pods={})}\n---\n{example}").out)
+    (gpus,) = map(int, re.findall(r"^# Starts once (\d+) GPUs are free", example))
 
-    assert example.splitlines()[0] == f"# On a node with 4 CPUs, {len(result['pending'])} pods stay pending."
+    assert placed(example, gpus) >= gpus
+    assert placed(example, gpus - 1) == 0
 
 
 def test_the_page_shows_the_real_table() -> None:

@@ -9,12 +9,18 @@ import pytest
 
 from dra_cases.command import as_list, dra, findings
 from dra_cases.queue_tables import queue
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.bindrequests import RECLAIM
+from dra_scheduling.model.eviction_events import preempted_by
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import write
 
 ROOT = Path(__file__).parents[3]
 CLUSTER = ROOT / "docs/examples/queues-cluster.yaml"
 PAGES = "".join((ROOT / f"docs/{name}.md").read_text() for name in ("use/queues", "use/migrating"))
-EXAMPLES = re.findall(r"```yaml\n(.*?)```", PAGES, re.DOTALL)
+BLOCKS = re.findall(r"```yaml\n(.*?)```", PAGES, re.DOTALL)
+EXAMPLES = [one for one in BLOCKS if "kind: Queue" in one]
+BORROWED = str(ROOT / "docs/examples/reclaim-cluster.yaml")
 QUEUES = ("queues", "-f", str(CLUSTER), "-f", "-")
 BROKEN = as_list(map(write, [queue("a/b"), queue("b/a"), queue("speech", 1), queue("speech/c", 2)]))
 
@@ -29,7 +35,21 @@ def test_an_example_ends_as_its_comment_says(example: str) -> None:
 
 
 def test_the_page_shows_the_real_table() -> None:
-    assert f"queues.yaml\n{dra(*QUEUES, '-o', 'table', text=EXAMPLES[0]).out}```" in PAGES
+    table = dra("queues", "-f", BORROWED, "-f", "-", "-o", "table", text=EXAMPLES[0]).out
+
+    assert f"queues.yaml\n{table}```" in PAGES
+
+
+def test_the_job_of_the_page_reclaims_as_shown() -> None:
+    words, text = ("simulate", BORROWED, "-", "--evict"), "---\n".join(BLOCKS[:2])
+    shown = PAGES.partition("job.yaml --evict\n")[2].partition("```")[0]
+    event, condition = re.findall(r"```text\n(.*?)\n```", PAGES)[:2]
+
+    printed = dra(*words, "-o", "table", text=text).out.splitlines()
+
+    assert set(shown.splitlines()) - set(printed) == {"…"}
+    assert any(line.startswith("default/detect-3") and line.endswith(condition) for line in printed)
+    assert event == preempted_by(Pod(metadata=ObjectMeta(name="asr-0", namespace="default")), "n1", RECLAIM)
 
 
 def test_one_queue_is_shown_with_its_figures_and_waiting_pods() -> None:

@@ -1,4 +1,8 @@
-"""Creates and updates the PodGroups of workloads. The garbage collector deletes them with their owners."""
+"""Creates and updates the PodGroups of workloads. The garbage collector deletes them with their owners.
+
+While this role is behind, as during a failover, a waiting gang can start with its earlier minimum. It then runs on as
+if it had been scaled up after its start.
+"""
 
 from collections.abc import Coroutine, Iterable
 from http import HTTPStatus

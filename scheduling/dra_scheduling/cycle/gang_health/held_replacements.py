@@ -3,6 +3,10 @@
 A member that fails or is deleted leaves a hold at once, before its claims give up their devices. Whether the gang needs
 it is judged before each decision, so the order in which pods, owners and groups are seen does not matter.
 Where the replacement could not have that place, the gang is `wanting`, and `repair` moves the hold to a spare.
+
+The holds of a gang end together, and are not extended while a new node is launched for one member. After a crash before
+the HoldSet was written, no hold can be rebuilt for a pod that is already gone, or for a failed gang without a running
+member.
 """
 
 from collections import Counter

@@ -3,6 +3,10 @@
 Some controllers create most pods of a group only once a first one is placed or ready. Until then these are in the
 cluster as stand-ins, so the gang search, the search for victims and plans for new nodes take them for pending members.
 A stand-in that gets a place becomes a hold. All of this follows from the objects, and is made again after a restart.
+
+The holds have no time limit until all members exist. If a held node is lost and the later members fit nowhere, the
+leader keeps running with its devices: the gang was never whole, so it is not stale. Nobody is evicted for them until
+they exist.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -6,6 +6,8 @@ and at once when room may have become free, so that no other job takes that room
 
 A replacement may not exist yet, so no BindRequest can carry a promise. The loop therefore evicts by itself, and holds
 the places. A replacement that comes while the victims terminate is promised its held place.
+
+These evictions have no dry run. A move launches no node and evicts no other job for the members that move.
 """
 
 import math

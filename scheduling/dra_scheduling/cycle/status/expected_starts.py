@@ -3,6 +3,9 @@
 Pods end as `jobs/run_times` says, and never if it does not know. After each end the jobs are attempted in queue order,
 and those that have waited long reserve. Nobody is evicted beyond what is promised, and no node comes or goes. The work
 is counted in steps; jobs that have not started when these are used up get no time.
+
+Fair shares stay as they are, no room is lent to possible victims, and room reserved in a queue's limit is not taken
+into account for other jobs.
 """
 
 from bisect import insort

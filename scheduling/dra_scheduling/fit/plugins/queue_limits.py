@@ -1,4 +1,8 @@
-"""A queue's limit, for pods whose charge depends on the host: mode All, `firstAvailable`, partitions and shares."""
+"""A queue's limit, for pods whose charge depends on the host: mode All, `firstAvailable`, partitions and shares.
+
+If one request matches partitions of several sizes, only the allocator's choice on each node is checked. Selecting the
+size, or using `firstAvailable`, makes the check exact.
+"""
 
 from collections.abc import Iterator, Sequence
 from functools import partial

@@ -1,4 +1,8 @@
-"""Holds: room, devices or a whole node, kept from other pods for a reason and for a time."""
+"""Holds: room, devices or a whole node, kept from other pods for a reason and for a time.
+
+A held place includes its charge in the queue, and counts for anti-affinity and spread. Volumes are not held. Editing a
+HoldSet releases nothing while its scheduler runs.
+"""
 
 from collections.abc import Callable
 from typing import NamedTuple

@@ -4,6 +4,9 @@ Domains are searched in the order of a lower bound of their cost. The search end
 solution, after `COMPARED_DOMAINS` solutions, or with its steps. Units that a budget or the rights forbid as a set are
 dropped, and the domain is searched again. A solution that stops a gang gives way to a single pod that would do.
 If the rights forbid all solutions, pods of the job's own queue on any node may be added to give it the right.
+
+The victims are irreducible, but not always the cheapest possible. If a placement runs out of steps or time, another
+arrangement of a gang might need fewer.
 """
 
 from bisect import bisect_left
