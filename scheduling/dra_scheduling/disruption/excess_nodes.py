@@ -2,6 +2,10 @@
 
 If the disruption is given up, the replacement is thus unused, and can go without an eviction. A hold keeps out our
 pods, and a cordon those of other schedulers.
+
+A pod can still get there if it names the node or tolerates the cordon, or if Karpenter launched the node, which is then
+not cordoned. Such a replacement is deleted once it is empty. Until then an old node of its NodePool keeps its taint, so
+that it runs empty.
 """
 
 from collections.abc import Iterator

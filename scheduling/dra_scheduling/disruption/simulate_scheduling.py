@@ -2,6 +2,9 @@
 
 The answer is a plan like any other, with the pods' claims planned anew where nobody else uses them. It is made in a
 statement that evicts the pods and closes the nodes, and is undone with it.
+
+Every pod needs a place, whoever schedules it. Required affinity and spread of the moved pods hold; preferences, and the
+affinity of pods that stay, keep no node. No replacement is planned in a NodePool of Karpenter.
 """
 
 from collections.abc import Iterable, Iterator

@@ -2,6 +2,10 @@
 
 Their status is Karpenter's, so nothing is written there. A failure follows from the times, and is counted on the
 InstanceType before the NodeClaim is deleted.
+
+A NodeClaim that Karpenter deletes while the role `nodeclaims` is down backs off nothing; the next one does. If two
+active replicas overlap and each writes a NodeClaim for the same pods, Karpenter launches both, and later removes the
+empty node. NodeClaims that Karpenter planned are never deleted: after the gate's deadline their taint stays.
 """
 
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,4 +1,9 @@
-"""The NodeClaim that writes a planned node down."""
+"""The NodeClaim that writes a planned node down.
+
+Once written, a NodeClaim is never narrowed: it takes further pods only if all of its types can serve them. Its
+`spec.resources.requests` leave out DaemonSets and the node resources that devices consume, and the gate does not wait
+for the drivers of DaemonSets.
+"""
 
 import hashlib
 from collections.abc import Iterable

@@ -3,6 +3,10 @@
 The matching is that of existing nodes. A node whose labels are still open can access storage only if its requirements
 guarantee it, so the ways to narrow them are listed first and each is then matched. Everything is read from the cluster
 at the time of the question, because earlier pods of the plan take volumes and capacity.
+
+Capacity that no CSIStorageCapacity reports counts as none, so no node is planned in a zone without one. Pods that share
+an unbound claim get one node; those that do not fit wait until the claim is bound. For disruption, a generic ephemeral
+volume is planned as a new claim, unless its class binds at once.
 """
 
 from collections.abc import Iterable, Iterator, Sequence

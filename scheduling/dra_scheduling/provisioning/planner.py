@@ -4,6 +4,9 @@ The order of hosts is fixed; within one kind the first that takes the pod wins, 
 are made. Pods of one class are planned together: a host that refused one of them is not asked again, since a plan only
 ever adds to it. That holds until affinity or spread opens a domain to them. Where smaller nodes would be cheaper
 than the filled ones, further plans are made with those, and the cheapest wins.
+
+The same cluster always gives the same plan. It is greedy: it does not regroup the pods of different nodes. Devices are
+chosen before the last check of `minValues`, so a pod may be refused where another zone would have left more types.
 """
 
 from collections.abc import Generator, Hashable, Iterable, Iterator, Mapping, Sequence

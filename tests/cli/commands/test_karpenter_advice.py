@@ -194,9 +194,23 @@ def test_explain_says_who_brings_the_node(pod, world, said):
     assert f"expected from {source['who']}: " in dra("explain", "pod", "p", "-f", "-", "-o", "table", text=text).out
 
 
-def test_the_objects_of_the_guide_give_its_pod_a_node():
-    page = (Path(__file__).parents[3] / "docs/nodes/karpenter.md").read_text()
-    blocks = re.findall(r"```yaml\n(apiVersion.*?)```", page, re.DOTALL)
+def objects_of(guide):
+    page = (Path(__file__).parents[3] / f"docs/nodes/{guide}.md").read_text()
+    return re.findall(r"```yaml\n(apiVersion.*?)```", page, re.DOTALL)
+
+
+def test_the_objects_of_the_setup_page_give_the_sample_pod_a_node():
+    sample = Path(__file__).parents[3] / "manifests/samples/new-node.yaml"
+
+    ended = dra("simulate", str(sample), "-", "--launch", "-o", "table", text="---\n".join(objects_of("setup")))
+
+    assert re.search(r"default/needs-a-node +accelerated-\w+ +pair=gpu.nvidia.com/", ended.out)
+
+
+@pytest.mark.parametrize("guide", ["karpenter", "cluster-api"])
+def test_the_objects_of_the_guide_give_its_pod_a_node(guide):
+    # Both guides start the pod of the one about Karpenter.
+    blocks = dict.fromkeys([*objects_of(guide), objects_of("karpenter")[-1]])
     selector = "device.driver == 'gpu.nvidia.com' && device.attributes['gpu.nvidia.com'].type == 'gpu'"
     classes = manifests(
         {"pools": {}, "classes": {"gpu.nvidia.com": {"selectors": [{"cel": {"expression": selector}}]}}}

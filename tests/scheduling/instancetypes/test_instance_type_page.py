@@ -9,7 +9,7 @@ from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.wire import read_as
 
-PAGE = (Path(__file__).parents[3] / "docs/nodes/instancetypes.md").read_text()
+PAGE = (Path(__file__).parents[3] / "docs/nodes/setup.md").read_text()
 
 
 def example() -> dict[str, Any]:

@@ -1,4 +1,9 @@
-"""The Machine and the clones of a NodeClaim: how they are written, and what they say when they are read."""
+"""The Machine and the clones of a NodeClaim: how they are written, and what they say when they are read.
+
+All three have the NodeClaim's name, so a restart at any point leaves one Machine or none. An object is ours only if it
+has both the label with the workload cluster's UID and the annotation with its own name and its NodeClaim's UID. Several
+workload clusters may therefore share a namespace.
+"""
 
 from copy import deepcopy
 

@@ -1,4 +1,8 @@
-"""The InstanceType that promises what all of some equal machines have, with notes on what had to be decided."""
+"""The InstanceType that promises what all of some equal machines have, with notes on what had to be decided.
+
+Capacity and allocatable are the least of the nodes. Declared features, attach limits and device taints are those that
+all nodes have. Devices that no node owns are left out.
+"""
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,4 +1,8 @@
-"""Folds single devices and counter sets into the groups of an InstanceType, which expand to exactly these again."""
+"""Folds single devices and counter sets into the groups of an InstanceType, which expand to exactly these again.
+
+Grouping may change the order of devices. Pods that share partitioned GPUs can then be packed differently in a plan than
+on the node.
+"""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import takewhile

@@ -1,4 +1,8 @@
-"""Plays the users and the Job controller: jobs arrive, run, are evicted or lose a GPU, return and end."""
+"""Plays the users and the Job controller: jobs arrive, run, are evicted or lose a GPU, return and end.
+
+The pods of an evicted job stay for 30 seconds. The eviction of a pod with a failed GPU counts as no eviction of its
+job, and an outage does not use up a time limit.
+"""
 
 import heapq
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

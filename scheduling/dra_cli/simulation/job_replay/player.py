@@ -1,4 +1,8 @@
-"""Plays a table of jobs on a cluster. Time jumps to the next arrival, end, failure, launch or timer."""
+"""Plays a table of jobs on a cluster. Time jumps to the next arrival, end, failure, launch or timer.
+
+If the objects are younger than the first job, all jobs are moved to that time. Dates matter only for the schedules of
+disruption budgets.
+"""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from math import floor, inf

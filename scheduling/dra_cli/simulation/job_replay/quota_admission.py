@@ -1,6 +1,8 @@
 """Holds jobs back until their queue has quota, as Kueue does before any scheduler sees their pods. It evicts none.
 
 Source: `pkg/cache/scheduler/resource_node.go` and the classical order in `pkg/scheduler/scheduler.go` of Kueue.
+
+A job that does not fit is passed over, unless its queue has `StrictFIFO`. The pods of the files use no quota.
 """
 
 import heapq

@@ -1,4 +1,8 @@
-"""The cluster that a replay starts with: that of the files without its workloads, with other nodes and quotas."""
+"""The cluster that a replay starts with: that of the files without its workloads, with other nodes and quotas.
+
+Copies of nodes take the labels of their originals in turn, and so join their racks and zones. They get no volumes. The
+GPUs of pods that are kept count as used, but their evictions are not counted.
+"""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence

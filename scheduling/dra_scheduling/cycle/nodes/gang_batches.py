@@ -1,4 +1,8 @@
-"""Keeps gangs whole in the batches of the provisioner, and holds their first nodes for them."""
+"""Keeps gangs whole in the batches of the provisioner, and holds their first nodes for them.
+
+A node that is ready early is held until ten seconds after the last one is ready. Only its planned pods, DaemonSet pods
+and higher priorities may use it. Room on older nodes and the queue's limit are not held.
+"""
 
 from collections.abc import Iterable, Mapping
 

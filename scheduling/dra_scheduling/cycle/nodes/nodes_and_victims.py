@@ -1,4 +1,9 @@
-"""Has nodes launched for jobs that neither victims alone nor new nodes alone can help."""
+"""Has nodes launched for jobs that neither victims alone nor new nodes alone can help.
+
+The job is planned as if its victims were gone, under the fair shares that the new nodes will bring. Nobody is evicted
+until all nodes are ready, so a failed launch costs no work. If the right to evict ends meanwhile, the nodes are removed
+like other empty ones. This search moves no pods for consolidation.
+"""
 
 from collections.abc import Hashable, Sequence
 

@@ -1,6 +1,9 @@
 """The world after a plan, as affinity and spread see it: planned nodes are domains, and their pods are counted.
 
 The verdicts come from the `Domains` that judge existing nodes. Nothing is counted until a pod of the plan has a term.
+
+A plan keeps no room for later pods that need the same hostname. No pod is planned where it could lock out an earlier
+one, whatever its priority; DaemonSet pods and pods of other schedulers are not held back.
 """
 
 from collections import Counter

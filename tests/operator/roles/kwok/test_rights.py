@@ -59,8 +59,8 @@ def test_nothing_is_asked_for_where_there_are_no_node_claims() -> None:
     assert not any(one.startswith(("create", "patch", "delete")) and "lease" not in one for one in asked)
 
 
-def test_the_page_lists_every_annotation() -> None:
-    page = (ROOT / "docs/nodes/setup.md").read_text()
-    table = page.partition("### Faults and pauses")[2].partition("\n## ")[0]
+def test_the_readme_lists_every_annotation() -> None:
+    page = Path(__file__).with_name("README.md").read_text()
+    table = page.partition("## Faults and pauses")[2].partition("\n## ")[0]
 
     assert re.findall(r"^\| `([a-z-]+)` \|", table, re.MULTILINE) == list(READERS)
