@@ -48,7 +48,7 @@ def _histogram(name: str, text: str, buckets: Sequence[float], *labels: str) -> 
 BUILD_INFO = _gauge("build_info", "Always 1; the labels name the release.", "version", "python_version")
 BUILD_INFO.labels(__version__, platform.python_version()).set(1)
 LEADING = _gauge("leading", "1 while this replica is the active one of the role.", "role")
-ROLE_IDLE = _gauge("role_idle", "1 for a role that needs no leader: it is turned off, or its CRD is missing.", "role")
+ROLE_IDLE = _gauge("role_idle", "1 for a role that is turned off, or whose CRD is missing.", "role")
 BACKGROUND_SEARCHES = _counter(
     "background_searches",
     "Long searches that left the scheduling thread: finished, failed, or refused a process.",
@@ -59,27 +59,26 @@ CYCLE_SECONDS = _histogram(
 )
 STEP_SECONDS = _histogram(
     "step_seconds",
-    "Duration of each step of the scheduling loop when it has work. preempt is a part of allocate or provision.",
+    "Duration of each busy step of the loop. preempt is a part of allocate or provision.",
     (0.001, 0.01, 0.1, 1, 10),
     "step",
 )
-OUTCOMES = _counter("outcomes", "Decisions about pods, by kind of outcome.", "outcome")
-QUEUE = _gauge("queue_pods", "Pending pods in the scheduling queue, by state.", "state")
+OUTCOMES = _counter("outcomes", "Decisions about pods.", "outcome")
+QUEUE = _gauge("queue_pods", "Pending pods in the scheduling queue.", "state")
 PENDING = _gauge("pending_pods", "Pending pods, by the first reason of their last refusal.", "reason")
-WAITING_GANGS = _gauge("waiting_gangs", "Gangs below their minimum that have pending pods, by reason.", "reason")
+WAITING_GANGS = _gauge("waiting_gangs", "Gangs below their minimum that have pending pods.", "reason")
 JOB_WAIT_SECONDS = _histogram(
     "job_wait_seconds",
-    "Time from the creation of a pod, or of a gang's oldest pod, until it is placed. A gang counts once.",
+    "Time from a job's oldest pod until the job is placed. It counts again after a failed bind.",
     (1, 3, 10, 30, 60, 300, 900, 1_800, 3_600, 4 * 3_600, 12 * 3_600, 86_400, 3 * 86_400),
     "queue",
 )
 RESERVING_JOBS = _gauge("reserving_jobs", "Waiting jobs that have a reservation.")
-RESERVED_NODES = _gauge("reserved_nodes", "Nodes on which room is reserved for a waiting job.")
+RESERVED_NODES = _gauge("reserved_nodes", "Nodes with a reservation.")
 IN_FLIGHT = _gauge("decided_pods", "Pods that are decided and whose BindRequest or Binding is not written yet.")
 DEVICES = _gauge(
     "devices",
-    "Devices in use. allocated: in the status of claims; reserved: in the scheduler's ledger, where BindRequests, "
-    "decisions and force-deleted pods in cool-down count, too.",
+    "Devices in use. allocated: in the status of claims; reserved: also those being bound or in cooldown.",
     "state",
 )
 PUBLISHED_DEVICES = _gauge("published_devices", "All devices of the ResourceSlices, in use or not.")
@@ -93,13 +92,12 @@ QUEUE_REQUESTED = _gauge(
 )
 DEVICE_SECONDS = _counter(
     "device_seconds",
-    "Devices in use times seconds; divide by 3600 for device hours. Only the leader has it, and it continues across "
-    "restarts.",
+    "Devices in use times seconds. Only the active replica has it, and it survives restarts.",
     "queue",
     "namespace",
     "resource",
 )
-BINDS = _counter("binds", "Binds, with or without a BindRequest, by result.", "result")
+BINDS = _counter("binds", "Binds, with or without a BindRequest.", "result")
 BINDING = _gauge("binding_pods", "BindRequests that are being carried out.")
 BIND_SECONDS = _histogram(
     "bind_seconds", "Duration of an attempt to bind a pod.", (0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 100)
@@ -108,24 +106,22 @@ FAULTY_PODS = _gauge(
     "faulty_pods", "Running pods with a faulty device, by its cause: the key of a taint, or Unhealthy.", "cause"
 )
 FAULT_BRAKED_PODS = _gauge("fault_braked_pods", "Pods that are not evicted because many devices turned faulty at once.")
-EVICTIONS = _counter(
-    "evictions", "Pods that were evicted for other pods, with their gang, for a fault or a drain, by reason.", "reason"
-)
+EVICTIONS = _counter("evictions", "Evicted pods.", "reason")
 PLAN_SECONDS = _histogram(
     "plan_seconds",
     "Duration of planning nodes for a batch of unschedulable pods.",
     (0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30),
 )
 NODECLAIMS_WRITTEN = _counter(
-    "nodeclaims_written", "NodeClaims that were created or extended by further pods, by result.", "result"
+    "nodeclaims_written", "NodeClaims that were created or extended by further pods.", "result"
 )
 VICTIMS_IN_VAIN = _counter(
     "victims_in_vain", "Pods that were evicted for a job that did not get their place, or lost it within ten minutes."
 )
-EVICTION_BRAKES = _counter("eviction_brakes", "Pauses that began for jobs that were evicted again and again.")
+EVICTION_BRAKES = _counter("eviction_brakes", "Eviction back-offs that began.")
 NOMINATED_PODS = _counter("nominated_pods", "Pods that a NodeClaim was created or extended for.")
-NODECLAIM_STEPS = _counter("nodeclaim_steps", "Steps in the life cycle of NodeClaims, by kind of step.", "step")
-DISRUPTIONS = _counter("disruptions", "Nodes that were chosen for disruption, by reason.", "reason")
+NODECLAIM_STEPS = _counter("nodeclaim_steps", "Steps in the life cycle of NodeClaims.", "step")
+DISRUPTIONS = _counter("disruptions", "Nodes that were chosen for disruption.", "reason")
 DISRUPTION_SECONDS = _histogram(
     "disruption_seconds", "Duration of a search for nodes to disrupt.", (0.003, 0.01, 0.03, 0.1, 0.3, 1, 3)
 )
@@ -140,7 +136,7 @@ WATCH_EVENTS = _counter("watch_events", "Watch events, by what was new about the
 WATCH_VERSION = _gauge("watch_version", "Resource version up to which every change has been observed.", "resource")
 REPAIRS = _counter("watch_repairs", "Objects of which a watch had missed a change.", "resource")
 INVALID_OBJECTS = _counter("invalid_objects", "Objects that were ignored because they are invalid.", "resource")
-EVENTS = _counter("events", "Kubernetes Events, by reason and by whether they were written.", "reason", "fate")
+EVENTS = _counter("events", "Kubernetes Events, written or not.", "reason", "fate")
 
 
 @cache

@@ -147,7 +147,7 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     ] = AUTO
     lease_seconds: Annotated[
         int,
-        duration("Lease duration: other replicas wait for this long after the last renewal. Whole seconds.", 3, 600),
+        duration("Other replicas take over this long after the last renewal. Whole seconds.", 3, 600),
     ] = 15
     background_searches: Annotated[
         bool, described("Run long searches in a forked copy of the process, so that other pods do not wait for them.")
@@ -155,15 +155,15 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     owner_kinds: Annotated[
         frozenset[Annotated[str, Meta(pattern=FURTHER_KIND)]],
         described(
-            "Further custom kinds whose labels apply to their pods. The role podgroups needs the right to watch them.",
+            "Further custom kinds whose labels apply to their pods. The role podgroups must be allowed to watch them.",
             "a comma list such as Rollout=argoproj.io/v1alpha1/rollouts",
         ),
     ] = frozenset()
     default_queue: Annotated[
         str,
         described(
-            "The spec.resources of the Queue default-queue, as JSON. A new leader of the scheduler creates or updates "
-            "it, and needs the right to.",
+            "The spec.resources of the Queue default-queue, as JSON. The scheduler applies it on becoming active, "
+            "and needs permission to.",
             check=default_queue_of,
         ),
     ] = ""
@@ -197,15 +197,13 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     registration_timeout_seconds: Annotated[
         float, duration("Delete a launched NodeClaim whose node is not registered after this time.", 1, 86_400)
     ] = 900.0
-    kwok_launch_seconds: Annotated[
-        float, duration("The time that the role kwok takes to launch a NodeClaim.", 0, 86_400, is_advanced=True)
-    ] = 0.0
+    kwok_launch_seconds: Annotated[float, duration("Launch delay of the role kwok.", 0, 86_400, is_advanced=True)] = 0.0
     kwok_registration_seconds: Annotated[
-        float, duration("The time that a node of the role kwok takes to register.", 0, 86_400, is_advanced=True)
+        float, duration("Registration delay of fake nodes.", 0, 86_400, is_advanced=True)
     ] = 0.0
     kwok_slice_seconds: Annotated[
         float,
-        duration("The time that a fake driver takes for each of its ResourceSlices.", 0, 86_400, is_advanced=True),
+        duration("Delay of each fake ResourceSlice.", 0, 86_400, is_advanced=True),
     ] = 0.0
     kwok_pod_seconds: Annotated[
         float, duration("How long pods run on fake nodes. off or 0: until deleted.", 0, 86_400, off=0, is_advanced=True)
@@ -238,7 +236,7 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
         Path | None, described("Kubeconfig file of the management cluster. Without one: that of this cluster.")
     ] = None
     cluster_api_context: Annotated[
-        str, described("Context of the management cluster. Without one: the current context of its kubeconfig.")
+        str, described("Context of the management cluster. Without one: the current context.")
     ] = ""
     watch_silence_seconds: Annotated[
         float, duration("Fail /readyz if a watch has been silent for this long.", 1, 3_600, is_advanced=True)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from dra_oracle.reasons import REASONS
 
-PAGE = Path(__file__).parents[2] / "docs/reference/differences.md"
+PAGE = Path(__file__).with_name("differences.md")
 
 
 def test_the_page_has_a_row_for_every_reason_and_no_others() -> None:

@@ -140,7 +140,7 @@ def test_a_world_shrinks_to_the_cause_of_its_difference() -> None:
 
 
 def test_the_page_has_a_row_for_every_decision_and_no_others() -> None:
-    page = (Path(__file__).parents[2] / "docs/reference/differences.md").read_text()
+    page = Path(__file__).with_name("differences.md").read_text()
     section = page.split("### Filters and scores\n")[1].split("\n#")[0]
 
     assert re.findall(r"^\| `(.*?)` \|", section, re.MULTILINE) == list(DECISIONS)

@@ -1,4 +1,4 @@
-"""Each module and top-level name of each release resolves, but for those that the manual lists as gone."""
+"""Each module and top-level name of each release resolves, but for those that README.md lists as gone."""
 
 import json
 import re
@@ -12,7 +12,7 @@ import pytest
 from dra_releases import top_level
 from dra_releases.offers import RELEASES, opened
 
-PAGE = "docs/reference/public-api.md"
+PAGE = "tests/releases/README.md"
 WHOLE = " (whole module)"
 
 
@@ -26,7 +26,7 @@ def listed_as_gone():
 
 
 def as_listed(found):
-    """Modules and names in the form of the manual's list, a line for each module."""
+    """Modules and names in the form of the README's list, a line for each module."""
     for module, parts in groupby(sorted(one.partition(":") for one in found), lambda parts: parts[0]):
         names = [name for *_, name in parts]
         yield f"{module}{WHOLE * ('' in names)}: {' '.join(filter(None, names))}"
@@ -38,7 +38,7 @@ def lost_of(releases):
     return json.loads(ended.stdout)
 
 
-def test_the_names_that_are_lost_are_those_that_the_manual_lists():
+def test_the_names_that_are_lost_are_those_that_the_readme_lists():
     lost, listed = lost_of({one: opened(one, "modules.json") for one in RELEASES}), set(listed_as_gone())
     advice = "Give each a row in moved.txt; a module that stays also needs keep_old_names"
     faults = {f"Lost of {release}. {advice}:": set(names) - listed for release, names in lost.items()}

@@ -58,7 +58,7 @@ def test_the_quick_tests_are_among_all() -> None:
 
 
 def test_the_page_lists_every_excluded_test_with_its_reason() -> None:
-    page = (Path(__file__).parents[2] / "docs/reference/differences.md").read_text()
+    page = Path(__file__).with_name("differences.md").read_text()
     rows = re.findall(r"^\| (`Test.*`) \| (.*) \|$", page, re.MULTILINE)
 
     assert {reason: tuple(re.findall(r"`(.*?)`", tests)) for tests, reason in rows} == {

@@ -103,7 +103,7 @@ quick:
   - TestVolumeBinding
   - TestVolumeProvision
 
-# Skipped unless named on the command line. docs/reference/differences.md has the same list.
+# Skipped unless named on the command line. differences.md beside this file has the same list.
 decided-otherwise:
   - reason: There is no filterTimeout setting. The search for devices has fixed limits of steps and time.
     tests:

@@ -1,6 +1,9 @@
 """The pods that a Deployment, StatefulSet, DaemonSet, Job or any other workload would create, and their labels.
 
 Pods that are in the input already count: only the missing ones are made.
+
+All stages of a new workload are created at once, to show whether they fit. The exception is a replicated job that waits
+for one with devices to complete.
 """
 
 import json

@@ -54,10 +54,7 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     ] = DEFAULT_SCHEDULER_NAMES
     feature_gates: Annotated[
         Features,
-        described(
-            "Feature gates of Kubernetes, a comma list of GATE=true or GATE=false. "
-            "The cluster is not asked which it has on."
-        ),
+        described("A comma list of GATE=true or GATE=false. They are not read from the cluster."),
     ] = DEFAULT_FEATURES
     gpu: Annotated[
         str,
@@ -113,8 +110,8 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     eviction: Annotated[
         EvictionMode,
         described(
-            "on: evict pods by preemption, reclaim and consolidation; report: only say on the pod who would have to "
-            "go; off: look for no victims."
+            "on: evict pods by preemption, reclaim and consolidation; report: only name the victims on the pod; "
+            "off: look for no victims."
         ),
     ] = EvictionMode.ON
     prefer: Annotated[
@@ -124,14 +121,14 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
         BudgetPolicy,
         described(
             "PodDisruptionBudgets of victims. best-effort: violate one if there is no other way, as kube-scheduler; "
-            "the binder then needs the right to delete pods."
+            "the binder must then be allowed to delete pods."
         ),
     ] = BudgetPolicy.RESPECT
     pod_consolidation: Annotated[
         bool, described("In a cluster with Queues, move preemptible pods to other nodes to make room for a job.")
     ] = True
     eviction_brake: Annotated[
-        bool, described("Spare a job that is caught in a loop of evictions, for a time that grows.")
+        bool, described("Eviction back-off: protect a job that is evicted repeatedly, for a growing time.")
     ] = True
     fault_taints: Annotated[
         frozenset[Annotated[str, Meta(pattern=TAINT_KEY)]],

@@ -147,7 +147,8 @@ Themes begin with these numbers:
 {parts}
 
 A number that is decided otherwise may be shown as well: then the case shows what happens here. The rules themselves,
-and all differences from Kubernetes and Karpenter, are in [the manual](../../docs/reference/differences.md).
+and the main differences from Kubernetes and Karpenter, are in [the manual](../../docs/reference/differences.md).
+The corner cases are in [differences.md](differences.md).
 
 ## Decided otherwise
 

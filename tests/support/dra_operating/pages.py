@@ -11,7 +11,7 @@ import yaml
 
 from dra_operator.__main__ import DEFAULTS
 from dra_operator.alerts import ALERTS
-from dra_operator.metrics import METRICS, PREFIX
+from dra_operator.metrics import METRICS, PREFIX, Metric
 from dra_operator.settings import SETTINGS
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
 
@@ -34,11 +34,9 @@ def settings_table() -> str:
     }
     lines = []
     for title, some in parts.items():
-        lines += ["", f"## {title}", "", "| variable | default | meaning |", "|---|---|---|"]
-        lines += (
-            f"| `{one.variable}` | {_code(DEFAULTS.get(one.variable, one.default))} | {one.help} |" for one in some
-        )
-    return "\n".join((*lines, ""))
+        lines += ["", f"## {title}", "", "variable | default | meaning", "---|---|---"]
+        lines += (f"`{one.variable}` | {_code(DEFAULTS.get(one.variable, one.default))} | {one.help}" for one in some)
+    return "\n".join((*lines, "", ""))
 
 
 def deployment_page() -> str:
@@ -50,48 +48,49 @@ def deployment_page() -> str:
 
 def metrics_page() -> str:
     """The page of metrics and alerts."""
-    metrics = (
-        f"| `{one.name}` | {one.kind} | {', '.join(f'`{label}`' for label in one.labels) or 'none'} | {one.help} |"
-        for one in METRICS
-    )
+    lines = []
+    for kind in ("gauge", "counter", "histogram"):
+        lines += ["", f"## {kind.title()}s", ""]
+        lines += (f"- `{_series(one)}`: {one.help}" for one in METRICS if one.kind == kind)
     alerts = (
-        f"| `{one.name}` | {one.severity} | {f'{one.minutes} min' if one.minutes else 'at once'} | {one.summary} |"
+        f"- `{one.name}` ({one.severity}{f' after {one.minutes} min' if one.minutes else ''}): "
+        + re.sub(r"{{ \$labels\.(\w+) }}", lambda label: label[1].upper(), one.summary)
         for one in ALERTS
     )
     intro = textwrap.dedent("""\
         # Metrics
 
-        Every process serves its metrics for Prometheus at `/metrics` on the port `http` (`DRA_HTTP_ADDRESS`).
-        This page and the files in `manifests/monitoring` are generated from the code by `make manifests`.
+        <!-- generated: python -m dra_operating.pages -->
 
-        | metric | type | labels | meaning |
-        |---|---|---|---|
-        """)
-    between = textwrap.dedent("""
-        Histograms have `_bucket`, `_sum` and `_count`. Those of roles that a process does not play stay at 0 or empty.
-        On Linux there are also the usual `process_*` metrics: CPU time, memory and open files.
-        The label `queue` is empty in a cluster without Queues. Every replica counts devices, so take their `max`.
-        A pod that is placed again after a failed bind counts again as a wait.
+        Every process serves `/metrics` at `DRA_HTTP_ADDRESS`, on Linux with the usual `process_*` metrics. Every
+        replica counts devices, so take their `max`. The label `queue` is empty in a cluster without Queues.
 
         ## Prometheus
 
-        With the Prometheus Operator, the [chart](../operate/install.md) adds a PodMonitor, the alerts below and a
-        Grafana dashboard. Without it, `manifests/monitoring/prometheus.yml` finds the pods, and
-        `manifests/monitoring/alerts.yml` has the alerts. Name both in your `prometheus.yml`:
+        The [chart](../operate/install.md) can add a PodMonitor and the alerts. Without the Prometheus Operator, name
+        `manifests/monitoring/prometheus.yml` under `scrape_config_files`, and `manifests/monitoring/alerts.yml` under
+        `rule_files`. The chart's `DraSchedulerNoLeader` expects every installed role and shard, and the file's expects
+        the four default roles: add an `absent` for each shard and provider, and remove those that you do not run.
 
-        ```yaml
-        scrape_config_files: [/etc/prometheus/dra-scheduler/prometheus.yml]
-        rule_files: [/etc/prometheus/dra-scheduler/alerts.yml]
-        ```
+        ## Dashboard
 
-        In the chart, `DraSchedulerNoLeader` expects every role and shard that is installed. In the file it expects a
-        scheduler and the roles `binder`, `nodeclaims` and `podgroups`: add an `absent` for each shard and provider, and
-        remove that of a role which you do not run. A role that reports `dra_scheduler_role_idle` needs no leader.
+        Set the chart's `monitoring.dashboard.enabled`, or import `manifests/chart/files/dashboard.json` into Grafana.
+        Its panels show:
 
-        | alert | severity | after | meaning |
-        |---|---|---|---|
+        - **Jobs:** pending pods and waiting gangs by reason, the time until a job is placed, and evictions.
+        - **GPUs:** devices in use, each queue's charge against its quota, and its request against its fair share.
+        - **Nodes:** NodeClaims written, nodes disrupted, and the duration of planning.
+        - **The operator:** decisions, binds, the durations of binds and cycles, replicas by version, active replicas
+          ("Leaders"), API requests and watch events.
+
+        ## Alerts
+
         """)
-    return intro + "\n".join(metrics) + "\n" + between + "\n".join(alerts) + "\n"
+    return intro + "\n".join((*alerts, *lines, ""))
+
+
+def _series(metric: Metric) -> str:
+    return f"{metric.name}{{{','.join(metric.labels)}}}" if metric.labels else metric.name
 
 
 def scraping() -> str:

@@ -1,4 +1,4 @@
-"""Where we decide otherwise than kube-scheduler. docs/reference/differences.md has the same list.
+"""Where we decide otherwise than kube-scheduler. tests/oracle/differences.md has the same list.
 
 A decision excuses nothing. It restates the question so that kube-scheduler must give exactly our answer.
 """

@@ -1,4 +1,8 @@
-"""The command that plays recordings of the operator again (`DRA_RECORD`) and compares every decision."""
+"""The command that plays recordings of the operator again (`DRA_RECORD`) and compares every decision.
+
+Each file begins with a snapshot. A search that the clock ended ends at the same point again; in a file that does not
+begin with the start of its process, another version may diverge there.
+"""
 
 import argparse
 import gzip

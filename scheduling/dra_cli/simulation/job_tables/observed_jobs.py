@@ -1,4 +1,9 @@
-"""What a cluster's objects say of one job: its arrival, start, end and shape. Dumps and `dra record` both ask here."""
+"""What a cluster's objects say of one job: its arrival, start, end and shape. Dumps and `dra record` both ask here.
+
+A Workload without pods starts at PodsReady, else at Admitted. A job that is evicted or suspended and does not start
+again counts as one that never ran. The time limit is a Workload's `maximumExecutionTimeSeconds`, else
+`activeDeadlineSeconds` or the expected run time.
+"""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,6 +1,10 @@
 """The public traces that their column names do not explain: flags for those of Alibaba, and Philly's JSON.
 
 Sources: the READMEs of alibaba/clusterdata and msr-fiddle/philly-traces.
+
+Each of Philly's attempts arrives when the one before it ends. In Alibaba's trace of 2020 each task is a job that
+arrives at its start, in that of 2025 instances from before the trace are left out, and in that of 2026 requests are
+taken as those of one worker. Its lists of 2023 without times cannot be replayed.
 """
 
 import re

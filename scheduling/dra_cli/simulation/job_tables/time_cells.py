@@ -1,4 +1,7 @@
-"""Durations and dates as people, spreadsheets and Slurm write them. A date without a time zone is read as UTC."""
+"""Durations and dates as people, spreadsheets and Slurm write them. A date without a time zone is read as UTC.
+
+A change to summer time is therefore not seen. Either all times of a table have a zone, or none.
+"""
 
 import re
 from collections.abc import Iterable
