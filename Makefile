@@ -96,7 +96,7 @@ example: sync ## play the cluster of dra ui --example anew, from tests/tools/dra
 screenshot: sync ## make the README's picture of dra ui --example (needs Chromium)
 	@$(TOOLS) $(PY) -m dra_showcase.screenshot
 
-bench: $(if $(filter quality ui,$(ONLY)),sync,control-plane) ## measure speed into the benchmarks page (15 minutes; ONLY=binds,decisions or ui or all), or schedules (ONLY=quality TRACES=folder)
+bench: $(if $(filter quality ui,$(ONLY)),sync,control-plane) ## measure binds into the benchmarks page, other speeds (ONLY=decisions,ui or all), or schedules (ONLY=quality TRACES=folder)
 	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(if $(TRACES),--traces "$(TRACES)") $(BENCH)
 
 brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario

@@ -7,6 +7,17 @@ Tokens, passwords and client certificates are read again within a minute, and af
 when its answer expires or gets a 401. If it fails, `dra` exits with 2 and a starting operator with 1; a running
 operator logs the error and keeps trying. Impersonation, `tls-server-name` and `proxy-url` (http, https or socks5) work
 as in kubectl.
+
+The official `kubernetes` package merges and saves kubeconfigs, and finds a pod's service account. The rest of its
+loader (read in 37.0.2) does not do what kubectl does:
+
+- It waits for an exec plugin without limit, ignores `interactiveMode` and `installHint`, runs the plugin in another
+  folder, and passes on the path of an authority instead of its content.
+- It only logs a plugin's failure, and sends the request without credentials. It never renews a certificate, and writes
+  its key to disk.
+- For `oidc` it may not verify the issuer's certificate, needs a `client-secret`, which public clients lack, and returns
+  the expired token if the issuer's discovery fails.
+- It reads a `tokenFile` only once.
 """
 
 from dra_deprecated.old_places import keep_old_modules

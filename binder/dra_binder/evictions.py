@@ -1,4 +1,13 @@
-"""Evicts the victims of a promise, once dry runs have passed for all victims and for the binds of the whole gang."""
+"""Evicts the victims of a promise, once dry runs have passed for all victims and for the binds of the whole gang.
+
+The Eviction API enforces PodDisruptionBudgets, since our copy may be stale. Dry runs come first, since half of the
+victims are of no use. Each victim has its own grace period, and a new pod of the same name is not evicted. No further
+eviction starts once the promise is withdrawn or has expired, or its pod or node is deleted. After a restart the
+remaining victims are evicted, but a crash right after an eviction loses its Events and its count.
+
+With `DRA_BUDGETS=best-effort`, a victim marked `violatesBudget` is deleted if its eviction is refused. Its dry run is a
+deletion, so a binder without that permission evicts nobody.
+"""
 
 from collections.abc import Awaitable, Callable, Sequence
 from http import HTTPStatus

@@ -4,6 +4,9 @@ No member writes anything before all BindRequests are there, and none is bound b
 posts its Binding. If that holds, the gang is committed and the rest follow. If a member fails earlier, all are undone.
 
 Nothing here has to survive a restart: a gang is committed exactly if one of its pods is bound.
+
+Waiting members do not count against `DRA_BIND_CONCURRENCY`. A surplus pod names a member in `spec.gang.after`, and is
+bound after it.
 """
 
 from collections.abc import Iterator

@@ -1,4 +1,10 @@
-"""Rolls a bind back from the state of the API server alone, so that it also works after a crash."""
+"""Rolls a bind back from the state of the API server alone, so that it also works after a crash.
+
+An undo can arrive late, so each of its writes names the claim's resourceVersion. A bind that finds its claim already
+reserved first changes the annotation `dra-scheduler.dev/last-decision`, on every attempt, which makes such a write
+fail. If a Binding got no answer, or the last replica's Lease expired, the undo first writes to the pod, which revokes
+it.
+"""
 
 from collections.abc import Iterable
 

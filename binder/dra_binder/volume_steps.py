@@ -3,6 +3,10 @@
 The cache is read first. It may lag behind our own writes, so every refusal is confirmed by a read from the server.
 All steps raise `ApiError`, and can be repeated. The protocol and the first part of each message are those of
 kube-scheduler's VolumeBinding plugin.
+
+As there, affinity and spread are not checked again. An undo removes `claimRef` while the volume is still `Available`,
+unless it was pre-bound by hand, and the selected node while the claim has no volume, if the binder set it. A volume
+that arrives after the undo stays bound. If a BindRequest is deleted while no binder runs, its volume writes stay.
 """
 
 from collections.abc import Callable, Container

@@ -2,6 +2,8 @@
 
 `compile_selector` turns an expression into a Program once, `compile_derivation` one that gives an attribute into a
 Derivation; `evaluate` asks it about one DeviceView at a time.
+
+Cost is counted at run time only where the static estimate cannot bound it.
 """
 
 from dra_deprecated.old_places import keep_old_modules

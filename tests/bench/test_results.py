@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from dra_bench import binds, newnodes, page, quality
-from dra_bench.__main__ import ON_PAGE, UI, names
+from dra_bench.__main__ import ON_PAGE, names
 from dra_bench.binds import Binds
 from dra_bench.clock import Took, milliseconds
 from dra_bench.gate import requests_in
@@ -61,7 +61,7 @@ def test_a_page_without_a_place_for_the_results_is_refused() -> None:
 def test_the_page_of_the_project_has_a_place_for_what_a_run_measures_and_for_nothing_else() -> None:
     marks = re.findall(r"<!-- /(\S+) -->", page.PAGE.read_text())
 
-    assert sorted(marks) == sorted((page.MACHINE, *ON_PAGE, page.QUALITY_MACHINE, *quality.MARKS, page.UI_MACHINE, UI))
+    assert sorted(marks) == sorted((page.MACHINE, *ON_PAGE, page.QUALITY_MACHINE, *quality.ON_PAGE))
 
 
 def test_a_whole_run_names_its_commit_once_and_leaves_no_older_figures(tmp_path: Path) -> None:

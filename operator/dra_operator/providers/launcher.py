@@ -1,4 +1,9 @@
-"""The launcher: events and a provider's signals enqueue names, and each is taken one step further at a time."""
+"""The launcher: events and a provider's signals enqueue names, and each is taken one step further at a time.
+
+One launcher serves every provider: the order of writes that survives a kill, and the checks before a machine is
+deleted, are the same in every cloud. The offering names the provider, so launchers agree on a NodeClaim without knowing
+of each other.
+"""
 
 import asyncio
 import itertools

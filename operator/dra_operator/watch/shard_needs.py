@@ -1,6 +1,9 @@
 """Which objects a shard needs, judged from a few fields of their JSON before anything is decoded.
 
 The names of the others are kept, by which the shard fetches those that it comes to need.
+
+Pods are dropped on arrival, since a label selector would hide DaemonSets and the pods on a node that has moved. A claim
+counts by the pools of its devices, not by its node, since it may hold a device of the network too.
 """
 
 from collections import Counter, defaultdict

@@ -5,6 +5,9 @@ them back. There is one journal with the inverse of every step, those of the led
 that a rollback costs what was done and nothing else. Who did not look meanwhile has nothing to look at again.
 
 It stands beside the cluster and not in `state/`, because NodeClaims are part of it and the inventory is above that.
+
+The loop never commits: it rolls a trial back and assumes the result. `commit`, `promise` and `nominate` exist for other
+programs.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping

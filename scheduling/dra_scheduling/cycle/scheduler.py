@@ -2,6 +2,9 @@
 
 Time is passed in, as seconds since 1970. Nothing is read, written, logged or measured here: what happened comes in as
 events, the outcomes of the loop's own writes included, and what is to be done is returned as `Decisions`.
+
+`decide` returns with the first of `STEPS` that decides anything, or after a limited number of search steps, so that
+urgent pods can overtake and a lost Lease does not wait for a plan.
 """
 
 from collections.abc import Iterable

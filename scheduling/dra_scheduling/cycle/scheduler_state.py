@@ -1,4 +1,7 @@
-"""What a scheduling loop remembers, so that another one can carry on from it."""
+"""What a scheduling loop remembers, so that another one can carry on from it.
+
+A recording starts from this snapshot, which is faster to read than a log of all events.
+"""
 
 from msgspec import field
 

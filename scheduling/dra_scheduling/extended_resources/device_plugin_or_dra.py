@@ -1,4 +1,7 @@
-"""Decides whether a node's device plugin or DRA serves each extended resource of a pod (KEP-5004)."""
+"""Decides whether a node's device plugin or DRA serves each extended resource of a pod (KEP-5004).
+
+A 0 in `allocatable` counts as absent, since a node that was converted to DRA keeps the 0.
+"""
 
 from collections.abc import Set as AbstractSet
 

@@ -1,4 +1,14 @@
-"""The rulebook: all rules in order, and the loops that run them up to the first refusal or to the end."""
+"""The rulebook: all rules in order, and the loops that run them up to the first refusal or to the end.
+
+It differs from kube-scheduler's framework in these ways:
+
+- Resource rules narrow a set of instance types, because a planned node is many types at once.
+- There is no Reserve or Unreserve. Other schedulers' pods take room too, so the cluster's state counts it.
+- A cached verdict depends on its node alone, so no list of dependencies is needed.
+- Mixed pods are ranked by node signatures, or each class of pods would ask each changed node again.
+- Affinity and spread are bit masks over the ranking, because one pod can open or close a third of all nodes.
+- Scores declare their normalization, so nodes are reordered only when the maximum changes.
+"""
 
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple

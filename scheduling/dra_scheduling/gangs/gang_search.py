@@ -5,6 +5,9 @@ a stack of their own, so that a gang of thousands needs no recursion.
 
 It does not reconsider which PersistentVolume a claim gets on a node, nor how the requests of one pod divide a given set
 of devices among themselves.
+
+Members pass the same rules as any pod. Devices are searched too, since a first member may take the only device that a
+later one accepts.
 """
 
 from collections.abc import Hashable, Iterator

@@ -2,6 +2,9 @@
 
 One write makes the node and says for whom, so that no crash comes between the two and a restart knows what this
 process knew.
+
+The NodeClaim's name follows from the NodePool and the first pod, so a lost answer creates no duplicate. If two replicas
+still plan for the same pods, the younger NodeClaim is deleted before its launch.
 """
 
 from collections.abc import Iterable

@@ -11,6 +11,10 @@ one bind fails and that pod is scheduled again.
 Each shard writes the BindRequests, evictions and statuses of its own pods, groups and queues, the HoldSets of its
 nodes, and its own QueueUsage and DeviceUsage. Only the default shard writes the default Queue and the templates of
 fractions, for which it keeps all shareable devices and the pods that ask for fractions.
+
+A pod stays with the shard of its label, not of its node. Otherwise a moved node would tear a gang apart, and both
+halves would be evicted as stale. An owner's label wins over the pod's, as in KAI, whose pod grouper copies the top
+owner's labels to the PodGroup. Here most jobs have no PodGroup, so each shard follows the owners itself.
 """
 
 from collections.abc import Iterable, Mapping

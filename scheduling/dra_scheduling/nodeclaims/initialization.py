@@ -2,6 +2,9 @@
 
 The last check is the initialization gate: the node's DRA drivers have published what was planned with. A driver has
 published when one of its pools on the node is not empty, and the allocator would hand out its devices.
+
+One label opens the gate. Before it the node's templates count, and after it the published slices, so each device counts
+exactly once.
 """
 
 from collections.abc import Iterable

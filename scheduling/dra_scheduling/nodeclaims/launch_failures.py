@@ -4,6 +4,8 @@ The pause doubles with every failure in a row. NodeClaims that were made before 
 hundred machines that come up together without devices are one failure, and writing it down twice changes nothing.
 Only the offering that failed is backed off, until machines have failed in two zones or three times in a row.
 A failed launch never backs off more than its offering: that two zones are sold out says nothing of the third.
+
+A limit on replacements, in place of this back-off, would stop the good types too.
 """
 
 from collections.abc import Iterable

@@ -1,4 +1,7 @@
-"""Nodes for pods that no node takes."""
+"""Nodes for pods that no node takes.
+
+A written NodeClaim is never narrowed, because the provider may be launching it.
+"""
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import (

@@ -1,4 +1,7 @@
-"""Amounts of the resources that queues share, and the interface to what is charged."""
+"""Amounts of the resources that queues share, and the interface to what is charged.
+
+They are integers: rounding decides who is evicted, so it must not depend on the order of a sum.
+"""
 
 from collections.abc import Collection, Mapping
 from types import MappingProxyType

@@ -1,4 +1,7 @@
-"""Integrates what queues hold over time, and folds it into the decaying record of a QueueUsage."""
+"""Integrates what queues hold over time, and folds it into the decaying record of a QueueUsage.
+
+The record is an object so that scheduling does not depend on Prometheus, and a dump has all that a decision read.
+"""
 
 from collections.abc import Mapping
 

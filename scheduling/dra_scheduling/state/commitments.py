@@ -5,6 +5,9 @@ seen, then the bound pod. One function derives the present commitment from them,
 nothing is free in between.
 
 A nominated pod takes room and devices in the same way, but stays pending. Every change of a plan is in the journal.
+
+As in kube-scheduler, a node must pass with and without the nominated pods. Unlike there, they count for pods of any
+priority: a higher one takes their place only through the search for victims.
 """
 
 from collections.abc import Callable, Iterable

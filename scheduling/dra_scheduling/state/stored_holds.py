@@ -2,6 +2,9 @@
 
 A cluster follows the objects until its scheduler begins to decide. From then on the objects follow the book: what the
 watch shows of them is the echo of an earlier write, which would bring back a hold that has been used up since.
+
+Holds have a kind of their own: a tenant could forge an annotation on its PodGroup, and a force-deleted pod leaves
+nothing to annotate.
 """
 
 from msgspec import json

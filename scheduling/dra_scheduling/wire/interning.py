@@ -3,6 +3,8 @@
 Drivers publish the same models, versions and sizes again and again, and the pods of a workload have the same labels,
 owner, containers and conditions. Held once, they take half to a fifth of the memory. So no part of a value may ever be
 changed in place, its dictionaries included.
+
+The caches are bounded and serve the whole process, since objects are decoded where no cluster is at hand.
 """
 
 from collections.abc import Hashable

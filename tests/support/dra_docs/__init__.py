@@ -11,7 +11,11 @@ PAGES = (
     *(f"tests/{folder}/differences.md" for folder in ("oracle", "scheduling", "upstream")),
     "tests/releases/README.md",
     "scheduling/dra_scheduling/README.md",
+    "tests/README.md",
     "tests/e2e/README.md",
+    "tests/histories/README.md",
+    "tests/soak/README.md",
+    "tests/tools/dra_bench/README.md",
     "tests/workloads/README.md",
     *MANUAL,
 )

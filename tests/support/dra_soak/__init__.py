@@ -1,1 +1,1 @@
-"""The whole operator under random faults, on a virtual clock. `docs/develop/testing.md` describes it."""
+"""The whole operator under random faults, on a virtual clock. `tests/soak/README.md` describes it."""

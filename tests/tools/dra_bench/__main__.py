@@ -1,4 +1,4 @@
-"""`make bench`: each section measures, shows its table, and puts it into `docs/reference/benchmarks.md`."""
+"""`make bench`: each section measures and shows its table. Some also go into `docs/reference/benchmarks.md`."""
 
 import argparse
 import sys
@@ -62,8 +62,6 @@ SELECTABLE = ("rows", "size")
 BINDS_WITHOUT_DEVICES = {
     f"binds-{one.kind}": Section(partial(binds.measure, workloads=(one,)), binds.table) for one in binds.WITHOUT_DEVICES
 }
-UI = "ui"
-"""Has a line of its own for machine and commit, since it needs Chromium."""
 SECTIONS: Mapping[str, Section] = {
     "decisions": Section(decisions.measure, decisions.table),
     "close-devices": Section(closeness.measure, closeness.table, ("size",)),
@@ -91,25 +89,10 @@ SECTIONS: Mapping[str, Section] = {
     "repair-binds": Section(job_binds.measure_repair, job_binds.repair_table, SELECTABLE),
     "small-pods": Section(small_pods.measure, small_pods.table, SELECTABLE),
     "overload": Section(overload.measure, overload.table, SELECTABLE),
-    UI: Section(web_pages.measure, web_pages.table, ("size",)),
+    "ui": Section(web_pages.measure, web_pages.table, ("size",)),
 }
-ON_PAGE = (
-    "decisions",
-    "binds-plain",
-    "binds",
-    "start-up",
-    "victim-decisions",
-    "gang-decisions",
-    "queues",
-    "pod-rules",
-    "close-devices",
-    "gang-binds",
-    "repair-binds",
-    "one-pod",
-    "searches",
-    "planning",
-)
-"""What is measured unless sections are named: a quarter of an hour on two cores."""
+ON_PAGE = ("binds", "gang-binds", "binds-plain")
+"""What is measured unless sections are named."""
 QUALITY = "quality"
 """Has several tables, and a line of its own for machine and commit, since it needs traces that not everyone has."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
@@ -133,12 +116,9 @@ def main() -> int:
         sections = [name for name in arguments.only or ON_PAGE if name != QUALITY]
         if QUALITY in arguments.only:
             results[QUALITY] = _run_quality(arguments, machine)
-        written = ON_PAGE if set(sections) - {UI} and _takes_page(arguments, sections, machine) else ()
+        written = ON_PAGE if set(sections) & set(ON_PAGE) and _takes_page(arguments, sections, machine) else ()
         for name in sections:
-            is_apart = name == UI and not (arguments.no_page or arguments.size)
-            results[name] = _run(name, arguments, is_written=is_apart or name in written)
-            if is_apart:
-                page.write(page.UI_MACHINE, f"{machine}.\n")
+            results[name] = _run(name, arguments, is_written=name in written)
     except (ControlPlaneError, OracleError, TimeoutError, RuntimeError) as error:
         _say(f"failed: {error}")
         return FAILED
@@ -231,8 +211,8 @@ def _run_quality(arguments: argparse.Namespace, machine: Machine) -> Sequence[An
     tables = quality.tables(measured)
     if arguments.traces and not (arguments.no_page or arguments.size):
         page.write(page.QUALITY_MACHINE, f"{machine}.\n")
-        for mark, table in tables.items():
-            page.write(mark, table.markdown())
+        for mark in quality.ON_PAGE:
+            page.write(mark, tables[mark].markdown())
     for mark, table in tables.items() if arguments.output == "table" else ():
         _show(mark, table)
     return measured

@@ -10,7 +10,6 @@ PAGE = ROOT / "docs/reference/benchmarks.md"
 MACHINE = "machine"
 """The marks around the one line that says where and on which commit everything was measured."""
 QUALITY_MACHINE = "quality-machine"
-UI_MACHINE = "ui-machine"
 NOT_MEASURED = "Not measured on this commit.\n"
 
 

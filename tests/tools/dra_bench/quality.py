@@ -23,8 +23,9 @@ from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
-MARKS = ("quality-packing", "quality-waits", "quality-queues", "quality-starts", "quality-failures")
-"""The places of the tables in the page."""
+ON_PAGE = ("quality-packing", "quality-waits", "quality-queues")
+"""The tables that have a place in the page."""
+MARKS = (*ON_PAGE, "quality-starts", "quality-failures")
 WEEKS = (2201, 9401, 3898)
 """The first rows of a hard, a middling and a mild week."""
 NO_EVICTION = "eviction off"

@@ -1,4 +1,8 @@
-"""Watches one custom kind for as long as its CRD exists. Kopf cannot: it looks for kinds only at its start."""
+"""Watches one custom kind for as long as its CRD exists. Kopf cannot: it looks for kinds only at its start.
+
+Kopf's scanning reads discovery only on an event of a CRD, and misses the kind if discovery lags. This watcher looks
+again as soon as a pod names the kind, and reads only metadata where that is enough.
+"""
 
 import asyncio
 from collections.abc import Callable, Iterable

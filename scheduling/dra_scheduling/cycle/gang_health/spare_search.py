@@ -2,6 +2,9 @@
 
 Victims are a last resort. None are sought while the loss or its replacement is uncertain, while real replacements can
 preempt by themselves, or while a new node or the end of an abandoned bind would do. `repair` decides when this runs.
+
+The scheduler itself evicts for a replacement that does not exist yet: a promise needs a pod, and waiting for one would
+add two grace periods. The replacement's hold covers the victims' place.
 """
 
 from collections import Counter

@@ -2,6 +2,8 @@
 
 Each subgroup has its own period. It does not run while the owner is replacing the lost member, and a gang is spared
 beyond it if members that are being bound, or that wait for victims, a new node or a delay, will complete it.
+
+The scheduler evicts these itself. There is no pod to bind, and the permission adds nothing: a promise can name any pod.
 """
 
 import math

@@ -2,6 +2,10 @@
 
 The binder's write may be under way, or the watch of claims behind. Nothing says that no write is to come, so the
 devices get a cool-down. It ends early when the claim takes them over or is removed.
+
+After a longer lag, the binder's checks refuse the next pod, which is decided again. They are also the only guard for a
+shared claim that was allocated and undone again while the watch was behind. A job that fits once these holds end evicts
+nobody and gets no new node.
 """
 
 from collections.abc import Container, Mapping

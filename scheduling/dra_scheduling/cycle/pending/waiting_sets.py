@@ -1,4 +1,8 @@
-"""Sets of equal jobs that wait for room. What the first of a set is refused, the others would be refused too."""
+"""Sets of equal jobs that wait for room. What the first of a set is refused, the others would be refused too.
+
+Only the first has attempts, and a release wakes it only if counting finds room or it may evict. An attempt for every
+waiting job would make the cost grow with the square of the backlog.
+"""
 
 import heapq
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,7 @@
-"""A scheduling loop that is recorded: everything it observes and decides goes to a sink, too."""
+"""A scheduling loop that is recorded: everything it observes and decides goes to a sink, too.
+
+It notes where a deadline expired and which searches went to the background, so that a replay gives the same result.
+"""
 
 from collections.abc import Callable, Iterable
 from functools import partial

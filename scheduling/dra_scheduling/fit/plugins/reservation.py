@@ -1,4 +1,8 @@
-"""Keeps pods off the room that is reserved for a job which has waited long, unless they end before it is free."""
+"""Keeps pods off the room that is reserved for a job which has waited long, unless they end before it is free.
+
+A reservation takes no room, since lending a held place would change nodes in every attempt and void their cached
+answers. A pod's class has only the numbers of the reservations that are closed to it, whatever its run time.
+"""
 
 from collections.abc import Iterable
 from typing import NamedTuple

@@ -3,6 +3,10 @@
 Free devices are stranded as far as the node lacks the cpu or memory that pods usually ask for with them. A pod may
 strand more of them, or fewer if it is frugal. Devices that other pods' selectors insist on have a price, too, and
 so has an unused node that large pods need, once such nodes are getting scarce.
+
+FGD (Weng et al., USENIX ATC 2023) tries every typical pod on every node, and is told the pods beforehand. A learned
+mean for each device costs a few integer operations, and allocates more on FGD's own trace. The mix changes rarely,
+because each change outdates all scores.
 """
 
 from collections.abc import Iterable, Sequence

@@ -1,4 +1,7 @@
-"""Which job a pod belongs to. This follows from the pod and its owners; nothing is written to it."""
+"""Which job a pod belongs to. This follows from the pod and its owners; nothing is written to it.
+
+That saves a write for each pod, and no member is bound alone before it is marked.
+"""
 
 import re
 from collections.abc import Mapping

@@ -1,6 +1,9 @@
 """How the scheduler asks the binder to release the claims of PodGroups: by a condition of the pod that waits for it.
 
 Only the binder may write claims, and a pod that fits nowhere has no BindRequest.
+
+Before it binds more pods, the binder changes the claim's annotation `dra-scheduler.dev/last-decision`, so that a late
+release fails.
 """
 
 import re

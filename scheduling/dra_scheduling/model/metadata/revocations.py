@@ -5,6 +5,13 @@ the last version whose requests are revoked, and the binder binds only a version
 For pods that lack the condition, a request also names its scheduler's term, and a later term outdates it. A term is
 announced by a BindRequest of its own, so that the binder's watch shows it before every request that it outdates.
 While the condition cannot be written, a withdrawn request keeps the name taken, so that a late creation fails.
+
+The condition reads "BindRequests up to pod version 1240 are revoked, except UID/GENERATION". The exception is the
+request that the scheduler has seen. A term is the resourceVersion up to which a scheduler saw all BindRequests when it
+took over. Its announcement stays, for binders that start later. A withdrawn request holds no room, and the binder fails
+it. It stays until the condition is written, the next decision replaces it, or the pod is deleted.
+
+A binder before 0.6.0 ignores the condition. One before 0.8.0 ignores terms, and deletes the announcement.
 """
 
 import hashlib

@@ -2,6 +2,9 @@
 
 Counting proposes a set. If the job does not fit with it, the set is doubled until it does or all units are released.
 Then units are put back, the most important first. Where counting is exact, all this takes one placement.
+
+A placement after each victim would be quadratic. The set is not always minimal, which would be a covering problem. With
+affinity or spread an eviction can make a node worse, so a failure is then no proof.
 """
 
 import heapq

@@ -2,6 +2,8 @@
 
 It only reads the Leases that the shards have anyway, and needs no clock of theirs: a Lease that has not changed from
 one read to the next has no holder.
+
+No list of shards has to be kept in step, and a shard that is down counts like a mistyped one.
 """
 
 import asyncio

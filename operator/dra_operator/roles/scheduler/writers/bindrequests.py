@@ -1,4 +1,23 @@
-"""Writes decisions down as BindRequests: one a pod, in the place of what is left of earlier ones."""
+"""Writes decisions down as BindRequests: one a pod, in the place of what is left of earlier ones.
+
+A request that may still arrive is revoked by the pod's condition (`model/metadata/revocations`). Other pods do not wait
+for that.
+
+- After 5xx or no answer the pod keeps its room until the condition is written, however long that takes. While the
+  condition is refused, the request is repeated, or withdrawn if it is a promise.
+- Before the request of a waiting pod is deleted, the condition is written, since only the name keeps a repeated
+  creation out. If that fails, the request is withdrawn instead.
+- If somebody else deletes it, the pod keeps its room until the condition is written or the pod no longer waits. For a
+  promise or a failed request, a withdrawn request will do.
+- A condition that cannot be written gets a warning, and is tried until the pod no longer waits.
+- If the server refuses the request of one member of a gang, the others are deleted and the gang is tried again.
+
+These cases stay open. A withdrawn promise that cannot be written looks like one that stands, and can evict until it
+expires. The room of a failed or replaced request is free before somebody deletes it, so a second copy of its creation
+can come before the condition. A deletion while no replica was active is not seen, until the next one's first request
+shows its term. And the report of a failed write frees the room of a decision made in the same cycle, until the watch
+shows its request.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable

@@ -1,4 +1,10 @@
-"""Binds plain pods from the scheduler's own process, with the binder package's `DirectBind`."""
+"""Binds plain pods from the scheduler's own process, with the binder package's `DirectBind`.
+
+After 409 the pod is read: with another spec or other labels it is scheduled again, and with only a newer version bound
+at once. A refusal frees its room, and it shows `BindFailed`. After 5xx or no answer the Binding is repeated,
+`DRA_BACKOFF_LIMIT` attempts in all, and the room stays taken until it is confirmed or revoked. A replica that stops
+gives its Lease back only if every Binding was answered.
+"""
 
 from collections.abc import Callable
 from functools import partial

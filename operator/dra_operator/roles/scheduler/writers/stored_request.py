@@ -1,4 +1,8 @@
-"""The one BindRequest of a pod on the API server: created, replaced by the next decision, or deleted."""
+"""The one BindRequest of a pod on the API server: created, replaced by the next decision, or deleted.
+
+It is replaced in place: deleting it would forget the number of failures, and leave a moment without either object. With
+KAI's CRD a request is deleted first, and the withdrawn one is then created.
+"""
 
 import asyncio
 from collections.abc import Awaitable, Callable
