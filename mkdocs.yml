@@ -20,37 +20,30 @@ nav:
   - Use:
       - use/web-view.md
       - use/devices.md
-      - use/close-devices.md
       - use/fractions.md
       - use/placement.md
       - use/queues.md
-      - use/gpu-hours.md
       - use/gangs.md
       - use/failures.md
       - use/waiting.md
       - use/workloads.md
       - use/preemption.md
-      - use/replay.md
+      - use/capacity-planning.md
       - use/kueue.md
       - use/migrating.md
   - Nodes:
       - nodes/setup.md
-      - nodes/instancetypes.md
       - nodes/karpenter.md
       - nodes/cluster-api.md
       - nodes/planning.md
-      - nodes/lifecycle.md
       - nodes/providers.md
   - Operate:
       - operate/install.md
       - operate/opt-in.md
       - operate/upgrading.md
-      - operate/connecting.md
-      - operate/doctor.md
       - operate/tenants.md
       - operate/sole-scheduler.md
-      - operate/shards.md
-      - operate/overload.md
+      - operate/scaling.md
       - operate/troubleshooting.md
   - Reference:
       - reference/cli.md
@@ -58,6 +51,7 @@ nav:
       - reference/settings.md
       - reference/metrics.md
       - reference/labels.md
+      - reference/limits.md
       - reference/differences.md
       - reference/public-api.md
       - reference/benchmarks.md
