@@ -43,7 +43,7 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--jobs",
         metavar="FILE",
-        help="play the jobs of a CSV file, of sacct --parsable2, or the finished ones of a dump",
+        help="play the jobs of a CSV file, of sacct --parsable2, or of a dump",
     )
     add_repeated(
         group,
