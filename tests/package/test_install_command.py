@@ -133,20 +133,21 @@ def write_kubeconfig(path, port):
 
 
 @pytest.mark.parametrize("status", [403, 503, None])
-def test_a_cluster_that_kubectl_may_reach_gets_no_crd_unchecked(tmp_path, monkeypatch, status) -> None:
+def test_a_cluster_that_refuses_stops_only_a_command_that_names_it(tmp_path, monkeypatch, status) -> None:
     class Refusing(BaseHTTPRequestHandler):
         def do_GET(self):
             if status:
                 self.send_error(status)
 
     with HTTPServer(("127.0.0.1", 0), Refusing) as server:
-        Thread(target=server.handle_request, daemon=True).start()
+        Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         write_kubeconfig(tmp_path / "config", server.server_port)
         monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
-        ended = dra("install", "--crds")
+        named, unnamed = dra("install", "--crds", "--context=away"), dra("install", "--crds")
+        server.shutdown()
 
-    assert (ended.code, ended.out) == (2, "")
-    assert "might be replaced" in ended.err
+    assert (named.code, named.out, unnamed.code) == (2, "", 0)
+    assert all("might be replaced" in one.err for one in (named, unnamed))
 
 
 def test_a_named_cluster_that_does_not_answer_gets_no_crd_that_could_be_anothers(tmp_path, monkeypatch) -> None:

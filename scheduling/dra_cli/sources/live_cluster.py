@@ -2,7 +2,6 @@
 
 import json
 import queue
-import socket
 import threading
 import time
 from collections.abc import Iterator, Mapping
@@ -57,10 +56,6 @@ class ListRefusedError(UnusableInputError):
         reason = body.get("message") if isinstance(body, dict) else " ".join(str(body).split())[:200]
         super().__init__(InputProblem("cluster", kind.plural, "-", f"expected a list: {reason or f'HTTP {status}'}"))
         self.status = status
-
-
-class NoServerError(UnusableInputError):
-    """The server's name is unknown, or nothing listens at its address."""
 
 
 class LiveCluster:
@@ -162,8 +157,7 @@ class LiveCluster:
         way = f" through {self._connection.proxy.url}" if self._connection.proxy else ""
         reason = (error.strerror if isinstance(error, OSError) else None) or error
         message = f"no answer from {self.server}{way}: {reason}"
-        kind = NoServerError if isinstance(error, ConnectionRefusedError | socket.gaierror) else UnusableInputError
-        return kind(InputProblem("cluster", "", "", message))
+        return UnusableInputError(InputProblem("cluster", "", "", message))
 
     def _lists(
         self, only: tuple[type[KubernetesObject], ...], namespace: str | None, *, partial: bool

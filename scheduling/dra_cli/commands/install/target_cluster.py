@@ -8,7 +8,7 @@ from dra_access.errors import NoAccessError
 from dra_access.kubeconfig import find_context
 from dra_cli.manifests.shipped_files import OWNER_NAMES, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
-from dra_cli.sources.live_cluster import LiveCluster, NoServerError
+from dra_cli.sources.live_cluster import LiveCluster
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
 
@@ -26,7 +26,7 @@ class TargetCluster(NamedTuple):
 
 
 def examine_target(context: str | None, kubeconfig: str | None, definitions: Sequence[str]) -> TargetCluster:
-    """Return what the cluster has of these CRDs. Raises `UnusableInputError` if there is one that cannot be asked."""
+    """Return what the cluster has of these CRDs. Raises `UnusableInputError` if a named one cannot be asked."""
     try:
         find_context(kubeconfig, context)
         return asyncio.run(_examine(ExaminedCluster(LiveCluster(context, kubeconfig)), definitions))
@@ -35,8 +35,8 @@ def examine_target(context: str | None, kubeconfig: str | None, definitions: Seq
         if not definitions:
             return TargetCluster(warning=cause)
         message = f"{cause}, {_risk(definitions, 'Give `dra` the --context or --kubeconfig that kubectl gets, or add')}"
-        # Scripts print the manifests into files on machines without a cluster, where kubectl reaches none either.
-        if isinstance(error, NoAccessError | NoServerError) and not (kubeconfig or context):
+        # Scripts print the manifests into files without access to a cluster. kubectl could apply nothing there either.
+        if not (kubeconfig or context):
             return TargetCluster(warning=message)
         raise UnusableInputError(InputProblem("cluster", "", "", message)) from error
 
