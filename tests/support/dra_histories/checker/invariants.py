@@ -39,10 +39,16 @@ MOST_EVICTIONS = 3
 def violations(history: ev.History) -> list[ev.Violation]:
     """Return the first violation of each invariant, in the order of time."""
     reader, found = _Reader(), {}
-    for (time, kind), run in groupby(history, key=lambda entry: (entry[0], type(entry[1]))):
+    for (time, kind, _), run in groupby(history, key=_step_of):
         for invariant, text in reader.read(time, kind, [event for _, event in run]):
             found.setdefault(invariant, ev.Violation(invariant, time, text))
     return list(found.values())
+
+
+def _step_of(entry: tuple[float, ev.Event]) -> tuple[float, type, bool]:
+    """Evictions for faults are a decision of their own, and the next one of that moment knows of them."""
+    time, event = entry
+    return time, type(event), isinstance(event, ev.Evicted) and event.reason == ev.FAULTY
 
 
 class _Reader:
