@@ -22,7 +22,10 @@ def beyond_admission(cluster: Cluster, pod: Pod) -> Refusal | None:
     template = cluster.jobs.admitted_template(pod)
     if template is None:
         return None
-    if isinstance(fraction := fraction_request(template), FractionRequest):
+    # Kueue copies no annotations from the template of a StatefulSet.
+    owner = pod.metadata.controller
+    asking = pod if owner is not None and owner.kind == "StatefulSet" else template
+    if isinstance(fraction := fraction_request(asking), FractionRequest):
         template = with_fraction_claim(template, fraction)
     own, admitted = pod.spec.resource_claims, template.spec.resource_claims
     # Equal entries cancel out, even if their ResourceClaimTemplate is gone.

@@ -3,7 +3,14 @@
 import math
 from collections.abc import Mapping
 
-from dra_scheduling.jobs.families.built_in import JOB, backoff_seconds, may_lack_pods, replacement_by, retries_left
+from dra_scheduling.jobs.families.built_in import (
+    JOB,
+    backoff_seconds,
+    may_lack_pods,
+    pods_at_a_time,
+    replacement_by,
+    retries_left,
+)
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
 from dra_scheduling.jobs.owners.owner_kinds import labelled_family, owner_kind
 from dra_scheduling.jobs.stages import Stages
@@ -47,7 +54,7 @@ def may_back_off(pod: Pod, jobs: BatchJobs, unfinished: int) -> bool:
 def lacks_pods(pod: Pod, jobs: BatchJobs, unfinished: int) -> bool:
     """Whether the pod's Job surely has a pod to create, while so many of its pods have not finished."""
     job = batch_job_of(pod, jobs)
-    return job is not None and unfinished < job.spec.parallelism and may_lack_pods(job, unfinished)
+    return job is not None and unfinished < pods_at_a_time(job) and may_lack_pods(job, unfinished)
 
 
 def evictions_survived(pod: Pod, jobs: BatchJobs) -> float:

@@ -16,9 +16,11 @@ from dra_histories.failures import judged
 from dra_histories.manifests import GPU, RACK, RESOURCES, claim_spec, manifest
 from dra_histories.plans import KUEUE, Plan, Step, Wish
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster.admitted_devices import beyond_admission
 from dra_scheduling.disruption.do_not_disrupt import gang_protection
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.run_times import end_of
+from dra_scheduling.model.metadata.fractions import fraction_request, with_fraction_claim
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.wire import read, write
 from dra_scheduling.wire.interning import keep_only_requests
@@ -193,8 +195,22 @@ def test_a_pod_gets_no_more_gpus_than_its_template_has(queues, gpus, claimed, st
     assert "train" not in json.dumps(write(workload))
 
 
-@pytest.mark.parametrize(("kind", "bound"), [("Pod", 1), ("Job", 1), ("JobSet", 3)])
-def test_only_a_job_that_can_restart_may_use_the_quota_of_reclaimed_pods(kind, bound):
+@pytest.mark.parametrize("owner", ["StatefulSet", "Job"])
+def test_a_fraction_needs_no_annotation_in_the_template_that_kueue_copies_from_a_statefulset(owner):
+    site = ForeignSite(4)
+    template = {"spec": {"containers": [{"name": "main"}]}}
+    site.save(kueue_workload("w", {"main": {"count": 1, "template": template}}))
+    site.pods("a", merged(MARKS, {"annotations": {"gpu-fraction": "0.5"}}), gpus=0, owner=f"{owner}/o")
+    pod = read(write(site.find(Pod, "a")) | {"spec": template["spec"]})
+    pod = with_fraction_claim(pod, fraction_request(pod))
+    name = pod.spec.resource_claims[0].resource_claim_template_name
+    site.save(manifest(RESOURCES, "ResourceClaimTemplate", name, spec={"spec": claim_spec(1)}))
+
+    assert (beyond_admission(site.cluster, pod) is None) == (owner == "StatefulSet")
+
+
+@pytest.mark.parametrize(("kind", "bound"), [("Pod", 1), ("Job", 3), ("JobSet", 3)])
+def test_plain_pods_may_not_use_the_quota_of_reclaimed_ones(kind, bound):
     site, status = ForeignSite(4), {"reclaimablePods": [{"name": "main", "count": 2}]}
     site.save(kueue_workload("w", {"main": 3}, status=status), ownerReferences=owned_by(kind, "j"))
     site.pods("a b c", MARKS)

@@ -341,7 +341,7 @@ class HeldReplacements(LoopPart):
             self._put(replace(hold, until=until) if abs((hold.until or 0.0) - until) >= SLACK_SECONDS else hold)
         if key in self._placeless or any(has_bad_device(self._cluster, one) for one in needed.values()):
             self.wanting.add(key)
-        elif needed and hosts_left_behind(self._cluster, job):
+        elif needed and hosts_left_behind(self._cluster, job) and self._repairs.is_under_repair(job):
             self._repairs.set_blocked(key, is_blocked=True)
 
     def _needed(self, job: Job, holds: Sequence[Hold]) -> Iterator[Hold]:

@@ -76,9 +76,16 @@ def replacement_by(job: BatchJob, pod: Pod, *, is_lost: bool, spare: int = 0) ->
     # The status may have counted a lost pod already.
     if (max(failed, 1) if is_lost else failed + 1) > limit:
         return Replacement.NONE
-    remaining = math.inf if spec.completions is None else spec.completions - job.status.succeeded
-    left = min(limit - failed - min(spec.parallelism, remaining), of_index - 1)
+    left = min(limit - failed - pods_at_a_time(job), of_index - 1)
     return Replacement.FREE if left >= spare else Replacement.AT_A_COST
+
+
+def pods_at_a_time(job: BatchJob) -> int:
+    """Return how many pods the Job wants to run now."""
+    spec = job.spec
+    return (
+        spec.parallelism if spec.completions is None else min(spec.parallelism, spec.completions - job.status.succeeded)
+    )
 
 
 def is_uncounted_loss(pod: Pod) -> bool:

@@ -382,9 +382,9 @@ def _limits(workload: KueueWorkload) -> dict[str, int]:
     # A RayService starts a second cluster for an upgrade, under the same Workload.
     copies = 2 if any(one.kind == "RayService" for one in workload.metadata.owner_references) else 1
     limits = {name: size * copies for name, _, size in pod_set_counts(workload)}
-    # Kueue has given the quota of reclaimed pods to others, and these owners never run them again.
-    is_final = {one.kind for one in workload.metadata.owner_references} in ({"Pod"}, {"Job"})
-    if is_final and all(one.min_count is None for one in workload.spec.pod_sets):
+    # Kueue has given the quota of reclaimed pods to others, and plain pods never run again. Of a Job it may reclaim
+    # more than have ended, since it counts from the parallelism and admits at most the completions.
+    if {one.kind for one in workload.metadata.owner_references} == {"Pod"}:
         for one in workload.status.reclaimable_pods:
             limits[one.name] = max(limits.get(one.name, 0) - one.count, 0)
     return limits
