@@ -1,4 +1,8 @@
-"""Carries one BindRequest to its end, or back to where nothing of it is left."""
+"""Carries one BindRequest to its end, or back to where nothing of it is left.
+
+Writing a BindRequest's status costs the API server more than any other write of a bind, and safety rests on neither
+`Prepared` nor `Succeeded`. So the first is left out for short waits, and the second follows a burst of binds.
+"""
 
 from collections.abc import Awaitable, Callable
 from contextlib import nullcontext

@@ -2,6 +2,8 @@
 
 A provisioner that fails leaves no trace that a rule could read, and ties between nodes are broken by name. Without
 this the pod would return to the same node for ever.
+
+While a CSIStorageCapacity is out of date, each pod may fail on that node once.
 """
 
 from collections.abc import Iterable, Sequence

@@ -1,6 +1,9 @@
 """The mix of some pods, running or waiting: the cpu and memory that they ask for with a device, and which devices.
 
 It depends only on the pods, their claims and the nodes, not on the order in which any of them came.
+
+Node selectors and node affinity put no pressure on a model of devices, and neither do device selectors with a high
+estimated cost.
 """
 
 from collections import Counter, defaultdict

@@ -2,6 +2,8 @@
 
 The MutatingAdmissionPolicy of the chart does the same in CEL. Templates are never changed, so whatever predicts a pod
 from a template, or from the pod that it replaces, asks here.
+
+Pods of DaemonSets are left alone, because a node needs them whether or not the operator runs.
 """
 
 from collections.abc import Iterable, Mapping

@@ -12,7 +12,7 @@ from dra_builders.worlds import manifests
 from dra_cases.command import dra
 
 PAGE = (Path(__file__).parents[3] / "docs/use/gangs.md").read_text()
-TRAINING, MESSAGE, SERVING = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)[:3]
+TRAINING, MESSAGE, SERVING, OF_KUBERNETES = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)
 
 
 def simulate(gpus: list[int], *objects: Json) -> tuple[list[str], set[str]]:
@@ -48,3 +48,9 @@ def test_the_second_replica_does_not_start_in_part() -> None:
 
     assert len(nodes) == 3
     assert "for subgroup replica-1" in message
+
+
+def test_the_group_of_kubernetes_starts_whole_or_not_at_all() -> None:
+    placed = [len(simulate([gpus], *yaml.safe_load_all(OF_KUBERNETES))[0]) for gpus in (3, 4)]
+
+    assert placed == [0, 4]

@@ -1,4 +1,8 @@
-"""Cluster API behind the provider port. It reads from watches, so a machine costs five requests in its whole life."""
+"""Cluster API behind the provider port. It reads from watches, so a machine costs five requests in its whole life.
+
+Cluster API skips the pre-drain hook when the whole Cluster is deleted. If a NodeClaim is deleted with its finalizers
+removed, its Machine is deleted without a drain: the NodeClaim owned the node, so Kubernetes deletes that at once.
+"""
 
 import asyncio
 from collections.abc import Callable, Container, Sequence

@@ -1,4 +1,8 @@
-"""Reads the PodGroups of coscheduling and Volcano into jobs."""
+"""Reads the PodGroups of coscheduling and Volcano into jobs.
+
+Volcano's Job controller creates pods only once the group's phase is `Inqueue`. This scheduler does not write that,
+because a group without pods does not show whose it is.
+"""
 
 from msgspec.structs import replace
 

@@ -12,6 +12,9 @@ took over. Its announcement stays, for binders that start later. A withdrawn req
 it. It stays until the condition is written, the next decision replaces it, or the pod is deleted.
 
 A binder before 0.6.0 ignores the condition. One before 0.8.0 ignores terms, and deletes the announcement.
+
+A request of a release before 0.6.0 names no pod version. It is revoked if it is new, or the next decision after the
+exception. So after a rollback to such a scheduler, the first bind of a pod with the condition may fail.
 """
 
 import hashlib
