@@ -40,7 +40,7 @@ LATER_FLAGS = (
     | {"--disruption-interval-seconds", "--eviction-brake", "--gate-timeout-seconds", "--grouping", "--nodeclaims"}
     | {"--pod-consolidation", "--ready-seconds", "--replacement-seconds", "--republish-timeout-seconds"}
     | {"--staleness-seconds"},
-    {"--backlog", "--gres-per-gpu"},
+    {"--admit-by-quota", "--backlog", "--column", "--gres-per-gpu", "--no-baseline"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}
