@@ -15,10 +15,13 @@ ROLES = ("scheduler", "binder")
 
 
 def pair(operators: Operators, *, lease_seconds: int = 4) -> tuple[RunningOperator, RunningOperator]:
-    """Two replicas of both roles, the first of which leads."""
-    settings = {"leader_elect": "true", "lease_seconds": str(lease_seconds)}
+    """Two replicas of both roles, the first of which leads with Leases of that duration.
+
+    No test lets a Lease of the second run out, so no stall of the machine may do so.
+    """
     first, second = (
-        operators.add(name, roles=",".join(ROLES), account=ALL_ROLES, **settings) for name in ("first", "second")
+        operators.add(name, roles=",".join(ROLES), account=ALL_ROLES, leader_elect="true", lease_seconds=str(seconds))
+        for name, seconds in (("first", lease_seconds), ("second", 60))
     )
     first.run()
     wait_until(lambda: leads(first), "the first replica to lead")
@@ -78,12 +81,14 @@ def test_a_binding_of_the_last_leader_cannot_arrive_after_the_takeover(
     replicas: Operators, proxy: Proxy, ready: World
 ) -> None:
     node = ready.node("small", resources={"pods": "1"})
-    first, second = pair(replicas, lease_seconds=6)
     hold, binding = Hold(), Match(path="/pods/late/binding")
-    proxy.disturb(binding, hold.before(), times=0)
-    ready.pod("late", on=node)
-    hold.reached()
-    first.pause()
+    # The Binding has to be the first one's, even if that is late with a renewal.
+    with proxy.disturbed(Match(path="/leases", body='"holderIdentity": ?"second"'), answer(409)):
+        first, second = pair(replicas, lease_seconds=6)
+        proxy.disturb(binding, hold.before(), times=0)
+        ready.pod("late", on=node)
+        hold.reached()
+        first.pause()
     # Its condition would revoke the Binding, too, but only some time after the other pod is bound.
     proxy.disturb(Match(path="/pods/late/status", body="Unschedulable"), answer(500), times=0)
     ready.pod("urgent", on=node, priorityClassName="system-cluster-critical")
@@ -94,9 +99,12 @@ def test_a_binding_of_the_last_leader_cannot_arrive_after_the_takeover(
     assert wait_until(lambda: proxy.writes(binding), "the Binding to arrive")[0].status == 409
     ready.mirror.catch_up(ready.namespace)
     assert ready.bound_pods() == ["urgent"]
+    # A plain pod needs no binder, and the first would rightly renew a Lease that is still its own.
+    wait_until(lambda: leads(second), "the second replica to lead")
 
     first.resume()
 
     wait_until(lambda: first.ask("/healthz")[0] and not leads(first), "the first replica to know")
-    wait_until(lambda: leads(second), "the second replica to lead on")
     assert bind_one(ready, "p")
+    assert leads(second)
+    assert [lease(ready, role)["holderIdentity"] for role in ROLES] == ["second", "second"]
