@@ -9,10 +9,9 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
 from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.conditions import is_own
+from dra_scheduling.nodeclaims.conditions import INSTANCE, is_own
 
-FINALIZER = "dra-scheduler.dev/instance"
-"""On NodeClaims that have a machine, or are about to: it is taken away before they go."""
+FINALIZER = INSTANCE
 PROVIDER_KEY = "dra-scheduler.dev/provider"
 """The name of a provider: a label of InstanceTypes, and an annotation of the NodeClaims that it has taken."""
 NODE_UIDS_KEY = "dra-scheduler.dev/node-uids"

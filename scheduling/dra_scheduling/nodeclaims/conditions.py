@@ -1,4 +1,4 @@
-"""The conditions of a NodeClaim, and the taints, annotation and finalizer that go with its life cycle."""
+"""The conditions of a NodeClaim, and the taints, annotation and finalizers that go with its life cycle."""
 
 from msgspec.structs import replace
 
@@ -24,6 +24,8 @@ DISRUPTION_REASON = "DisruptionReason"
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
 TERMINATION = "karpenter.sh/termination"
+INSTANCE = "dra-scheduler.dev/instance"
+"""The provider's finalizer, on NodeClaims that have a machine or are about to."""
 
 UNREGISTERED_TAINT = Taint(key="karpenter.sh/unregistered", effect="NoExecute")
 DISRUPTED_TAINT = Taint(key="karpenter.sh/disrupted", effect="NoSchedule")

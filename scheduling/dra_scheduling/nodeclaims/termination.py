@@ -13,6 +13,7 @@ from dra_scheduling.nodeclaims.conditions import (
     DISRUPTED_TAINT,
     DO_NOT_DISRUPT,
     DRAINED,
+    INSTANCE,
     TERMINATION,
     has_taint,
     stamped,
@@ -33,7 +34,8 @@ def termination_step(claim: NodeClaim, nodes: tuple[Node, ...], pods: Iterable[P
     if TERMINATION not in claim.metadata.finalizers:
         return Wait()
     if not nodes:
-        return Release()
+        # The provider lets go first: of two finalizers that are removed at once, one is written twice.
+        return Wait() if INSTANCE in claim.metadata.finalizers else Release()
     for node in nodes:
         if not has_taint(node, DISRUPTED_TAINT):
             return ChangeNode(name=node.name, uid=node.metadata.uid, added=(DISRUPTED_TAINT,))

@@ -10,7 +10,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeC
 from dra_scheduling.model.node_selectors import Taint, Toleration
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, Evict, Release, Step, Wait, termination_step
-from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, TERMINATION
+from dra_scheduling.nodeclaims.conditions import DISRUPTED_TAINT, INSTANCE, TERMINATION
 
 DELETED, NOW = "2026-01-01T00:00:00Z", "2026-01-01T00:01:00Z"
 DRAINING = Condition(type="Drained", status="Unknown", reason="Draining", message="pods are being evicted")
@@ -129,6 +129,7 @@ def test_a_drained_node_is_its_providers() -> None:
     assert termination_step(claim(DRAINED), (machine(DISRUPTED_TAINT),), (running(),), NOW) == Wait()
 
 
-def test_a_claim_without_a_node_is_let_go() -> None:
+def test_a_claim_without_a_node_is_let_go_after_its_provider_has() -> None:
+    assert termination_step(claim(finalizers=(TERMINATION, INSTANCE)), (), (), NOW) == Wait()
     assert termination_step(claim(), (), (), NOW) == Release()
-    assert termination_step(claim(finalizers=("dra-scheduler.dev/instance",)), (), (), NOW) == Wait()
+    assert termination_step(claim(finalizers=(INSTANCE,)), (), (), NOW) == Wait()
