@@ -20,7 +20,7 @@ from dra_controlplane.server import ControlPlane
 from dra_scheduling.model.crds.bindrequests import TERMS
 from dra_workloads.controllers import start_controllers
 from dra_workloads.dashboard import ray_dashboard
-from dra_workloads.ground import DRIVER, GPU
+from dra_workloads.ground import BROKEN, DRIVER, GPU
 from dra_workloads.isolation import open_loopback
 from dra_workloads.kueue import start_kueue
 from dra_workloads.kueue_objects import WORKLOADS
@@ -43,6 +43,7 @@ SETTINGS = {
     "DRA_LEADER_ELECT": "false",
     "DRA_LOG_LEVEL": "info",
     "DRA_STALENESS_SECONDS": str(STALENESS_SECONDS),
+    "DRA_FAULT_TAINTS": BROKEN,
     # It would hide a loop of evictions.
     "DRA_EVICTION_BRAKE": "false",
 }

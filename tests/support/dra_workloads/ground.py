@@ -11,7 +11,9 @@ GPU = "nvidia.com/gpu"
 LIFE = "example.com/life"
 RACK = "example.com/rack"
 PART = "example.com/part"
+BROKEN = "example.com/broken"
 QUEUE = "kai.scheduler/queue"
+CLAIMS = "resource.k8s.io/v1/resourceclaims"
 SLICES = "resource.k8s.io/v1/resourceslices"
 
 
@@ -56,6 +58,15 @@ class Ground:
         self._api.delete("v1/nodes", name)
         if self._api.find(SLICES, name):
             self._api.delete(SLICES, name)
+
+    def taint_gpu(self, pod: Json) -> None:
+        """Marks the first GPU of a pod's claim as its driver would after a fault."""
+        name = pod["status"]["resourceClaimStatuses"][0]["resourceClaimName"]
+        given = self._api.get(CLAIMS, name, namespace=self.name)["status"]["allocation"]["devices"]["results"][0]
+        names = [one["name"] for one in self._api.get(SLICES, given["pool"])["spec"]["devices"]]
+        path = f"/spec/devices/{names.index(given['device'])}/taints"
+        patch = [{"op": "add", "path": path, "value": [{"key": BROKEN, "effect": "NoSchedule"}]}]
+        self._api.patch(path_of(SLICES, given["pool"]), patch, content_type=JSON_PATCH)
 
     def create_pod(self, name: str, stranger: Stranger) -> None:
         template = PodTemplate(part=stranger.part or name, gpus=stranger.gpus, priorityClassName=stranger.priority)

@@ -104,6 +104,7 @@ class Step(Data):
     linger: dict[str, float] = {}
     edit: dict[str, dict[str, Any]] = {}
     ready: tuple[str, ...] = ()
+    taint: tuple[str, ...] = ()
     fail: tuple[str, ...] = ()
     succeed: tuple[str, ...] = ()
     delete: tuple[str, ...] = ()

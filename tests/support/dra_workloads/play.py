@@ -89,6 +89,8 @@ class Play:
     def _act_on_pods(self, step: Step) -> None:
         for pod in [pod for pattern in step.ready for pod in self._running(pattern)]:
             self._kubelet.make_ready(pod)
+        for pattern in step.taint:
+            self.ground.taint_gpu(self._running(pattern)[-1])
         for pattern in step.fail:
             self._kubelet.exit(self._running(pattern)[-1], 1)
         for pod in [pod for pattern in step.succeed for pod in self._running(pattern)]:

@@ -79,6 +79,22 @@ lives:
       - {pods: *urgent, evicts: {worker: 2}, keeps: [head], running: {urgent: 1, head: 1, worker: 2}, pending: {worker: 2}}
       - {delete: [urgent], keeps: [ray-*], running: {head: 1, worker: 4}}
 
+  # The other host is evicted while the faulty one still terminates. The rival may not have its GPU.
+  faulty-host-of-a-replica:
+    devices: claims
+    indivisible: ray.io/worker-group-replica-name
+    nodes: {a1: 5}
+    steps:
+      - create: {ray: {kind: RayCluster, spec: {headGroupSpec: *head, workerGroupSpecs: [{<<: *hosts, minReplicas: 2}]}}}
+        running: {head: 1, worker: 4}
+      - {pods: {rival: {gpus: 2}}, keeps: [ray-*], running: {head: 1, worker: 4}, pending: {rival: 1}}
+      - linger: {worker: 20}
+        taint: [worker]
+        evicts: {worker: 2}
+        keeps: [head]
+        running: {head: 1, worker: 4}
+        pending: {rival: 1}
+
   updated-beside-a-rival:
     nodes: {a1: 2}
     steps:
