@@ -55,6 +55,7 @@ def _run(argv: Sequence[str]) -> int:
         return shell_completion.main(argv[1:])
     program = "kubectl dra" if Path(sys.argv[0]).name == PLUGIN else "dra"
     arguments = _parser(program).parse_args(argv)
+    arguments.typed = argv
     # Help and mistyped words need not wait for what the commands import.
     module, function = COMMANDS[arguments.command].split(":")
     run: Callable[[argparse.Namespace], int] = getattr(import_module(module), function)

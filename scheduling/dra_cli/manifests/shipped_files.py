@@ -12,6 +12,8 @@ OPERATOR = ROOT / "manifests/rendered/operator.yaml"
 EXAMPLE = ROOT / "manifests/example/cluster.yaml"
 WEB_VIEW_EXAMPLE = _PACKAGE / "ui/example.json.gz"
 """A dump of a busy cluster, which `make example` writes."""
+WEB_VIEW_STYLE = _PACKAGE / "ui/static/style.css"
+"""The report of a replay includes it, too."""
 OTHER_OWNERS = {"kai": ("scheduling.run.ai", "kai.scheduler"), "karpenter": ("karpenter.sh",)}
 """The programs that may have installed some of the CRDs, and the API groups of these."""
 OWNER_NAMES = {"kai": "KAI", "karpenter": "Karpenter"}

@@ -43,6 +43,11 @@ class ReplayBaseline(msgspec.Struct, frozen=True, kw_only=True):
     gap: ReplayGap | None
     peak: float
 
+    @property
+    def is_of_a_larger_cluster(self) -> bool:
+        """Whether the table has more GPUs in use at once than the replay has."""
+        return bool(self.observed.gpus.present) and self.peak > self.kube_like.gpus.most_gpus
+
 
 def baseline_of(kube_like: ReplayResult) -> ReplayBaseline:
     """Return the baseline from the kube-like replay of a table with at least one start."""

@@ -80,6 +80,7 @@ class JobReplay:
         self.rows, there = sorted(rows, key=lambda row: row.submit), tuple(objects)
         if not self.rows:
             raise UnusableInputError(InputProblem(file, "", "", "expected at least one job"))
+        self.options = options
         tree = None
         if options.ignores_queues or options.admits_by_quota:
             tree = QueueTree()

@@ -159,7 +159,7 @@ def test_the_table_and_the_page_show_what_failures_cost(write, tmp_path):
     ended = dra("simulate", "-", "--jobs", write("jobs.csv", table(GANG)), *flags, text=as_list(nodes(3)))
 
     lines = {" ".join(line.split()) for line in ended.out.splitlines()}
-    assert {"GPU failures 1 (1 stopped a job) -", "gangs repaired in place 1 of 1 -", "mean outage 10m -"} <= lines
+    assert {"GPU failures 1 0 -1 -100", "gangs repaired in place 1 0 -1 -100", "mean outage (min) 10.0 - - -"} <= lines
     assert "The cost of GPU failures" in page.read_text()
 
 

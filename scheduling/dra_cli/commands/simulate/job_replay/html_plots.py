@@ -15,19 +15,32 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.ticker import MaxNLocator, NullLocator
 
+from dra_cli.commands.simulate.job_replay.time_units import DAY, HOUR, MINUTE, TimeUnit, unit_for
 from dra_cli.simulation.job_replay.result import ReplayResult, WaitTimes
 from dra_cli.terminal.escaping import escaped
 from dra_cli.terminal.output import counted
 
 LabelledResults = Sequence[tuple[str, ReplayResult]]
-MINUTE, HOUR, DAY = 60, 3_600, 86_400
 WIDTH = 10
 MOST_BARS = 16
 LONGEST_LABEL = 48
 COLOURS = ("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#000000")
 """Okabe and Ito's, which people with colour blindness can tell apart."""
 ALLOCATED, STRANDED, GREY = "#9db8cc", "#b2182b", "#555555"
+_GRID = "#e6e6e6"
+_OF_THE_PAGE = {
+    "#000000": "var(--text)",
+    GREY: "var(--muted)",
+    _GRID: "var(--line)",
+    ALLOCATED: "color-mix(in srgb, var(--used) 55%, var(--card))",
+    STRANDED: "var(--bad)",
+    COLOURS[0]: "var(--used)",
+}
+"""Matplotlib takes only fixed colours. In the page, these stand for those of its light or dark scheme."""
 STYLE = {
+    "figure.facecolor": "none",
+    "axes.facecolor": "none",
+    "axes.edgecolor": GREY,
     "svg.fonttype": "none",
     "text.parse_math": False,
     "font.size": 10,
@@ -38,7 +51,7 @@ STYLE = {
     "axes.titlelocation": "left",
     "axes.titlesize": 10,
     "axes.formatter.useoffset": False,
-    "grid.color": "#e6e6e6",
+    "grid.color": _GRID,
     "legend.frameon": False,
 }
 WAIT_TICKS = {
@@ -47,6 +60,7 @@ WAIT_TICKS = {
     **{count * DAY: f"{count} days" for count in (3, 7, 30)},
 }
 _NOT_FOR_HTML = re.compile(r'(?<=<g) id="[^"]*"')
+_TAG, _COLOUR = re.compile(r"<[^>]*>"), re.compile(r"(?<=: )#[0-9a-f]{6}")
 
 
 class ReportPlot(NamedTuple):
@@ -55,11 +69,6 @@ class ReportPlot(NamedTuple):
     title: str
     caption: str
     svg: str
-
-
-class _Unit(NamedTuple):
-    name: str
-    seconds: int
 
 
 def plots_of(runs: LabelledResults) -> list[ReportPlot]:
@@ -156,7 +165,7 @@ def _wait_bars(runs: LabelledResults, waits: Sequence[Mapping[str, WaitTimes]]) 
     if len(names) > MOST_BARS:
         names = sorted(names, key=lambda name: -longest[name])[:MOST_BARS]
     figure, axes = _panel(1.1 + len(names) * (0.16 + 0.2 * len(runs)))
-    unit, height = _unit(max(longest.values())), 0.75 / len(runs)
+    unit, height = unit_for(max(longest.values())), 0.75 / len(runs)
     for number, of_run in enumerate(waits):
         found = [of_run.get(name, WaitTimes()) for name in names]
         places = [row + (number - (len(runs) - 1) / 2) * height for row in range(len(names))]
@@ -223,7 +232,7 @@ def _legend(figure: Figure, runs: LabelledResults, keys: Mapping[str, Artist]) -
         figure.legend(patches, labels, loc="outside upper left", ncols=columns)
         figure.set_figheight(figure.get_figheight() + 0.25 * -(-len(runs) // columns))
     if keys:
-        figure.legend(list(keys.values()), list(keys), loc="outside lower right", ncols=len(keys))
+        figure.legend(list(keys.values()), list(keys), loc="outside lower left", ncols=len(keys))
         figure.set_figheight(figure.get_figheight() + 0.25)
 
 
@@ -234,14 +243,8 @@ def _series(runs: LabelledResults, result: ReplayResult, field: str) -> tuple[li
     return times, values + (values[-1:] or [0.0])
 
 
-def _time_unit(runs: LabelledResults) -> _Unit:
-    return _unit(max(result.seconds for _, result in runs))
-
-
-def _unit(seconds: float) -> _Unit:
-    if seconds > 4 * DAY:
-        return _Unit("days", DAY)
-    return _Unit("hours", HOUR) if seconds > 2 * HOUR else _Unit("minutes", MINUTE)
+def _time_unit(runs: LabelledResults) -> TimeUnit:
+    return unit_for(max(result.seconds for _, result in runs))
 
 
 def _colour(number: int) -> str:
@@ -261,4 +264,8 @@ def _svg(figure: Figure, title: str) -> str:
         figure.savefig(stream, format="svg", metadata=dict.fromkeys(("Creator", "Date", "Format", "Type")))
     opening, _, rest = stream.getvalue().partition("<svg")[2].partition(">")
     box = opening.partition('viewBox="')[2].partition('"')[0]
-    return f'<svg role="img" aria-label="{title}" viewBox="{box}">{_NOT_FOR_HTML.sub("", rest)}'
+    rest = _TAG.sub(lambda tag: _COLOUR.sub(lambda one: _OF_THE_PAGE.get(one[0], one[0]), tag[0]), rest)
+    # Matplotlib writes no colour for what is filled in black.
+    return (
+        f'<svg role="img" aria-label="{title}" viewBox="{box}" style="fill: var(--text)">{_NOT_FOR_HTML.sub("", rest)}'
+    )

@@ -1,7 +1,8 @@
 """The results of replays as the JSON object that scripts read. All keys are always there."""
 
 from dra_cli.commands.simulate.job_replay.flags import KUBE_LIKE, KUBE_LIKE_CHANGES, OBSERVED
-from dra_cli.commands.simulate.job_replay.text_output import HOUR, Runs, baseline_lines
+from dra_cli.commands.simulate.job_replay.text_output import Runs, baseline_lines
+from dra_cli.commands.simulate.job_replay.time_units import HOUR
 from dra_cli.commands.simulate.json_output import API_VERSION
 from dra_cli.simulation.job_replay.baseline import ReplayBaseline, ReplayGap
 from dra_cli.simulation.job_replay.result import GpuFailure, JobEviction, JobOutcome, ReplayResult, UsePoint, WaitTimes

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from dra_cli.commands.simulate.job_replay.flags import AS_GIVEN, KUBE_LIKE
 from dra_cli.commands.simulate.job_replay.html_page import require_page, write_page
+from dra_cli.commands.simulate.job_replay.inputs import facts_of, inputs_of
 from dra_cli.commands.simulate.job_replay.json_output import replay_json
 from dra_cli.commands.simulate.job_replay.progress_bar import progress_bar
 from dra_cli.commands.simulate.job_replay.text_output import replay_blocks, shown_runs
@@ -57,6 +58,11 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
     planned = [*arguments.runs, *[(KUBE_LIKE, arguments.kube_like)] * has_baseline]
     notes: dict[str, None] = {}
     replays = [(name, _replay(loaded, table, run, name, notes)) for name, run in planned]
+    facts = {
+        name: facts_of(replay, run)
+        for (name, replay), (_, run) in zip(replays, planned, strict=True)
+        if arguments.report
+    }
     sys.stderr.writelines(f"note: {note}\n" for note in (*(f"{table.file}: {one}" for one in table.notes), *notes))
     # Unlike other commands, this one runs for long enough to need its garbage collected.
     gc.enable()
@@ -69,7 +75,8 @@ def print_replay(loaded: RawManifests, arguments: argparse.Namespace) -> bool:
     blocks = replay_blocks(runs, baseline)
     emit(replay_json(runs, baseline), blocks, arguments.output, sys.stdout)
     if arguments.report is not None:
-        write_page(arguments.report, replace(table, notes=(*table.notes, *notes)), shown_runs(runs, baseline), blocks)
+        noted, inputs = replace(table, notes=(*table.notes, *notes)), inputs_of(arguments, loaded.now, facts)
+        write_page(arguments.report, noted, shown_runs(runs, baseline), blocks, inputs)
     return any(result.unfinished for _, result in runs)
 
 

@@ -1,20 +1,21 @@
-"""The results of replays as tables for people, side by side."""
+"""The results of replays for people: the conclusion, and tables with the runs side by side."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
+from dra_cli.commands.simulate.job_replay.conclusion import conclusion_of
+from dra_cli.commands.simulate.job_replay.figures import RunFigure, figures_of, signed, time_figure
 from dra_cli.commands.simulate.job_replay.flags import AS_GIVEN, KUBE_LIKE, OBSERVED
+from dra_cli.commands.simulate.job_replay.time_units import TimeUnit, unit_for
 from dra_cli.simulation.job_replay.baseline import ReplayBaseline, ReplayGap
-from dra_cli.simulation.job_replay.result import ReplayResult, WaitTimes
-from dra_cli.terminal.output import Block, Table, counted, paragraph, span_text
+from dra_cli.simulation.job_replay.result import SIZES, ReplayResult, WaitTimes
+from dra_cli.terminal.output import Block, Table, counted, paragraph
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import grouped_by
 
 Runs = Sequence[tuple[str, ReplayResult]]
 """The name and the result of each run."""
-HOUR = 3_600
 SHOWN_UNFINISHED = 10
-_OF_JOBS = ("jobs finished", "first arrival to last end", "mean wait", "longest wait")
-_OF_USE = ("use", "use while a job waits")
+_ALL = "all jobs"
 _ABOUT = (
     f'"{OBSERVED}" is what the table says. Its use is measured against the GPUs of the files.',
     f'"{KUBE_LIKE}" is not kube-scheduler, Kueue or Slurm. It is this scheduler with the scores of kube-scheduler,',
@@ -25,14 +26,21 @@ _ABOUT = (
 )
 
 
+class TitledTable(Table, frozen=True, kw_only=True):
+    """A table with the heading that it has in a page. Its first `labels` columns are text, the others numbers."""
+
+    title: str
+    labels: int = 1
+
+
 def replay_blocks(runs: Runs, baseline: ReplayBaseline | None = None) -> list[Block]:
-    """Return the figures, the replay's error, the waits, and the jobs that could not finish."""
+    """Return the conclusion, the figures, the replay's error, the waits, and the jobs that could not finish."""
     shown = shown_runs(runs, baseline)
     figures, *waits = figure_tables(shown)
-    gap = [_gap_table(baseline.gap)] if baseline and baseline.gap else []
+    gap = [_gap_table(baseline.gap, _wait_unit(shown))] if baseline and baseline.gap else []
     about = [paragraph(baseline_lines(baseline))] if baseline else []
     unfinished = (block for name, one in shown for block in _unfinished(name if shown[1:] else "", one))
-    return [figures, *gap, *about, *waits, *unfinished]
+    return [conclusion_of(runs, baseline), figures, *gap, *about, *waits, *unfinished]
 
 
 def shown_runs(runs: Runs, baseline: ReplayBaseline | None) -> Runs:
@@ -46,94 +54,88 @@ def baseline_lines(baseline: ReplayBaseline) -> Iterator[str]:
     observed, played = baseline.observed, baseline.kube_like
     if unseen := len(played.jobs) - len(observed.jobs):
         yield f"Only the replays have the {counted(unseen, 'job')} without a start in the table."
-    if observed.gpus.present and baseline.peak > played.gpus.most_gpus:
+    if baseline.is_of_a_larger_cluster:
         peak = f"{baseline.peak:,g} GPUs in use at once"
         yield f"The table has {peak}, and the files only {played.gpus.most_gpus:,}: these jobs ran on another cluster."
 
 
 def figure_tables(runs: Runs) -> list[Table]:
     """Return the figures with a column for each run, and the waits by size and by queue with a row for each."""
-    columns = [_known_figures(result) for _, result in runs]
-    rows = ((name, *(one[name] or "-" for one in columns)) for name in columns[0] if any(one[name] for one in columns))
+    by_size = [{**one.waits_by_size, _ALL: one.waits} for _, one in runs]
+    by_queue = [one.waits_by_queue for _, one in runs]
     return [
-        Table(headers=("FIGURE", *([name for name, _ in runs] if runs[1:] else ["VALUE"])), rows=tuple(rows)),
-        _waits("GPUS OF JOB", runs, lambda one: {**one.waits_by_size, "all jobs": one.waits}),
-        _waits("QUEUE", runs, lambda one: one.waits_by_queue),
+        _figures(runs),
+        _waits("Waits by size", "GPUS OF JOB", [*dict(SIZES), _ALL], runs, by_size),
+        _waits("Waits of each queue", "QUEUE", sorted({name for one in by_queue for name in one}), runs, by_queue),
     ]
 
 
-def _known_figures(result: ReplayResult) -> dict[str, str]:
-    figures = dict(_figures(result))
-    if not result.is_observed:
-        return figures
-    known = (*_OF_JOBS, *(_OF_USE if result.gpus.present else ()))
-    return {name: text if name in known else "" for name, text in figures.items()}
+def _wait_unit(runs: Runs) -> TimeUnit:
+    return unit_for(max(result.waits.mean for _, result in runs))
 
 
-def _gap_table(gap: ReplayGap) -> Table:
+def _references(runs: Runs) -> dict[int, int]:
+    """Return the index of the run that is subtracted from each. Kube-like minus observed has a table of its own."""
+    if runs[0][1].is_observed:
+        return {at: min(at - 1, 2) for at in range(2, len(runs))}
+    return dict.fromkeys(range(1, len(runs)), 0)
+
+
+def _figures(runs: Runs) -> Table:
+    references, wait_unit = _references(runs), _wait_unit(runs)
+    run_unit = unit_for(max(result.seconds for _, result in runs))
+
+    def cells(figures: Sequence[RunFigure]) -> Iterator[str]:
+        for at, one in enumerate(figures):
+            yield one.text
+            yield from one.difference_from(figures[references[at]]) if at in references else ()
+
+    headers = ["FIGURE"]
+    for at, (name, _) in enumerate(runs):
+        headers.append(name if runs[1:] else "VALUE")
+        headers += (f"vs {runs[references[at]][0]}", "in %") if at in references else ()
+    found = zip(*(figures_of(result, wait_unit, run_unit) for _, result in runs), strict=True)
+    rows = ((row[0].name, *cells(row)) for row in found if any(one.is_notable for one in row))
+    return TitledTable(title="Figures", headers=tuple(headers), rows=tuple(rows))
+
+
+def _gap_table(gap: ReplayGap, unit: TimeUnit) -> Table:
     waits = {"mean wait": gap.mean_wait, "median wait": gap.p50_wait, "p99 wait": gap.p99_wait}
-    rows = [(name, f"{'-' if one < 0 else '+'}{span_text(abs(one))}") for name, one in waits.items()]
-    rows.append(("wait of one job, either way", span_text(gap.per_job)))
-    rows += [] if gap.use is None else [("use", f"{100 * gap.use:+.1f} points")]
-    return Table(
-        headers=(f"REPLAY'S ERROR ({counted(gap.jobs, 'job')})", f"{KUBE_LIKE} minus {OBSERVED}"), rows=tuple(rows)
+    rows = [(f"{name} ({unit.symbol})", signed(one / unit.seconds, unit.digits)) for name, one in waits.items()]
+    per_job = time_figure("wait of one job, either way", gap.per_job, unit)
+    rows.append((per_job.name, per_job.text))
+    rows += [] if gap.use is None else [("use (points)", signed(100 * gap.use, 1))]
+    headers = (f"REPLAY'S ERROR ({counted(gap.jobs, 'job')})", f"{KUBE_LIKE} minus {OBSERVED}")
+    return TitledTable(title="The replay's error", headers=headers, rows=tuple(rows))
+
+
+def _waits(
+    title: str, header: str, groups: Sequence[str], runs: Runs, waits: Sequence[Mapping[str, WaitTimes]]
+) -> Table:
+    references, unit = _references(runs), _wait_unit(runs)
+
+    def times(at: int, group: str) -> list[RunFigure]:
+        one = waits[at].get(group, WaitTimes())
+        seconds = {"MEAN WAIT": one.mean, "MEDIAN": one.p50, "P99": one.p99, "LONGEST": one.longest}
+        return [time_figure(name, value if one.jobs else None, unit) for name, value in seconds.items()]
+
+    def row(at: int, group: str) -> tuple[str, ...]:
+        mean, *others = times(at, group)
+        change = mean.difference_from(times(references[at], group)[0])[0] if at in references else "-"
+        return columns(
+            group, runs[at][0], f"{waits[at][group].jobs:,}", mean.text, change, *(one.text for one in others)
+        )
+
+    def columns(group: str, run: str, jobs: str, mean: str, change: str, *others: str) -> tuple[str, ...]:
+        return (group, run, jobs, mean, change, *others) if runs[1:] else (group, jobs, mean, *others)
+
+    mean, *others = (one.name for one in times(0, ""))
+    return TitledTable(
+        title=title,
+        labels=2 if runs[1:] else 1,
+        headers=columns(header, "RUN", "FINISHED", mean, f"CHANGE ({unit.symbol})", *others),
+        rows=tuple(row(at, group) for group in groups for at in range(len(runs)) if group in waits[at]),
     )
-
-
-def _figures(result: ReplayResult) -> Iterator[tuple[str, str]]:
-    """Yield each figure by name. One that is empty in all runs is not shown."""
-    gpus, nodes, waits, jobs = result.gpus, result.nodes, result.waits, result.jobs
-    timed_out, wasted = sum(one.is_timed_out for one in jobs), sum(one.is_wasted for one in result.evictions)
-    changes = nodes.launched or nodes.removed
-    yield "jobs finished", f"{waits.jobs:,} of {len(jobs):,}"
-    yield "ended by their time limit", f"{timed_out:,}" if timed_out else ""
-    yield "first arrival to last end", span_text(result.seconds)
-    yield "nodes", f"{nodes.first:,} at first, {nodes.most:,} at most" if changes else f"{nodes.most:,}"
-    yield "nodes launched, removed", f"{nodes.launched:,}, {nodes.removed:,}" if changes else ""
-    yield "GPUs", f"{gpus.most_gpus:,}{' at most' if changes else ''}"
-    yield "use", _percent(gpus.overall)
-    yield "use while a job waits", "" if gpus.while_waiting is None else _percent(gpus.while_waiting)
-    yield "stranded GPU hours", _hours(gpus.stranded, gpus.present)
-    yield "mean wait", span_text(waits.mean)
-    yield "longest wait", span_text(waits.longest)
-    yield "evictions", f"{len(result.evictions):,}" + (f" ({wasted:,} in vain)" if result.evictions else "")
-    yield "lost GPU hours", _hours(result.lost, result.work)
-    yield "interrupted GPU hours", _hours(result.interrupted, result.work)
-    yield from ((name, text if result.failures else "") for name, text in _failure_figures(result))
-    yield "node hours", f"{nodes.seconds / HOUR:,.0f}"
-    unpriced = f" + {nodes.unpriced_seconds / HOUR:,.0f} hours without a price" if nodes.unpriced_seconds else ""
-    yield "node cost", "unknown (see --node-price)" if nodes.cost is None else f"{nodes.cost:,.2f}{unpriced}"
-
-
-def _failure_figures(result: ReplayResult) -> Iterator[tuple[str, str]]:
-    costs = result.failure_costs
-    yield "GPU failures", f"{len(result.failures):,} ({costs.stops:,} stopped a job)"
-    yield "gangs repaired in place", f"{costs.in_place:,} of {costs.of_gangs:,}" if costs.of_gangs else ""
-    yield "mean outage", span_text(costs.mean_outage) if costs.outage else ""
-    yield "GPU hours of outages", _hours(costs.outage, result.work)
-    yield "GPU hours idle after failures", _hours(costs.idle, result.work)
-    yield "GPU hours lost to failures", _hours(costs.lost, result.work)
-
-
-def _percent(part: float) -> str:
-    return f"{100 * part:.1f}%"
-
-
-def _hours(seconds: float, whole: float) -> str:
-    return f"{seconds / HOUR:,.1f}" + (f" ({_percent(seconds / whole)})" if seconds and whole else "")
-
-
-def _waits(header: str, runs: Runs, of: Callable[[ReplayResult], Mapping[str, WaitTimes]]) -> Table:
-    found = [((name,) if runs[1:] else (), of(result)) for name, result in runs]
-    groups = dict.fromkeys(group for _, waits in found for group in waits)
-    rows = ((group, *name, *_wait_cells(waits[group])) for group in groups for name, waits in found if group in waits)
-    headers = (header, *(("RUN",) if runs[1:] else ()), "FINISHED", "MEAN WAIT", "MEDIAN", "P99", "LONGEST")
-    return Table(headers=headers, rows=tuple(rows))
-
-
-def _wait_cells(waits: WaitTimes) -> Iterator[str]:
-    yield f"{waits.jobs:,}"
-    yield from (span_text(one) if waits.jobs else "-" for one in (waits.mean, waits.p50, waits.p99, waits.longest))
 
 
 def _unfinished(run: str, result: ReplayResult) -> Iterator[Block]:
@@ -152,8 +154,12 @@ def _unfinished(run: str, result: ReplayResult) -> Iterator[Block]:
     if rows:
         more = f"; the first {SHOWN_UNFINISHED} kinds are shown (-o json has all)" if rows[SHOWN_UNFINISHED:] else ""
         jobs = counted(len(result.unfinished), "job")
-        yield f"{f'{run}: ' if run else ''}{jobs} could not finish (not counted as waiting){more}"
-        yield Table(headers=("JOB", "AT", "QUEUE", "GPUS", "WHY"), rows=tuple(rows[:SHOWN_UNFINISHED]), style="yellow")
+        title = f"{f'{run}: ' if run else ''}{jobs} could not finish (not counted as waiting){more}"
+        headers = ("JOB", "AT", "QUEUE", "GPUS", "WHY")
+        yield title
+        yield TitledTable(
+            title=title, labels=len(headers), headers=headers, rows=tuple(rows[:SHOWN_UNFINISHED]), style="yellow"
+        )
 
 
 keep_old_names(__name__)

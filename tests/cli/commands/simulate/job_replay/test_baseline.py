@@ -1,6 +1,7 @@
 """What was observed, a kube-like replay and ours, side by side."""
 
 import json
+from html import escape
 from pathlib import Path
 
 from dra_cases.command import as_list, dra
@@ -38,9 +39,14 @@ def test_text_and_page_show_the_same_and_no_figure_that_the_table_lacks(write):
     text = simulate(write, "-o", "table", "--report", "page.html")
 
     lines, page = [" ".join(line.split()) for line in text.splitlines()], Path("page.html").read_text()
-    assert lines[0] == "FIGURE observed kube-like as given"
-    assert {"evictions - 0 1 (0 in vain)", "mean wait -3m", "use +5.3 points"} <= set(lines)
-    assert all(one in text and one in page for one in ("-3m", "+5.3 points", "is not kube-scheduler"))
+    assert lines[0] == (
+        "With this scheduler in place of kube-like, the mean wait rises from 25m to 30m (a change beyond the replay's"
+        " error of 3m), and lost work rises from 0.0 to 1.3 GPU hours; the observed mean wait was 28m."
+    )
+    assert f"<h1>{escape(lines[0])}</h1>" in page
+    assert lines[2] == "FIGURE observed kube-like as given vs kube-like in %"
+    assert {"evictions - 0 1 +1 -", "mean wait (min) -3.3", "use (points) +5.3"} <= set(lines)
+    assert all(one in text and one in page for one in ("-3.3", "+5.3", "is not kube-scheduler"))
 
 
 def test_there_is_no_baseline_without_starts_or_if_it_is_not_wanted(write):

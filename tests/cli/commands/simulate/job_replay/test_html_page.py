@@ -1,5 +1,6 @@
 """The page of `--report`."""
 
+import re
 import sys
 from html.parser import HTMLParser
 
@@ -8,6 +9,7 @@ import pytest
 from dra_bench.weeks import Week, objects_of
 from dra_cli.commands.simulate.job_replay.html_page import require_page, write_page
 from dra_cli.commands.simulate.job_replay.text_output import replay_blocks
+from dra_cli.manifests.shipped_files import WEB_VIEW_STYLE
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_tables.rows import JobRow, JobTable
 from dra_cli.terminal.problems import UnusableInputError
@@ -53,25 +55,40 @@ def compared(tmp_path_factory):
     return written(tmp_path_factory.mktemp("report") / "page.html", ROWS, **{"today": 1, HOSTILE: 2})
 
 
-def test_a_comparison_has_the_tables_and_a_plot_for_use_waits_and_lost_work(compared):
-    assert compared.inside("h2") == [
+def test_the_conclusion_comes_first_then_plots_then_tables(compared):
+    assert list(dict.fromkeys(one for one in compared.tags if one in {"h1", "svg", "table"})) == ["h1", "svg", "table"]
+    assert compared.inside("h2")[:7] == [
         "GPUs in use",
         "GPUs that jobs wait for",
         "How long jobs wait",
         "Waits by the GPUs of a job",
         "Waits by queue",
         "Work lost to evictions",
+        "Figures",
     ]
     assert compared.tags.count("svg") == compared.inside("text").count("today") == 6
-    assert "table" in compared.tags
 
 
 def test_names_stay_text_in_title_notes_tables_and_plots(compared):
     assert "script" not in compared.tags
-    assert compared.inside("h1") == [f"Replay of {HOSTILE}.csv"]
+    assert compared.inside("title") == [f"Replay of {HOSTILE}.csv"]
+    assert compared.inside("h1")[0].startswith(f"With {HOSTILE}, the mean wait falls")
+    assert any(one.startswith(f"{HOSTILE}: 1 job could not finish") for one in compared.inside("h2"))
     assert f"{HOSTILE}\\x1b" in compared.inside("p")
     assert HOSTILE in compared.inside("td")
     assert compared.inside("text").count(HOSTILE) == 6
+
+
+def test_the_page_has_the_style_of_the_web_view_and_uses_only_what_that_defines(compared):
+    style, *_ = compared.inside("style")
+    classes = {one for name, value in compared.attributes if name == "class" for one in value.split()}
+    drawn = " ".join(value for name, value in compared.attributes if name == "style")
+
+    assert style.startswith(WEB_VIEW_STYLE.read_text())
+    assert classes <= set(re.findall(r"\.([\w-]+)", style))
+    assert set(re.findall(r"var\((--[\w-]+)", drawn)) <= set(re.findall(r"(--[\w-]+): light-dark", style))
+    # A fixed white, grey or black is right in one scheme only.
+    assert re.findall(r"#(\w\w)\1\1", drawn) == []
 
 
 def test_the_page_refers_only_to_its_own_parts(compared):
@@ -87,7 +104,7 @@ def test_the_page_refers_only_to_its_own_parts(compared):
 def test_a_replay_in_which_nothing_runs_has_one_plot_and_always_the_same(tmp_path, rows):
     first, second = (written(tmp_path / name, rows, today=1) for name in ("a.html", "b.html"))
 
-    assert first.inside("h2") == ["GPUs in use"]
+    assert first.inside("h2")[:2] == ["GPUs in use", "Figures"]
     assert first.attributes == second.attributes
 
 

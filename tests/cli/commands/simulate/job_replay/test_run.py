@@ -2,6 +2,9 @@
 
 import io
 import json
+import re
+import shlex
+from html import unescape
 from itertools import count
 from pathlib import Path
 
@@ -231,7 +234,12 @@ def test_the_table_has_a_column_for_each_run_and_the_jobs_that_never_start(write
 
     lines = [" ".join(line.split()) for line in ended.out.splitlines()]
     assert ended.code == 1
-    assert lines[:2] == ["FIGURE as given nodes=+1", "jobs finished 2 of 4 4 of 4"]
+    assert lines[0].startswith("With nodes=+1, all 4 jobs finish instead of 2, so the waits cannot be compared")
+    assert lines[2:5] == [
+        "FIGURE as given nodes=+1 vs as given in %",
+        "jobs finished 2 4 +2 +100",
+        "jobs not finished 2 0 -2 -100",
+    ]
     assert lines[-1].startswith(r"\x1b[31mhuge (+1) line 4 b 16 PodGroup \x1b[31mhuge does not fit")
 
 
@@ -241,6 +249,38 @@ def test_the_same_input_gives_the_same_json_and_a_page():
     assert simulate("--report", "page.html") == first
     assert json.loads(first.out)["kind"] == "JobReplay"
     assert "<svg" in Path("page.html").read_text()
+
+
+def test_a_column_of_waits_has_one_unit_however_long_they_are(write):
+    jobs = write("long.csv", table("a,0,360000,8,b", "b,0,60,8,b", "c,400000,180,1,b", "d,400000,60,0,b", more="queue"))
+
+    ended = simulate("--compare", "nodes=+1", "-o", "table", jobs=jobs)
+
+    assert {
+        "mean wait (h) 25.00 0.00 -25.00 -100",
+        "GPUS OF JOB RUN FINISHED MEAN WAIT (h) CHANGE (h) MEDIAN (h) P99 (h) LONGEST (h)",
+        "5 to 8 as given 2 50.00 - 0.00 100.00 100.00",
+        "5 to 8 nodes=+1 2 0.00 -50.00 0.00 0.00 0.00",
+    } <= {" ".join(line.split()) for line in ended.out.splitlines()}
+
+
+def test_the_page_names_its_command_without_the_connection_and_what_each_run_assumes(write):
+    cluster, change = write("<i>.json", as_list(CLUSTER)), "nodes=+1 checkpoint=never scoring=kube"
+    flags = ("--jobs", "jobs.csv", "--compare", change, "--kubec=private", "--report", "page.html")
+
+    assert dra("--context", "private", "simulate", cluster, *flags).code == 0
+
+    page = Path("page.html").read_text()
+    command = shlex.split(unescape(re.search("<pre>(.*)</pre>", page)[1]))
+    assert command == ["dra", "simulate", cluster, *flags[:4], *flags[5:]]
+    assert "private" not in page
+    assert "<i>" not in page
+    facts = {topic: re.findall("<dd>(.*?)</dd>", rest) for topic, rest in re.findall("<dt>(.*)</dt>(.*)", page)}
+    assert facts["Cluster"][0] == "1 node (n0) with 8 GPUs of gpu.nvidia.com."
+    assert facts["Cluster"][1].startswith(f"{change}: 2 nodes (")
+    assert ["checkpoint, which" in one for one in facts["Evictions"]] == [True, False]
+    assert ["except scoring=kube" in one for one in facts["Settings"]] == [False, True]
+    assert facts["Failures"] == ["Nothing fails."]
 
 
 class Terminal(io.StringIO):
