@@ -12,7 +12,7 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
-from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
@@ -126,18 +126,10 @@ class JobSummaries:
         placed = sum(cluster.placements.is_committed(pod.key) and not pod.is_finished for pod in pods)
         phase = WAITING if pending else RUNNING if placed else FINISHED if pods else WITHOUT_PODS
         since = min((pod.metadata.creation_timestamp for pod in pending), default=job.created)
-        names, why = self._known_as(key, pods), self._why(key, pending) if pending else (None, "")
-        return JobSummary(key, *names, job.queue, job.priority, phase, placed, len(pending), since, *why)
-
-    def _known_as(self, key: JobKey, pods: Sequence[Pod]) -> tuple[str, str]:
-        """Return the name and kind of the workload for a group that was made for it: its own name ends in a UID."""
-        jobs = self._cluster.jobs
-        if group := jobs.groups.get(key):
-            owner = next(iter(group.metadata.owner_references), None)
-        else:
-            member = None if key.kind == LONE_POD else jobs.membership(pods[0])
-            owner = member and member.owner
-        return (owner.name, owner.kind) if owner and owner.name else (key.name, key.kind.partition(".")[0])
+        known, why = cluster.jobs.name_of(key), self._why(key, pending) if pending else (None, "")
+        return JobSummary(
+            key, known.name, known.kind, job.queue, job.priority, phase, placed, len(pending), since, *why
+        )
 
     def _why(self, key: JobKey, pending: Sequence[Pod]) -> tuple[PendingCause, str]:
         state, written = job_state(self._snapshot, key), written_reason(pending)

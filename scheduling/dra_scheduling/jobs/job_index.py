@@ -12,6 +12,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replacement
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUEUE_WORKLOAD, LONE_POD, VOLCANO_GROUP, Job, JobKey, LaterMembers
+from dra_scheduling.jobs.job_names import JobName, job_name, with_job_names
 from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
 from dra_scheduling.jobs.members.leftover_names import LeftoverNames
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
@@ -163,6 +164,24 @@ class JobIndex:
     def job_of(self, pod: Pod) -> Job:
         """Return the job of any pod."""
         return self.group_of(pod) or self._lone_job(pod)
+
+    def name_of(self, key: JobKey) -> JobName:
+        """Return the name that people know a job by: that of its workload, if its group was made for one."""
+        if (group := self.groups.get(key)) is not None:
+            return job_name(key, next(iter(group.metadata.owner_references), None))
+        member = next(iter(self._members.get(key, ())), None)
+        return job_name(key, None if member is None else self._memberships[member].owner)
+
+    def named(self, text: str, namespace: str = "") -> str:
+        """Return a text of the loop with workloads in place of derived PodGroups, for a reader in this namespace."""
+        return with_job_names(text, self.name_of, namespace)
+
+    def labelled_for(self, pod: Pod) -> str:
+        """Return the object whose shard label wins: the group that the pod names, else its top owner, else the pod."""
+        member, top = self.membership(pod), self._owners.lineage(pod).top
+        if member is not None and member.source is GroupSource.USER:
+            return job_name(member.job, None).short
+        return "the pod" if top is None else f"{top.kind} {top.name}"
 
     def queue_to_keep(self, pod: Pod) -> str:
         """Return the queue that a pending pod keeps once it is bound."""

@@ -28,6 +28,7 @@ from dra_scheduling.jobs.job import POD_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import is_relay, named_group
 from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE
 from dra_scheduling.jobs.owners.owner_kinds import owner_kind, parent_of
+from dra_scheduling.jobs.remedies import QueueInOtherShard
 from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
@@ -89,14 +90,15 @@ class ShardScope:
         """Whether the shards schedule pods with this name in their spec."""
         return scheduler_name in self._names
 
+    def other_shard_of(self, queue: str) -> QueueInOtherShard | None:
+        """Return the mistake of the shard's pods that name the queue, if another shard has it."""
+        other = self._other_queues.get(queue)
+        return None if other is None else QueueInOtherShard(queue, other, self.shard.name, self.shard.label)
+
     def queue_elsewhere(self, queue: str) -> str | None:
         """Return why the shard's pods cannot use the queue, if another shard has it."""
-        if (other := self._other_queues.get(queue)) is None:
-            return None
-        return (
-            f"queue {queue} is in the shard {other}, but the pod is in the shard {self.shard.name}: "
-            f"make the label {self.shard.label} the same on both, or name another queue"
-        )
+        mistake = self.other_shard_of(queue)
+        return None if mistake is None else str(mistake)
 
     def with_shard_of_queue(self, message: str) -> str:
         """Return a message of the scheduling loop, corrected if it misses a queue that another shard has."""

@@ -95,10 +95,14 @@ def is_uncounted_loss(pod: Pod) -> bool:
     return pod.metadata.is_deleting
 
 
+def ignores_evictions(job: BatchJob) -> bool:
+    """Whether the Job's `podFailurePolicy` does not take an evicted pod for a failure."""
+    return _action_on_eviction(job.spec.pod_failure_policy) == _IGNORE
+
+
 def retries_left(job: BatchJob) -> float:
     """Return how many more of its pods may be evicted before the Job fails; infinity if it does not count them."""
-    is_ignored = _action_on_eviction(job.spec.pod_failure_policy) == _IGNORE
-    return math.inf if is_ignored else _backoff_limit(job.spec) - _failures(job)
+    return math.inf if ignores_evictions(job) else _backoff_limit(job.spec) - _failures(job)
 
 
 def backoff_seconds(job: BatchJob, pod: Pod) -> float:

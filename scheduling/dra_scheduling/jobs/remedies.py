@@ -1,0 +1,118 @@
+"""The common mistakes and what mends them, in the same words for conditions, `dra explain` and `dra doctor`.
+
+Each value has a `cause` and a `remedy` that is sure to remove it; `str` joins the two.
+"""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
+from dra_scheduling.jobs.families.built_in import ignores_evictions
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
+from dra_scheduling.model.shards import DEFAULT_SHARD
+from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.model.workloads import BatchJob
+
+
+class UnservedResource(NamedTuple):
+    """No DeviceClass answers to an extended resource. `device_class` is the one that is meant, if that can be told."""
+
+    resource: str
+    device_class: str = ""
+
+    @property
+    def cause(self) -> str:
+        """What is wrong."""
+        return f"no node resource and no DeviceClass serves {self.resource}"
+
+    @property
+    def remedy(self) -> str:
+        """What mends it."""
+        if self.resource.startswith(IMPLICIT_PREFIX):
+            return f"create DeviceClass {self.resource.removeprefix(IMPLICIT_PREFIX)}"
+        where = f"DeviceClass {self.device_class}" if self.device_class else "the DeviceClass of these devices"
+        return f"set spec.extendedResourceName: {self.resource} on {where}"
+
+    def __str__(self) -> str:
+        return f"{self.cause}: {self.remedy}"
+
+
+def unserved_resource(resource: str, classes: Iterable[DeviceClass]) -> UnservedResource:
+    """Return the mistake for a resource that no class serves. Drivers call the class of `a.com/gpu` `gpu.a.com`."""
+    domain, _, kind = resource.partition("/")
+    unnamed = [one.metadata.name for one in classes if not one.spec.extended_resource_name]
+    meant = [name for name in unnamed if name == f"{kind}.{domain}"]
+    meant = meant or [name for name in unnamed if name.partition(".")[0] == kind]
+    return UnservedResource(resource, meant[0] if len(meant) == 1 else "")
+
+
+class MissingQueue(NamedTuple):
+    """A job's queue does not exist, in a cluster that has others."""
+
+    queue: str
+
+    @property
+    def cause(self) -> str:
+        """What is wrong."""
+        whose = ", which takes the jobs that name no queue," if self.queue == DEFAULT_QUEUE else ""
+        return f"queue {self.queue}{whose} does not exist"
+
+    @property
+    def remedy(self) -> str:
+        """What mends it."""
+        return f"create it, or name another one in the label {QUEUE_LABEL}"
+
+    def __str__(self) -> str:
+        return f"{self.cause}: {self.remedy}"
+
+
+class QueueInOtherShard(NamedTuple):
+    """A job's queue is in another `shard` than the job. `labelled` is the object whose `label` decides: `Job big`."""
+
+    queue: str
+    shard: str
+    own_shard: str
+    label: str
+    labelled: str = "the workload"
+
+    @property
+    def cause(self) -> str:
+        """What is wrong."""
+        return f"queue {self.queue} is in the shard {self.shard}, but the pod is in the shard {self.own_shard}"
+
+    @property
+    def remedy(self) -> str:
+        """What mends it."""
+        if self.shard.startswith('"'):
+            # No shard can have that name.
+            return f"remove the label {self.label} from the Queue, or give it the name of a shard"
+        if self.shard == DEFAULT_SHARD:
+            return f"remove the label {self.label} from {self.labelled} and wherever else its pods have it from"
+        return f"label {self.labelled} {self.label}={self.shard}"
+
+    def __str__(self) -> str:
+        return f"{self.cause}: {self.remedy}"
+
+
+class CountedEvictions(NamedTuple):
+    """A Job that is a gang takes evicted pods for failures."""
+
+    job: str
+
+    @property
+    def cause(self) -> str:
+        """What is wrong."""
+        return f"Job {self.job} counts evicted pods as failures, so evicting or moving its gang can fail it"
+
+    @property
+    def remedy(self) -> str:
+        """What mends it."""
+        return "create it with restartPolicy: Never and a podFailurePolicy that ignores the condition DisruptionTarget"
+
+    def __str__(self) -> str:
+        return f"{self.cause}: {self.remedy}"
+
+
+def counted_evictions(job: BatchJob) -> CountedEvictions | None:
+    """Return the mistake of a Job that is a gang, None if no eviction can use up its retries."""
+    return None if ignores_evictions(job) else CountedEvictions(job.metadata.name)
