@@ -15,8 +15,8 @@ USAGE_ERROR = 2
 DEFAULTS = PROGRAM_DEFAULTS
 EXAMPLES = """\
 examples:
-  dra install --crds | kubectl apply -f -       once for a cluster
-  dra-operator                                  all roles, in the current context
+  dra install --no-operator | kubectl apply -f -    once for a cluster
+  dra-operator                                      all roles, in the current context
   dra-operator --context kind-kind --eviction report
 
 A DURATION is a number of seconds, or has units: 90s, 30m, 1h30m.

@@ -26,6 +26,8 @@ QUIET = {
     "aiohttp.access": logging.WARNING,
     "asyncio": logging.WARNING,
 }
+INITIALIZING = "storage is (re)initializing"
+"""The API server's message with status 429 to the first requests for a kind, while it fills its cache."""
 ALWAYS_ANNOUNCED = frozenset({"roles", "scheduler_name", "eviction", "nodeclaims", "leader_elect"})
 """The settings that say what the process may do to a cluster; others are announced where they are not the default."""
 
@@ -62,6 +64,14 @@ def configure(settings: Settings) -> None:
     root.setLevel(settings.log_level.upper())
     for name, level in QUIET.items():
         logging.getLogger(name).setLevel(max(level, root.level))
+    logging.getLogger("kopf._cogs.clients.watching").addFilter(_demote_initializing)
+
+
+def _demote_initializing(record: logging.LogRecord) -> bool:
+    """Make a debug line of Kopf's error about a kind that is not ready yet: it retries, and /readyz names the kind."""
+    if record.levelno == logging.ERROR and INITIALIZING in record.getMessage():
+        record.levelno, record.levelname = logging.DEBUG, "DEBUG"
+    return logging.getLogger(record.name).isEnabledFor(record.levelno)
 
 
 def log(name: str) -> Log:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from dra_cluster.operators import RunningOperator
-from dra_controlplane.installation import await_crds
+from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_docs import ROOT, blocks, text_of
@@ -27,6 +27,12 @@ def steps(heading: str) -> list[str]:
     return re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[0].splitlines()
 
 
+def test_the_readme_starts_the_scheduler_as_the_tutorial_does() -> None:
+    lines = blocks("README.md", "sh")[1].splitlines()
+
+    assert [line.partition("#")[0].strip() for line in lines] == steps("Start the scheduler")
+
+
 def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: Path) -> None:
     with ControlPlane() as plane:
         folders = (Path(program("kubectl")).parent, Path(sys.executable).parent, os.environ["PATH"])
@@ -37,6 +43,7 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             command = ("bash", "-o", "pipefail", "-c", line)
             ended = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
             assert ended.returncode == 0, f"{line}\n{ended.stdout}{ended.stderr}"
+            assert ended.stderr == "" or "--force" in line
             return ended.stdout
 
         # In place of kind and the example driver.
@@ -45,9 +52,8 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
         api = plane.client()
         wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace="default"), "the default account")
 
-        crds, start = steps("Start the scheduler")
-        shell(crds)
-        await_crds(api)
+        install, start = steps("Start the scheduler")
+        shell(install)
         command = [str(Path(sys.executable).with_name(start))]
         operator = RunningOperator("laptop", kubeconfig=plane.kubeconfig, folder=tmp_path, settings={}, command=command)
         with started(operator):
@@ -66,8 +72,14 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             wait_until(lambda: message in str(api.get("v1/pods", "never-fits", namespace="default")), "the condition")
             assert message in shell(explain)
 
+            assert [one for one in json.loads(shell("dra doctor")) if one["status"] not in {"ok", "note"}] == []
+            logged = map(json.loads, operator.log.read_text().splitlines())
+            assert [one for one in logged if one["level"] not in {"debug", "info"}] == []
+
         pods, crds = steps("Clean up")
         # No kubelet is there to end the bound pod.
         shell(f"{pods} --force")
         shell(crds)
-        assert json.loads(shell("kubectl get crd -o json"))["items"] == []
+        left = "crds,mutatingadmissionpolicies,validatingadmissionpolicies"
+        assert json.loads(shell(f"kubectl get {left} -o json"))["items"] == []
+        assert api.find("v1/namespaces", OPERATOR_NAMESPACE) is None

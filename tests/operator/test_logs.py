@@ -16,11 +16,16 @@ try:
 except ZeroDivisionError:
     log("binding").exception("a bind failed", pod="default/p")
 """
+REFUSALS = """
+watching = logging.getLogger("kopf._cogs.clients.watching")
+watching.error("Request attempt #1 failed; will retry: APITooManyRequestsError('storage is (re)initializing')")
+watching.error("Request attempt #1 failed; will retry: APITooManyRequestsError('Too many requests')")
+"""
 
 
-def lines(**variables: str) -> list[str]:
+def lines(more: str = "", **variables: str) -> list[str]:
     """What a process with these settings logs."""
-    command = [sys.executable, "-c", CODE.replace("{variables}", repr(variables))]
+    command = [sys.executable, "-c", CODE.replace("{variables}", repr(variables)) + more]
     shown = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
     return shown.stderr.splitlines()
 
@@ -52,3 +57,10 @@ def test_a_pipe_gets_json_and_the_level_is_kept() -> None:
     (failed,) = lines(DRA_LOG_LEVEL="error")
 
     assert json.loads(failed)["event"] == "a bind failed"
+
+
+def test_a_kind_that_is_being_initialized_is_no_error_but_an_overloaded_server_is() -> None:
+    def levels(least):
+        return [json.loads(line)["level"] for line in lines(REFUSALS, DRA_LOG_LEVEL=least) if "TooMany" in line]
+
+    assert (levels("info"), levels("debug")) == (["error"], ["debug", "error"])

@@ -242,7 +242,7 @@ def test_a_policy_for_fractions_that_is_missing_or_for_another_scheduler_is_name
 
     assert has(pre, "fractions ok")
     assert has(bare, "fractions warning", "MutatingAdmissionPolicy dra-scheduler-fractions is missing", "no claim")
-    assert has(bare, "fractions warning", "ValidatingAdmissionPolicy dra-scheduler-fractions is missing")
+    assert has(bare, "fractions warning", "ValidatingAdmissionPolicy dra-scheduler-fractions is missing", "--no-op")
     assert has(renamed, "fractions warning", "applies to pods of other, but the scheduler is dra-scheduler")
 
 

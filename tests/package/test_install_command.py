@@ -35,6 +35,14 @@ def test_crds_come_first_then_the_rendered_chart() -> None:
     assert printed() == crds + operator
 
 
+def test_without_the_operator_come_the_crds_the_policies_and_the_namespace() -> None:
+    name = "--set=DRA_SCHEDULER_NAME=other"
+    kept = [one for one in printed(name) if one["kind"] in {DEFINITION, "Namespace"} or "Admission" in one["kind"]]
+
+    assert printed("--no-operator", name) == kept
+    assert printed("--no") == printed("--no-crds")
+
+
 @pytest.mark.parametrize(
     ("owners", "groups"),
     [
@@ -97,6 +105,7 @@ def test_another_namespace_is_named_everywhere_but_not_created() -> None:
         ("--set DRA_DEFAULT_QUEUE={}", "need the right to create queues"),
         ('--set DRA_DEFAULT_QUEUE={"gpus":{}}', "expected a Queue's spec.resources as JSON"),
         ("--crds --image x", "apply to the operator"),
+        ("--no-operator --set DRA_EVICTION=off", "give dra-operator the rest"),
         ("--replace kai --without kai", "contradicts"),
         ("--offline", "CRDs of KAI or Karpenter might be replaced"),
         ("--offline --crds --without kai", "`--without karpenter` to leave ours out, or `--replace karpenter`"),

@@ -17,6 +17,7 @@ PARTS = (
     ("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings", NOT_REFUSED),
 )
 INSTALL = "install again, with the policies (Helm: fractions.enabled=true); then recreate the pods that wait"
+APPLY = "run `dra install --no-operator | kubectl apply -f -`; then recreate the pods that wait"
 UPGRADE = "if you need fractions of GPUs, upgrade to Kubernetes 1.36 and install again"
 RENAME = 'install again with this DRA_SCHEDULER_NAME, or edit its matchCondition "scheduler-name"'
 
@@ -28,12 +29,13 @@ async def check_fractions(cluster: ExaminedCluster, installation: Installation) 
     if not installation.is_expected:
         return [Diagnosis(Health.OK, "the server serves MutatingAdmissionPolicy")]
     ours = installation.settings_of(Role.SCHEDULER).scheduler_name
+    install = INSTALL if installation.deployments or installation.unreadable else APPLY
     by_effect: dict[str, Diagnosis] = {}
     for kind, plural, effect in PARTS:
         part = await cluster.find(f"{ROOT}/{plural}/{POLICY_NAME}")
         if part is None:
             message = f"{kind} {POLICY_NAME} is missing: {effect}"
-            by_effect.setdefault(effect, Diagnosis(Health.WARNING, message, INSTALL))
+            by_effect.setdefault(effect, Diagnosis(Health.WARNING, message, install))
         elif (names := scheduler_names_of(part)) is not None and names != ours:
             message = f"{kind} {POLICY_NAME} applies to pods of {_listed(names)}, but the scheduler is {_listed(ours)}"
             by_effect.setdefault(effect, Diagnosis(Health.WARNING, message, RENAME))

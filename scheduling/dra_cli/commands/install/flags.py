@@ -18,6 +18,8 @@ def _add_install(install: argparse.ArgumentParser) -> None:
     part = install.add_mutually_exclusive_group()
     part.add_argument("--crds", action="store_true", help="only the CustomResourceDefinitions")
     part.add_argument("--no-crds", action="store_true", help="only the operator")
+    meaning = "only what dra-operator needs outside the cluster: CRDs, admission policies and the namespace"
+    part.add_argument("--no-operator", action="store_true", help=meaning)
     meaning = "only this sample (may be repeated): %(choices)s"
     add_repeated(part, "--sample", dest="samples", metavar="NAME", choices=samples(), help=meaning)
     add_repeated(
@@ -59,6 +61,9 @@ def _settle_install(arguments: argparse.Namespace) -> None:
         raise ValueError("--shard applies to the operator, which --crds and --sample leave out")
     if (arguments.crds or arguments.samples) and (arguments.image or arguments.settings):
         raise ValueError("--image and --set apply to the operator, which --crds and --sample leave out")
+    unused = {name for name, _ in arguments.settings} - {"DRA_SCHEDULER_NAME"}
+    if arguments.no_operator and (arguments.image or arguments.shards or unused):
+        raise ValueError("with --no-operator, only --set DRA_SCHEDULER_NAME applies: give dra-operator the rest")
     if both := sorted(set(arguments.replace) & set(arguments.without)):
         raise ValueError(f"--replace {both[0]} contradicts --without {both[0]}")
     if arguments.image is not None and not IMAGE.fullmatch(arguments.image):
@@ -81,7 +86,7 @@ INSTALL = Command(
     "and leaves out the CRDs that KAI or Karpenter has installed, and policies that the server is too old for.",
     examples=(
         ("everything", "dra install --image registry.example.com/dra-scheduler | kubectl apply -f -"),
-        ("enough for dra-operator outside the cluster", "dra install --crds | kubectl apply -f -"),
+        ("enough for dra-operator outside the cluster", "dra install --no-operator | kubectl apply -f -"),
         ("beside Karpenter", "dra install --set DRA_NODECLAIMS=gate | kubectl apply -f -"),
         ("into a file, for any cluster", "dra install --offline --without kai --without karpenter > install.yaml"),
         ("a first GPU pod", "dra install --sample device-class --sample extended-resource | kubectl apply -f -"),

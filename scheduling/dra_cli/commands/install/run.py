@@ -55,6 +55,9 @@ def run_install(arguments: argparse.Namespace) -> int:
     if not arguments.crds:
         objects = operator_objects(arguments.image, arguments.namespace, dict(arguments.settings))
         objects = with_shards(objects, arguments.shards)
+    if arguments.no_operator:
+        # With its label, the namespace of the Leases is found by `dra uninstall`.
+        objects = [one for one in objects if one["kind"] == "Namespace" or "AdmissionPolicy" in one["kind"]]
     guarded = [name for name in files if owner_of(name.partition(".")[2]) not in {"", *arguments.replace}]
     target = (
         unasked_target(guarded)
