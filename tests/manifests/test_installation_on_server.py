@@ -29,7 +29,7 @@ BY_HELM = documented("--take-ownership").strip()
 BY_KUBECTL = documented("dra install --image").strip()
 UNINSTALL = documented("dra uninstall")
 OURS = "-l app.kubernetes.io/part-of=dra-scheduler"
-KINDS = "crds,deployments,clusterroles,clusterrolebindings,flowschemas,roles,namespaces"
+KINDS = "crds,deployments,clusterroles,clusterrolebindings,flowschemas,roles,namespaces,poddisruptionbudgets"
 KINDS += ",mutatingadmissionpolicies,mutatingadmissionpolicybindings,validatingadmissionpolicies"
 
 
@@ -199,9 +199,14 @@ def test_helm_upgrades_the_last_release_and_uninstalls_and_the_nodes_can_be_kept
         node = launch_node(api)
     helm = f"helm uninstall dra-scheduler -n {OPERATOR_NAMESPACE}"
     assert helm in refusal_to_uninstall(admin)
+    # Helm uninstalls what its last revision has, even a failed one. With one replica, that has no budget.
+    admin.run(f"kubectl scale deployment dra-binder -n {OPERATOR_NAMESPACE} --replicas=3")
+    upgrade = f"helm upgrade dra-scheduler {CHART} -n {OPERATOR_NAMESPACE} --reuse-values"
+    assert "conflict" in admin.attempt(f"{upgrade} --set roles.binder.replicas=1").stderr
 
     admin.run(helm)
 
+    assert admin.run(f"kubectl get pdb -A {OURS} -o name") == "poddisruptionbudget.policy/dra-binder\n"
     assert admin.run(f"kubectl get deployments,clusterroles,flowschemas -A {OURS} -o name") == ""
     assert "deletionTimestamp" not in api.get(NODE_CLAIMS, "machine")["metadata"]
     assert "NodeClaim machine" in refusal_to_uninstall(admin)

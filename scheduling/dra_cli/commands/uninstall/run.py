@@ -5,6 +5,8 @@ import asyncio
 import sys
 from collections.abc import Iterable, Iterator
 from functools import partial
+from http import HTTPStatus
+from urllib.parse import quote
 
 import yaml
 
@@ -62,13 +64,12 @@ async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[
         others = [*await _items(cluster, NODE_POOLS.path), *await _items(cluster, NODE_CLAIMS.path)]
         machines += filter(_is_own, others)
         advice = MACHINES if all(map(_is_own, others)) else BESIDE_KARPENTER
-    raise_if_any(tuple(_problems(installed, contents, set(map(_name, machines)), advice)))
+    problems = _problems(contents, set(map(_name, machines)), advice)
+    raise_if_any((*problems, *await _helm_problems(cluster, installed)))
     return installed
 
 
-def _problems(
-    installed: Iterable[Json], contents: Iterable[Json], machines: set[str], advice: str
-) -> Iterator[InputProblem]:
+def _problems(contents: Iterable[Json], machines: set[str], advice: str) -> Iterator[InputProblem]:
     if machines:
         yield InputProblem("cluster", some_of(sorted(machines)), "-", advice)
     held = [
@@ -78,13 +79,37 @@ def _problems(
     ]
     if held:
         yield InputProblem("cluster", some_of(held), "metadata.finalizers", FINALIZERS)
+
+
+async def _helm_problems(cluster: ExaminedCluster, installed: Iterable[Json]) -> list[InputProblem]:
+    """Return a problem for each release that Helm still has. What an uninstalled one has left is removed here."""
+    releases: dict[tuple[str, str], list[str]] = {}
     for one in installed:
         notes = one["metadata"].get("annotations") or {}
         # Helm keeps the CRDs.
         if one["kind"] != DEFINITION and (release := notes.get("meta.helm.sh/release-name")):
-            command = f"helm uninstall {release} -n {notes.get('meta.helm.sh/release-namespace')}"
-            yield InputProblem("cluster", _name(one), "-", f"Helm has installed it: run `{command}` first")
-            return
+            releases.setdefault((release, notes.get("meta.helm.sh/release-namespace", "")), []).append(_name(one))
+    problems = []
+    for (release, namespace), names in releases.items():
+        message = f"Helm has installed it: run `helm uninstall {release} -n {namespace}` first"
+        try:
+            if await _has_release(cluster, release, namespace):
+                problems.append(InputProblem("cluster", names[0], "-", message))
+        except ApiError as error:
+            if error.code != HTTPStatus.FORBIDDEN:
+                raise
+            unsure = f"{message}. If Helm finds no such release, delete {some_of(names)} with kubectl"
+            problems.append(InputProblem("cluster", names[0], "-", unsure))
+    return problems
+
+
+async def _has_release(cluster: ExaminedCluster, release: str, namespace: str) -> bool:
+    """Whether Helm has a record of the release, which it keeps in Secrets or, by HELM_DRIVER, in ConfigMaps."""
+    for plural in ("secrets", "configmaps"):
+        path = f"/api/v1/namespaces/{quote(namespace, safe='')}/{plural}" if namespace else f"/api/v1/{plural}"
+        if await _items(cluster, path, labelSelector=f"owner=helm,name={release}"):
+            return True
+    return False
 
 
 async def _objects_of(cluster: ExaminedCluster, definition: Json) -> list[Json]:
