@@ -108,6 +108,8 @@ kind: Job
 metadata: {name: training}
 spec:
   parallelism: 3
+  podFailurePolicy:
+    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     metadata:
       annotations: {pod-group-name: training}
@@ -146,6 +148,8 @@ kind: Job
 metadata: {name: fine-tuning}
 spec:
   parallelism: 2
+  podFailurePolicy:
+    rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]
   template:
     metadata:
       annotations: {pod-group-name: fine-tuning}

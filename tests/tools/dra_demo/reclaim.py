@@ -79,6 +79,7 @@ def _lab() -> Iterator[Json]:
 def _gang() -> Json:
     meta = {"name": "pretrain", "annotations": {"kai.scheduler/batch-min-member": str(QUOTA)}}
     spec = {"parallelism": QUOTA, "template": merged(_template(OWNER), {"spec": {"restartPolicy": "Never"}})}
+    spec["podFailurePolicy"] = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}
     return objects.in_demo({"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": spec})
 
 

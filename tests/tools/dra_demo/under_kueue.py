@@ -66,9 +66,10 @@ def _job(size: int) -> Json:
         "resourceClaims": [manifests.from_template("gpu", TEMPLATE)],
         "containers": [manifests.container("main", "gpu", limits={"cpu": "1"})],
     }
+    policy = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}
     return {
         "apiVersion": "batch/v1",
         "kind": "Job",
         "metadata": {"generateName": "train-", "namespace": TEAM, "labels": {kueue_objects.QUEUE_NAME: TEAM}},
-        "spec": {"parallelism": size, "completions": size, "template": {"spec": pod}},
+        "spec": {"parallelism": size, "completions": size, "podFailurePolicy": policy, "template": {"spec": pod}},
     }

@@ -46,6 +46,8 @@ metadata:
 {labels}  annotations: {{kai.scheduler/batch-min-member: "2"}}
 spec:
   parallelism: 2
+  podFailurePolicy:
+    rules: [{{action: Ignore, onPodConditions: [{{type: DisruptionTarget}}]}}]
   template:
     spec:
 """
@@ -62,6 +64,8 @@ metadata:
         spec:
           parallelism: 2
           completions: 2
+          podFailurePolicy:
+            rules: [{{action: Ignore, onPodConditions: [{{type: DisruptionTarget}}]}}]
           template:
             spec:
 """
