@@ -32,6 +32,7 @@ def test_everything_that_the_demo_shows_is_true() -> None:
     assert "are gone" in done.stdout
     assert "training: 2 pods run, 0 wait" in done.stdout
     assert done.stdout.count("research: 4 pods run, 0 wait") == 2
+    assert "✓ dra doctor finds no error and no warning" in done.stdout
     assert not folder_in(done.stdout).exists()
 
 

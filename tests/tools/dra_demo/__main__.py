@@ -12,7 +12,6 @@ import signal
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
-from pathlib import Path
 from types import FrameType
 
 from rich.console import Console
@@ -24,31 +23,34 @@ from dra_controlplane.installation import (
     KWOK_ACCOUNT,
     OPERATOR_NAMESPACE,
     SCHEDULER_ACCOUNT,
+    apply_fraction_policies,
     apply_rights,
     install,
 )
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
-from dra_demo import real_nodes, reclaim, under_kueue, zones
+from dra_demo import doctor, real_nodes, reclaim, under_kueue, zones
 from dra_demo.newnode import NewNode
 from dra_demo.play import Play
-from dra_demo.program import COMMAND, Ending, Operator, ProgramError
+from dra_demo.program import COMMAND, DRA, Ending, Operator, ProgramError
 from dra_demo.show import Screen
 
 INTERRUPTED = 130
+# `dra doctor` knows an operator outside the cluster by its Leases.
+ELECTED = {"DRA_LEADER_ELECT": "true"}
 # Nodes that are empty go sooner than people would have it in a cluster.
-SETTINGS = {"DRA_DISRUPTION_INTERVAL_SECONDS": "1"}
-PROVIDER_SETTINGS = {"DRA_ROLES": "kwok"}
+SETTINGS = {**ELECTED, "DRA_DISRUPTION_INTERVAL_SECONDS": "1"}
+PROVIDER_SETTINGS = {**ELECTED, "DRA_ROLES": "kwok"}
 LOOKS = (
-    f"{Path(sys.executable).with_name('dra')} ui    # opens the web view",
+    f"{DRA} ui    # opens the web view",
     "kubectl get pods -n demo -o wide",
     "kubectl get bindrequests -n demo",
     "kubectl get resourceclaims -n demo",
     "kubectl get resourceslices",
     "kubectl get pvc -n demo",
     "kubectl describe pod never-fits -n demo",
-    f"{Path(sys.executable).with_name('dra')} explain pod never-fits -n demo",
-    f"{Path(sys.executable).with_name('dra')} queues",
+    f"{DRA} explain pod never-fits -n demo",
+    f"{DRA} queues",
     "kubectl get nodepools,instancetypes",
     "kubectl apply --server-side --force-conflicts -f manifests/samples/new-node.yaml",
     "kubectl get nodeclaims --watch",
@@ -87,9 +89,12 @@ def _run(screen: Screen, *, keeps: bool, has_kueue: bool) -> int:
             plane.start()
         api = plane.client()
         screen.say(f"  Kubernetes {api.request('GET', '/version')['gitVersion']}, export KUBECONFIG={plane.kubeconfig}")
-        with screen.working("applying crds/ and the rights of manifests/overlays/development and kwok"):
+        with screen.working(
+            "applying crds/, the policies for fractions, and the rights of manifests/overlays/development and kwok"
+        ):
             install(api, DEVELOPMENT)
             apply_rights(api, KWOK)
+            apply_fraction_policies(api)
         operator, provider = (
             stack.enter_context(_program(plane, *which, keeps=keeps))
             for which in ((SCHEDULER_ACCOUNT, SETTINGS), (KWOK_ACCOUNT, PROVIDER_SETTINGS))
@@ -105,6 +110,7 @@ def _run(screen: Screen, *, keeps: bool, has_kueue: bool) -> int:
         is_true = zones.run(api, operator, screen) and is_true
         is_true = NewNode(api, plane.kubeconfig, (operator, provider), screen).run() and is_true
         is_true = reclaim.run(api, operator, screen) and is_true
+        is_true = doctor.run(plane.kubeconfig, screen) and is_true
         if not is_true:
             screen.say(f"{operator.end_of_log()}\n{provider.end_of_log()}")
         looks = (*LOOKS, *under_kueue.start(plane, screen)) if has_kueue else LOOKS

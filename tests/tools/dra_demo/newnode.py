@@ -1,8 +1,6 @@
 """Plays how a pod that no node can serve gets a node of its own: planned, made, shut until it has devices, and gone."""
 
-import os
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
@@ -17,7 +15,7 @@ from dra_demo import objects, statements
 from dra_demo.check import Finding
 from dra_demo.objects import NAMESPACE
 from dra_demo.play import show_when_true
-from dra_demo.program import Operator
+from dra_demo.program import Operator, run_dra
 from dra_demo.show import Screen
 from dra_demo.supply import NODE_CLAIMS, Supply, load
 
@@ -31,7 +29,6 @@ UNPUBLISHED = "kwok.dra-scheduler.dev/unpublished"
 STEP_SECONDS = 60.0
 # No node goes in the first 15 seconds after a pod has left it.
 END_SECONDS = 120.0
-DRA = Path(sys.executable).with_name("dra")
 
 Statement = Callable[[Supply], Finding]
 
@@ -118,19 +115,14 @@ class NewNode:
     def _ask_dra(self, *missing: str) -> bool:
         """Show what `dra nodeclaims` says, and return whether it names these drivers as missing, and the pod."""
         self._screen.say("\n$ dra nodeclaims")
-        shown = self._run_dra("table", output=None)
-        told = self._run_dra("json", output=subprocess.PIPE)
+        shown = run_dra(self._kubeconfig, "nodeclaims", "-o", "table", output=None)
+        told = run_dra(self._kubeconfig, "nodeclaims", "-o", "json", output=subprocess.PIPE)
         listed = orjson.loads(told.stdout) if not told.returncode else []
         facts = [(one["nodeClaim"], one["missingDrivers"], one["pods"]) for one in listed]
         is_true = not shown.returncode and facts == [(load(self._api, POD).name, [*missing], [f"{NAMESPACE}/{POD}"])]
         what = f"waits for {', '.join(missing)}" if missing else "waits for nothing any more"
         self._screen.finding(Finding(f"dra says that it {what}", () if is_true else (f"it says {facts}",)))
         return is_true
-
-    def _run_dra(self, form: str, output: int | None) -> subprocess.CompletedProcess[str]:
-        environment = {**os.environ, "KUBECONFIG": str(self._kubeconfig)}
-        command = (str(DRA), "nodeclaims", "-o", form)
-        return subprocess.run(command, env=environment, stdout=output, text=True, check=False)
 
 
 def samples() -> Iterator[Json]:

@@ -1,4 +1,4 @@
-"""The operator as a developer runs it: `kopf run` with a kubeconfig, in a process of its own."""
+"""The programs as a developer runs them, with a kubeconfig: the operator by `kopf run`, and `dra`."""
 
 import os
 import signal
@@ -18,6 +18,14 @@ READY_SECONDS = 60.0
 STOP_SECONDS = 10.0
 TAIL_LINES = 15
 COMMAND = ("kopf", "run", "-m", "dra_operator", "--all-namespaces", "--standalone")
+DRA = Path(sys.executable).with_name("dra")
+
+
+def run_dra(kubeconfig: Path, *words: str, output: int | None) -> subprocess.CompletedProcess[str]:
+    """Run `dra` to its end. Like the operator, it gets none of the shell's settings."""
+    inherited = {key: value for key, value in os.environ.items() if not key.startswith("DRA_")}
+    environment = {**inherited, "KUBECONFIG": str(kubeconfig)}
+    return subprocess.run((str(DRA), *words), env=environment, stdout=output, text=True, check=False)
 
 
 class ProgramError(Exception):
