@@ -52,7 +52,11 @@ a gang larger than any rack:
   job: &large {metadata: {annotations: {kai.scheduler/batch-min-member: "3", kai.scheduler/topology-required-placement: rack}}}
   says: its gang cannot start.* room for 2 of 3
 a gang whose minimum fits:
-  job: &elastic {metadata: {annotations: {kai.scheduler/batch-min-member: "2"}}}
+  job: &elastic
+    metadata: {annotations: {kai.scheduler/batch-min-member: "2"}}
+    spec:
+      podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]}
+      template: {spec: {restartPolicy: Never}}
   says: ^0 errors, 0 warnings
 the surplus has one row, which does not blame the gang:
   run: simulate

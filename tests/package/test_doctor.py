@@ -296,6 +296,27 @@ def test_pools_that_hand_out_nothing_and_drivers_without_a_class_are_named(plane
     assert has(lines, "devices warning", "no DeviceClass selects any", 'device.driver == "nic.example.com"')
 
 
+def test_the_common_mistakes_are_read_from_the_server(plane) -> None:
+    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "team"}, "spec": {}}
+    metadata = {"name": "big", "namespace": "default", "annotations": {"kai.scheduler/batch-min-member": "2"}}
+    template = {"spec": manifests.pod("", limits={"nvidia.com/gpu": 1}, restartPolicy="Never")["spec"]}
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata}
+    api = plane.client()
+    api.create(job | {"spec": {"parallelism": 2, "template": template}})
+    wait_until(lambda: len(api.items("v1/pods", namespace="default")) == 2, "the Job's pods")
+    api.create(manifests.device_class("gpu.nvidia.com"))
+    with existing(plane, queue):
+        _, lines = doctor(plane.kubeconfig)
+    api.delete("resource.k8s.io/v1/deviceclasses", "gpu.nvidia.com")
+    api.delete("batch/v1/jobs", "big", namespace="default", options={"propagationPolicy": "Background"})
+
+    assert has(
+        lines, "resources warning", "2 pending pods", "extendedResourceName: nvidia.com/gpu on DeviceClass gpu.n"
+    )
+    assert has(lines, "queues warning", "queue default-queue", "2 pending pods")
+    assert has(lines, "gangs warning", "Job default/big", "podFailurePolicy")
+
+
 KAI_BINDER = "example.com/kai-scheduler/binder:v0.17.0"
 RIVALS = {
     "KAI's binder": (deployment("binder", KAI_BINDER), ("competitors error", "KAI", "default/binder")),

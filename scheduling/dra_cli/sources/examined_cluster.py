@@ -8,6 +8,7 @@ from typing import Any
 from dra_cli.sources.live_cluster import PAGE, LiveCluster
 from dra_kube.api import JSON, Json
 from dra_kube.errors import MissingError, error_of
+from dra_scheduling.wire import KubernetesObject
 
 
 class ExaminedCluster:
@@ -15,10 +16,18 @@ class ExaminedCluster:
 
     def __init__(self, live: LiveCluster) -> None:
         self.live = live
+        self._listed: dict[type[KubernetesObject], list[KubernetesObject]] = {}
+
+    def objects(self, *kinds: type[KubernetesObject]) -> list[KubernetesObject]:
+        """Return the objects of these kinds. Each kind is listed only once, however many checks ask for it."""
+        for kind in kinds:
+            if kind not in self._listed:
+                self._listed[kind] = list(self.live.objects(kind))
+        return [one for kind in dict.fromkeys(kinds) for one in self._listed[kind]]
 
     @property
     def learn(self) -> Callable[[Json], None]:
-        """Nothing is cached, so nothing is taken in."""
+        """Nothing is written, so nothing is taken in."""
         return lambda _: None
 
     async def request(

@@ -5,7 +5,8 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dra_cli.commands.check.device_classes import class_remarks, uncharged_remarks
 from dra_cli.commands.check.device_taints import devices_of, fault_remarks, rule_remarks
 from dra_cli.commands.check.empty_cluster import EmptyCluster
-from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity
+from dra_cli.commands.check.failure_policies import counting_jobs, job_set_remarks
+from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity, warning
 from dra_cli.commands.check.instance_type_drift import ProducedNodes
 from dra_cli.commands.check.job_metadata import metadata_remarks, misplaced_share_remarks, priority_class_remarks
 from dra_cli.commands.check.nodepools import NodeSupply
@@ -39,6 +40,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod, PodSpec
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.topology.pod_terms import terms_of
 from dra_scheduling.wire import KubernetesObject
 
@@ -110,6 +112,12 @@ class _Checks:
             yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))
             templates = (one.raw for one in workload.templates)
             yield from ((subject, remark) for remark in misplaced_share_remarks(workload.metadata, templates))
+            yield from ((subject, remark) for remark in job_set_remarks(workload))
+        names = self._manifests.settings.scheduler_names
+        pods = (pod for pod in self._manifests.of(Pod) if pod.spec.scheduler_name in names)
+        for key, mistake in counting_jobs(self._groups.jobs, self._manifests.of(BatchJob), pods):
+            if (subject := ManifestSubject("Job", key)) in self._manifests.files:
+                yield subject, warning("$.spec.podFailurePolicy", str(mistake))
 
     def _is_ours(self, workload: Workload) -> bool:
         specs = (one.raw.get("spec") for one in workload.templates)

@@ -12,6 +12,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.topology_domains import named_levels
 from dra_scheduling.jobs.ignored_topology import ignored_levels
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, POD_GROUP, Job, JobKey
+from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.jobs.staleness import progress
 from dra_scheduling.model.crds.other_podgroups import OtherPodGroup, VolcanoPodGroup
@@ -36,11 +37,24 @@ NAMED_AT = {POD_GROUP: f'$.metadata.annotations["{POD_GROUP_ANNOTATION}"]', KUBE
 @old_arguments(world="manifests")
 def cluster_of_jobs(manifests: LoadedManifests, *also: type[KubernetesObject]) -> Cluster:
     """Return a cluster with the pods of the input and what their jobs follow from."""
-    cluster = Cluster(manifests.settings.scheduler_names)
-    for value in manifests.objects:
+    return cluster_with_jobs(manifests.objects, manifests.settings.scheduler_names, *also)
+
+
+def cluster_with_jobs(
+    objects: Iterable[KubernetesObject], scheduler_names: frozenset[str], *also: type[KubernetesObject]
+) -> Cluster:
+    """Return the same for any objects."""
+    cluster = Cluster(scheduler_names)
+    for value in objects:
         if isinstance(value, (JobObject, OwnerObject, Pod, *also)):
             cluster.apply(value)
     return cluster
+
+
+def awaits_derived_group(jobs: JobIndex, pod: Pod) -> bool:
+    """Whether the pod's workload makes a gang of it, and the operator has not written that PodGroup yet."""
+    member = jobs.membership(pod)
+    return member is not None and member.source is GroupSource.OWNER and jobs.get(member.job) is None
 
 
 class GroupChecks:

@@ -11,6 +11,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
+from dra_scheduling.jobs.remedies import unserved_resource
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import (
@@ -42,7 +43,7 @@ class PodContext(NamedTuple):
         """Return what the pods of the input find there; `to_be` is what nodes offer that could be made."""
         claims: tuple[KubernetesObject, ...] = (*manifests.of(ResourceClaim), *manifests.of(ResourceClaimTemplate))
         fractions = FractionAdmission(manifests.objects, manifests.settings.gpu, manifests.settings.scheduler_names)
-        offers = frozenset(map(_offered, manifests.of(Node))) | to_be
+        offers = frozenset(map(offered_by, manifests.of(Node))) | to_be
         return cls(frozenset(map(subject_of, claims)), offers, classes, fractions)
 
 
@@ -92,8 +93,11 @@ def _unserved(names: Iterable[str], around: PodContext) -> Remarks:
     offered = frozenset().union(*around.offers)
     for name in sorted(names):
         if name not in offered and around.classes.serving(name) is None and (around.offers or around.classes.classes):
-            yield warning(CONTAINERS, f"{name} is served by no node and by no DeviceClass of the input")
+            mistake = unserved_resource(name, around.classes.classes.values())
+            remedy = f": {mistake.remedy}" if mistake.device_class else ""
+            yield warning(CONTAINERS, f"{name} is served by no node and by no DeviceClass of the input{remedy}")
 
 
-def _offered(node: Node) -> frozenset[str]:
+def offered_by(node: Node) -> frozenset[str]:
+    """Return the resources of which the node has some itself."""
     return frozenset(name for name, amount in node.status.allocatable.items() if amount.nano > 0)

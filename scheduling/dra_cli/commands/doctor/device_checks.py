@@ -19,7 +19,7 @@ from dra_scheduling.wire import KubernetesObject
 async def check_devices(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
     """Return the drivers, the pools that hand out nothing, and the classes and drivers that do not meet."""
     features = installation.settings_of(Role.SCHEDULER).feature_gates
-    objects = list(cluster.live.objects(ResourceSlice, DeviceClass))
+    objects = cluster.objects(ResourceSlice, DeviceClass)
     unread = [
         Diagnosis(Health.WARNING, f"cannot be read: {problem}", "correct the object, or upgrade dra-scheduler")
         for problem in cluster.live.skipped

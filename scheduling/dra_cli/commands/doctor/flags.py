@@ -16,7 +16,7 @@ def _add_doctor(doctor: argparse.ArgumentParser) -> None:
 DOCTOR = Command(
     name="doctor",
     summary="check a cluster before and after installing",
-    description="Checks server version, feature gates, CRDs, rights, drivers, leaders and competing schedulers.\n"
+    description="Checks server version, feature gates, CRDs, rights, drivers, leaders, queues and other schedulers.\n"
     "Each finding names its remedy. Nothing is changed.",
     examples=(
         ("can the scheduler be installed here?", "dra doctor --pre"),

@@ -24,7 +24,7 @@ async def check_races(cluster: ExaminedCluster, installation: Installation) -> l
     if not installation.is_expected:
         return []
     settings = [one.settings for one in installation.of_role(Role.SCHEDULER)] or [installation.local]
-    return races_in(cluster.live.objects(Node, Pod), {name for one in settings for name in one.scheduler_name})
+    return races_in(cluster.objects(Node, Pod), {name for one in settings for name in one.scheduler_name})
 
 
 def races_in(objects: Iterable[object], names: Collection[str]) -> list[Diagnosis]:

@@ -16,6 +16,7 @@ from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.fraction_checks import check_fractions
 from dra_cli.commands.doctor.installation import Installation, installation_in
+from dra_cli.commands.doctor.job_checks import check_gangs, check_queues, check_resources
 from dra_cli.commands.doctor.karpenter_checks import check_karpenter
 from dra_cli.commands.doctor.leader_checks import check_leaders
 from dra_cli.commands.doctor.operator_checks import check_operator
@@ -41,6 +42,9 @@ CHECKS: Mapping[str, Check] = {
     "leaders": check_leaders,
     "shards": check_shards,
     "devices": check_devices,
+    "resources": check_resources,
+    "queues": check_queues,
+    "gangs": check_gangs,
     "fractions": check_fractions,
     "opt-in": check_opt_in,
     "competitors": check_rivals,

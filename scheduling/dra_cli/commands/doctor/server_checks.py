@@ -64,6 +64,12 @@ async def check_gates(cluster: ExaminedCluster, installation: Installation) -> l
     return found or [Diagnosis(Health.OK, "the API server and the scheduler have the same features of DRA")]
 
 
+async def may_lack_gate(cluster: ExaminedCluster, gate: str) -> bool:
+    """Whether the server is of a version that has the gate off by default."""
+    version = await server_version(cluster)
+    return version is not None and version < _LATER_FEATURES[gate].since
+
+
 async def _gates_of(cluster: ExaminedCluster) -> Mapping[str, bool] | Diagnosis:
     """Return the server's gates, which only its metrics show, or why they are not known."""
     try:

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeVar, get_args
 
+from dra_cli.commands.check.podgroups import cluster_with_jobs
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.leader_checks import leading_shards, live_holder
@@ -10,10 +11,11 @@ from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.api.leader_election import lease_name
 from dra_operator.settings import Role
+from dra_scheduling.jobs.remedies import QueueInOtherShard
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, group_of
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PodGroup
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, JobObject
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Node, Pod
@@ -21,7 +23,7 @@ from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.wire import KubernetesObject
 
 K = TypeVar("K", bound=KubernetesObject)
-KINDS = (Node, Pod, Queue, NodeClaim, BindRequest, *get_args(SpeakingObject))
+KINDS = (Node, Pod, Queue, NodeClaim, BindRequest, *get_args(SpeakingObject | JobObject))
 
 
 class _Division(NamedTuple):
@@ -45,18 +47,24 @@ class _Division(NamedTuple):
 async def check_shards(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
     """Return how the cluster is divided, and what is wrong with that; nothing without shards."""
     schedulers = installation.of_role(Role.SCHEDULER)
-    deployed = {shard for one in schedulers if (shard := one.settings.own_shard)}
     settings = installation.settings_of(Role.SCHEDULER)
-    undeployed = await leading_shards(cluster, settings.namespace) - {one.name for one in deployed}
-    shards = deployed | {Shard(name, settings.shard_label) for name in undeployed}
-    if not shards:
+    if not (shards := await shards_of(cluster, installation)):
         return []
     whole = [str(one) for one in schedulers if not one.settings.shard and not one.refusal and one.wanted]
     if not whole and (holder := await live_holder(cluster, settings.namespace, lease_name(Role.SCHEDULER))):
         whole = [holder]
-    objects = list(cluster.live.objects(*KINDS))
+    objects = cluster.objects(*KINDS)
     groupers = {str(one): one.settings.shard_label for one in installation.of_role(Role.PODGROUPS) if not one.refusal}
     return [*shard_findings(shards, settings.scheduler_name, objects, whole), *grouper_findings(shards, groupers)]
+
+
+async def shards_of(cluster: ExaminedCluster, installation: Installation) -> list[Shard]:
+    """Return the shards that have a Deployment or a leader, by name."""
+    deployed = {shard for one in installation.of_role(Role.SCHEDULER) if (shard := one.settings.own_shard)}
+    settings = installation.settings_of(Role.SCHEDULER)
+    undeployed = await leading_shards(cluster, settings.namespace) - {one.name for one in deployed}
+    shards = deployed | {Shard(name, settings.shard_label) for name in undeployed}
+    return sorted(shards, key=lambda one: (one.name, one.label))
 
 
 def grouper_findings(shards: Iterable[Shard], labels: Mapping[str, str]) -> Iterator[Diagnosis]:
@@ -76,7 +84,7 @@ def shard_findings(
     division = _Division(objects, scopes[0])
     found = [*_overlaps(ordered, whole), *_coverage(division, scopes)]
     if len({one.label for one in ordered}) == 1:
-        found += [*_moved_nodes(division), *_torn_jobs(division), *_foreign_queues(division)]
+        found += [*_moved_nodes(division), *_torn_jobs(division), *_foreign_queues(division, scheduler_names)]
     sizes = (
         f"{one.name} ({counted(sum(one.has(node.metadata.labels) for node in division.of(Node)), 'node')})"
         for one in ordered
@@ -150,25 +158,27 @@ def _torn_jobs(division: _Division) -> Iterator[Diagnosis]:
     yield from _finding(Health.WARNING, torn, "job", "with pods in several shards", remedy)
 
 
-def _foreign_queues(division: _Division) -> Iterator[Diagnosis]:
+def _foreign_queues(division: _Division, scheduler_names: frozenset[str]) -> Iterator[Diagnosis]:
     queues: Mapping[str, str] = division.shards(Queue)
-    shard_of = division.scope.shard_of
-    of_groups = {f"{one.key.namespace}/{one.key.name}": one.spec.queue for one in division.of(PodGroup)}
-    named = {
-        pod.key: (queue, shard_of(pod))
-        for pod in division.pods
-        if (queue := kept_queue(pod) or of_groups.get(group_of(pod)) or pod.metadata.labels.get(QUEUE_LABEL, ""))
-        or (shard_of(pod) in queues.values() and (queue := DEFAULT_QUEUE))
-    }
-    pods = (
-        f"{key} of shard {shard} in {queue} of shard {queues[queue]}"
-        for key, (queue, shard) in named.items()
-        if queues.get(queue, shard) != shard
-    )
-    remedy = (
-        "name a Queue with the pod's label. New pods wait for it, or run without limits if their shard has no Queue"
-    )
-    yield from _finding(Health.WARNING, pods, "pod", "in a Queue of another shard", remedy)
+    if not queues:
+        return
+    pods, with_queues = division.pods, set(queues.values())
+    others = (one for one in division.objects if not isinstance(one, Pod))
+    jobs = cluster_with_jobs((*others, *pods), scheduler_names, Queue).jobs
+    strays: dict[tuple[str, str], list[Pod]] = {}
+    for pod in pods:
+        queue, shard = kept_queue(pod) or jobs.job_of(pod).queue, division.scope.shard_of(pod)
+        # In a shard without Queues, a pod that names none is in none.
+        if queues.get(queue, shard) != shard and (queue != DEFAULT_QUEUE or shard in with_queues):
+            strays.setdefault((queue, shard), []).append(pod)
+    for (queue, shard), some in sorted(strays.items()):
+        first, *more = {jobs.labelled_for(pod) for pod in some}
+        labelled = "each of their workloads" if more else first
+        mistake = QueueInOtherShard(queue, queues[queue], shard, division.scope.shard.label, labelled)
+        effect = "wait" if shard in with_queues else "run without limits"
+        names = (f"{pod.key} of shard {shard} in {queue} of shard {mistake.shard}" for pod in some)
+        remedy = f"{mistake.remedy}; until then new pods {effect}"
+        yield from _finding(Health.WARNING, names, "pod", "in a Queue of another shard", remedy)
     parents = {one.name: one.spec.parent_queue for one in division.of(Queue)}
     orphans = (name for name, shard in queues.items() if queues.get(parents[name], shard) != shard)
     yield from _finding(Health.ERROR, orphans, "Queue", "with a parent in another shard", "give both the same label")

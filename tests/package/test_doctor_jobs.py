@@ -1,0 +1,152 @@
+"""The common mistakes in what users apply, as `dra doctor` and `dra check` find them."""
+
+import json
+
+import pytest
+
+from dra_builders import manifests
+from dra_cases.command import findings
+from dra_cli.commands.doctor.job_checks import gang_findings, queue_findings, resource_findings
+from dra_cli.commands.doctor.shard_checks import shard_findings
+from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.wire import read
+
+NAMES = frozenset({"dra-scheduler"})
+GPU, QUEUE = "nvidia.com/gpu", "kai.scheduler/queue"
+GANG = {"annotations": {"kai.scheduler/batch-min-member": "2"}}
+IGNORING = {"podFailurePolicy": {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}}
+NVIDIA, PLUGIN = manifests.device_class("gpu.nvidia.com"), manifests.node("old", resources={GPU: "8"})
+SET_NAME = f"set spec.extendedResourceName: {GPU} on DeviceClass gpu.nvidia.com"
+EAST = {"labels": {SHARD_LABEL: "east"}}
+
+
+def pod(name, meta=None, **spec):
+    body = manifests.pod(name, **spec)
+    return body | {"metadata": {"name": name, "namespace": "default", **(meta or {})}}
+
+
+def queue(name, meta=None, **spec):
+    metadata = {"name": name, **(meta or {})}
+    return {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": metadata, "spec": spec}
+
+
+def job(meta, scheduler="dra-scheduler", **spec):
+    template = {"spec": manifests.pod("", schedulerName=scheduler, restartPolicy="Never")["spec"]}
+    metadata, spec = {"name": "big", "namespace": "default", **meta}, {"parallelism": 2, "template": template, **spec}
+    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec}
+
+
+def owned_by(version, kind):
+    return {"ownerReferences": [{"apiVersion": version, "kind": kind, "name": "big", "uid": kind, "controller": True}]}
+
+
+def with_pods(body):
+    scheduler = body["spec"]["template"]["spec"]["schedulerName"]
+    stored = body | {"metadata": body["metadata"] | {"uid": "Job"}}
+    return [stored, *(pod(name, owned_by("batch/v1", "Job"), schedulerName=scheduler) for name in "ab")]
+
+
+def parsed(*objects):
+    return [read(one) for one in objects]
+
+
+ASKING = pod("p", limits={GPU: 1})
+RESOURCES = {
+    "a pod asks": ([NVIDIA, ASKING], [("default/p",)]),
+    "nobody asks yet": ([NVIDIA], [()]),
+    "it waits beside a device plugin": ([NVIDIA, PLUGIN, ASKING], [("default/p",)]),
+    "a device plugin is enough": ([NVIDIA, PLUGIN, pod("p", limits={GPU: 1}, nodeName="old")], []),
+    "the class has the name": ([manifests.device_class("gpu.nvidia.com", extended=GPU), ASKING], []),
+    "another vendor": ([manifests.device_class("gpu.example.com")], []),
+    "another scheduler": ([pod("p", limits={GPU: 1}, schedulerName="other")], []),
+}
+
+
+@pytest.mark.parametrize(("objects", "pods"), RESOURCES.values(), ids=RESOURCES)
+def test_a_class_without_the_name_of_its_resource_is_found(objects, pods) -> None:
+    found = resource_findings(parsed(*objects), NAMES)
+
+    assert [(one.details, one.remedy) for one in found] == [(some, SET_NAME) for some in pods]
+
+
+def test_check_names_that_class_too() -> None:
+    (found,) = findings(json.dumps(NVIDIA), json.dumps(ASKING))
+
+    assert found.endswith(SET_NAME)
+
+
+DEFAULT = queue("default-queue")
+QUEUES = {
+    "all is well": ([DEFAULT, pod("p")], "ok: 1 Queue,"),
+    "no default": ([queue("team")], "warning: queue default-queue, which takes the jobs that name no queue, does not"),
+    "a pod waits for it": ([queue("team"), pod("p")], "does not exist (1 pending pod: default/p)"),
+    "the label of a Job": ([DEFAULT, *with_pods(job({"labels": {QUEUE: "typo"}}))], "typo does not exist (2 pending"),
+    "a parent": ([DEFAULT, queue("team", parentQueue="default-queue"), pod("p")], "has child queues (team)"),
+    "an orphan": ([DEFAULT, queue("team", parentQueue="gone")], "warning: queue team is invalid"),
+}
+
+
+@pytest.mark.parametrize(("objects", "said"), QUEUES.values(), ids=QUEUES)
+def test_a_queue_that_takes_no_pods_is_found(objects, said) -> None:
+    (found,) = queue_findings(parsed(*objects), NAMES, None)
+
+    assert said in f"{found.status}: {found.message}"
+
+
+def test_a_shard_without_queues_misses_none() -> None:
+    objects = parsed(DEFAULT, pod("p", {"labels": {QUEUE: "any", SHARD_LABEL: "east"}}))
+
+    assert [queue_findings(objects, NAMES, shard)[0].status for shard in (Shard("east"), None)] == ["ok", "warning"]
+
+
+def test_a_job_that_names_a_queue_of_another_shard_is_told_the_label_that_mends_it() -> None:
+    def found(labels):
+        objects = parsed(DEFAULT, queue("vision", EAST), *with_pods(job({"labels": {QUEUE: "vision", **labels}})))
+        return shard_findings([Shard("default"), Shard("east")], NAMES, objects, [])[1:]
+
+    assert [one.remedy for one in found({})] == [f"label Job big {SHARD_LABEL}=east; until then new pods wait"]
+    assert found(EAST["labels"]) == []
+
+
+JOBS = {
+    "a gang": (job(GANG), True),
+    "it ignores evictions": (job(GANG, **IGNORING), False),
+    "no gang": (job({}), False),
+    "another scheduler": (job(GANG, "other"), False),
+}
+
+
+@pytest.mark.parametrize(("body", "is_found"), JOBS.values(), ids=JOBS)
+def test_a_gang_that_evictions_can_fail_is_found_by_both_commands(body, is_found) -> None:
+    by_doctor, by_check = gang_findings(parsed(*with_pods(body)), NAMES), findings(json.dumps(body))
+
+    assert [one.details for one in by_doctor] == [("default/big",)] * is_found
+    assert [one.partition(":")[0] for one in by_check] == ["warning Job default/big $.spec.podFailurePolicy"] * is_found
+
+
+@pytest.mark.parametrize(
+    ("version", "kind", "count"),
+    [("batch/v1", "CronJob", 1), ("jobset.x-k8s.io/v1alpha2", "JobSet", 1), ("kubeflow.org/v2beta1", "MPIJob", 0)],
+)
+def test_the_doctor_names_only_jobs_whose_spec_the_user_writes(version, kind, count) -> None:
+    metadata = {"name": "g", "namespace": "default"}
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": metadata}
+    owner, *pods = with_pods(job(owned_by(version, kind), backoffLimit=0))
+    for one in pods:
+        one["metadata"]["annotations"] = {"pod-group-name": "g"}
+
+    assert len(gang_findings(parsed(group | {"spec": {"minMember": 2}}, owner, *pods), NAMES)) == count
+
+
+@pytest.mark.parametrize(
+    ("of_job", "of_set", "is_found"),
+    [({}, {}, True), (IGNORING, {}, False), ({}, {"failurePolicy": {"maxRestarts": 3}}, False)],
+)
+def test_check_finds_a_job_set_that_neither_ignores_evictions_nor_restarts(of_job, of_set, is_found) -> None:
+    jobs = [{"name": "workers", "template": {"spec": job({}, completions=2, **of_job)["spec"]}}]
+    kind = {"apiVersion": "jobset.x-k8s.io/v1alpha2", "kind": "JobSet"}
+
+    found = findings(json.dumps(kind | {"metadata": {"name": "big"}, "spec": {"replicatedJobs": jobs, **of_set}}))
+
+    path = "$.spec.replicatedJobs[0].template.spec.podFailurePolicy"
+    assert [one.partition(":")[0] for one in found] == [f"warning JobSet default/big {path}"] * is_found
