@@ -148,6 +148,25 @@ tenants:
 # Groups whose members may read Queues and Topologies, such as system:authenticated.
 queueReaders: []
 
+# The web view at one address, as the Service dra-view. Each user sees what the API server lets them list.
+view:
+  enabled: false
+  # The address that users open, such as https://gpus.example.com/. Required.
+  url: ""
+  # token: your login proxy sends a bearer token that the API server accepts. headers: `proxy` names user and groups.
+  login: token
+  # Your login proxy as a container of the view's pod, with `image` and `ports`. The Service then leads to its first
+  # port, and the view listens only on 127.0.0.1:8080. Its securityContext meets the Pod Security Standard restricted.
+  proxy: {}
+  # Further flags of `dra ui`, such as --user-prefix=oidc: or --shard=east. It gets the scheduler's settings anyway.
+  args: []
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+    limits: {memory: 4Gi}
+  # Its keys replace those of `pod`.
+  pod:
+    priorityClassName: ""
+
 # Lets the requests for Leases pass other service accounts' requests at a busy API server.
 flowSchema:
   enabled: true

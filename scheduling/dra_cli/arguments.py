@@ -41,7 +41,8 @@ LATER_FLAGS = (
     | {"--pod-consolidation", "--ready-seconds", "--replacement-seconds", "--republish-timeout-seconds"}
     | {"--staleness-seconds"},
     {"--admit-by-quota", "--backlog", "--column", "--gres-per-gpu", "--no-baseline"},
-    {"--no-operator"},
+    {"--login", "--public-url", "--user-header", "--groups-header", "--user-prefix", "--group-prefix"}
+    | {"--no-operator"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}

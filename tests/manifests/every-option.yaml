@@ -36,6 +36,12 @@ priorityClasses: {enabled: true}
 soleScheduler: {enabled: true, nodeName: control-plane-1}
 tenants: {enabled: true, sharedQueues: []}
 queueReaders: [system:authenticated]
+view:
+  enabled: true
+  url: https://gpus.example.com/
+  login: headers
+  args: ["--group-prefix=oidc:"]
+  proxy: {image: registry.example.com/oauth2-proxy, ports: [{containerPort: 4180}]}
 service: {annotations: {prometheus.io/scrape: "true"}}
 monitoring:
   podMonitor: {enabled: true, labels: {release: prometheus}}

@@ -10,6 +10,7 @@ from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 from dra_controlplane.installation import resources
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
+from dra_manifests.chart import WITHOUT_CRDS, render
 
 Send = Callable[[Json], Json]
 
@@ -191,3 +192,13 @@ def test_the_operators_pods_pass_the_strictest_policy(api: ApiClient, try_to_cre
         template = documents["Deployment", name]["spec"]["template"]
         pod = try_to_create({"apiVersion": "v1", "kind": "Pod", **template, "metadata": {"name": name}})
         assert pod["spec"]["priority"] == 2_000_000_000
+
+    view = yaml.safe_load((HERE / "every-option.yaml").read_text())["view"]
+    for values in (view, {"enabled": True, "url": view["url"]}):
+        (template,) = (
+            one.body["spec"]["template"]
+            for one in render(WITHOUT_CRDS | {"view": values})
+            if (one.template, one.body["kind"]) == ("view", "Deployment")
+        )
+        pod = try_to_create({"apiVersion": "v1", "kind": "Pod", **template, "metadata": {"name": "view"}})
+        assert len(pod["spec"]["containers"]) == 1 + ("proxy" in values)

@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from dra_checkout import project_files
+from dra_cli.arguments import parser
 from dra_cli.commands.install.run import operator_objects, with_shards
 from dra_controlplane.client import Json
 from dra_controlplane.installation import CRDS, ROOT, documents
@@ -115,7 +116,7 @@ def test_without_a_lookup_the_apis_of_a_cluster_show_whose_crds_it_has() -> None
 
 @pytest.mark.parametrize(("opt_in", "has_policy"), [(None, True), ({"enabled": False}, False)])
 def test_the_values_that_helm_reuses_from_0_8_0_are_enough(opt_in: Json | None, *, has_policy: bool) -> None:
-    found = objects({"optIn": opt_in, "crds": {"replace": None}})
+    found = objects({"optIn": opt_in, "view": None, "crds": {"replace": None}})
 
     assert ("MutatingAdmissionPolicy/dra-scheduler-opt-in" in found) == has_policy
 
@@ -175,6 +176,28 @@ def test_a_role_has_its_own_replicas_resources_and_pod(everything: dict[str, Jso
     assert container_of(binder)["image"] == "registry.example.com/dra:1234567"
 
 
+def test_the_view_has_the_schedulers_settings_and_only_its_proxy_is_reached(everything: dict[str, Json]) -> None:
+    view, proxy = everything["Deployment/dra-view"]["spec"]["template"]["spec"]["containers"]
+
+    given = parser("dra").parse_args([*view["command"][1:], *view["args"]])
+
+    assert (given.login, given.address, given.group_prefix) == ("headers", None, "oidc:")
+    assert set(given.scheduler_names) == {"default-scheduler", "dra-scheduler", "kai-scheduler"}
+    assert (given.eviction, given.staleness_seconds) == ("off", 86_400)
+    assert everything["Service/dra-view"]["spec"]["ports"][0]["targetPort"] == 4180
+    assert "volumeMounts" not in proxy
+
+
+def test_the_view_only_reads_and_asks_for_reviews(everything: dict[str, Json]) -> None:
+    bindings = [one for one in everything.values() if {"dra-view"} & {to["name"] for to in one.get("subjects", ())}]
+    rules = [rule for one in bindings for rule in everything[f"ClusterRole/{one['roleRef']['name']}"]["rules"]]
+
+    rights = {(verb, name) for rule in rules for verb in rule["verbs"] for name in rule["resources"]}
+
+    reads = {(verb, kind.plural) for kind in REGISTRY for verb in ("list", "watch")}
+    assert rights == reads | {("create", "subjectaccessreviews")}
+
+
 def test_a_digest_takes_the_place_of_the_tag() -> None:
     digest = f"sha256:{'0' * 64}"
     found = objects(
@@ -213,8 +236,10 @@ def test_service_and_pod_monitor_find_every_replica(everything: dict[str, Json])
         everything["PodMonitor/dra-scheduler"]["spec"],
     )
     deployments = [one for one in everything.values() if one["kind"] == "Deployment"]
+    deployments.remove(view := everything["Deployment/dra-view"])
 
     assert len(deployments) == 7
+    assert not service["selector"].items() <= view["spec"]["template"]["metadata"]["labels"].items()
     for one in deployments:
         labels = one["spec"]["template"]["metadata"]["labels"].items()
         assert service["selector"].items() <= labels
@@ -275,6 +300,9 @@ def test_alerts_and_dashboard_ask_for_metrics_and_labels_that_there_are(everythi
         ("image: {repository: 'localhost:5000/dra-scheduler:0.2.0'}", "repository"),
         ("roles: {binders: {replicas: 1}}", "binders"),
         ("roles: {podgroups: {enabled: false}}", "DRA_GROUPING=false"),
+        ("view: {enabled: true}", "view.url"),
+        ("view: {enabled: true, url: 'https://a.test', login: headers}", "needs view.proxy"),
+        ("view: {enabled: true, url: 'https://a.test', proxy: {image: a}}", "ports"),
         ("soleScheduler: {enabled: true}", "soleScheduler.nodeName"),
         ("{roles: {cluster-api: {enabled: true}}, clusterApi: {cluster: a, namespace: b}}", "clusterApi.kinds"),
     ],

@@ -136,7 +136,7 @@ def test_helm_installs_and_upgrades_every_option_in_any_namespace(admin: Adminis
     with admin.replicas("scheduler", namespace="elsewhere"):
         queue = wait_until(lambda: api.find(QUEUES, "default-queue"), "the default queue")
     assert "displayName" not in queue_fields(api)
-    wait_until(lambda: len(api.items("v1/pods", namespace="elsewhere")) == 12, "the pods of all Deployments")
+    wait_until(lambda: len(api.items("v1/pods", namespace="elsewhere")) == 13, "the pods of all Deployments")
 
     admin.run(f"{helm} {CHART} --set defaultQueue.resources.gpu.limit=1")
 

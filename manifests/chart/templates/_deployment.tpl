@@ -17,8 +17,6 @@
 {{- $selector := dict "app.kubernetes.io/name" "dra-scheduler" "app.kubernetes.io/component" (ternary "bootstrap" $component .bootstrap) -}}
 {{- $port := ternary $values.soleScheduler.httpPort 8080 .bootstrap -}}
 {{- $image := $values.image -}}
-{{- /* A number in a file of values is a float, which would print as 1.234567e+06. */ -}}
-{{- $tag := ternary (int64 $image.tag) $image.tag (kindIs "float64" $image.tag) | default .root.Chart.AppVersion -}}
 apiVersion: apps/v1
 kind: Deployment
 {{ include "dra.metadata" (dict "name" $name "namespace" .root.Release.Namespace "labels" $selector) }}
@@ -94,7 +92,7 @@ spec:
       {{- end }}
       containers:
         - name: operator
-          image: {{ $image.repository }}{{ if $image.digest }}@{{ $image.digest }}{{ else }}:{{ $tag }}{{ end }}
+          image: {{ include "dra.image" .root }}
           imagePullPolicy: {{ $image.pullPolicy }}
           env:
             - name: DRA_ROLES

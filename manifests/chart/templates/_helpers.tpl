@@ -11,6 +11,14 @@ metadata:
     {{- toYaml (merge (dict "app.kubernetes.io/part-of" "dra-scheduler") (.labels | default dict)) | nindent 4 }}
 {{- end }}
 
+{{/* The image of all our containers. */}}
+{{- define "dra.image" -}}
+{{- $image := .Values.image -}}
+{{- /* A number in a file of values is a float, which would print as 1.234567e+06. */ -}}
+{{- $tag := ternary (int64 $image.tag) $image.tag (kindIs "float64" $image.tag) | default .Chart.AppVersion -}}
+{{ $image.repository }}{{ if $image.digest }}@{{ $image.digest }}{{ else }}:{{ $tag }}{{ end }}
+{{- end }}
+
 {{/* Binds the role `name` to a service account. A ClusterRole, unless `namespace` is given. */}}
 {{- define "dra.binding" -}}
 {{- $kind := ternary "ClusterRole" "Role" (empty .namespace) -}}

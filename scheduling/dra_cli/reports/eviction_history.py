@@ -3,7 +3,7 @@
 The API server drops an Event after an hour, and the others go with their pods, so what has been seen is remembered.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 import msgspec
@@ -69,11 +69,24 @@ class EvictionHistory:
     def __init__(self, snapshot: Snapshot) -> None:
         self._snapshot = snapshot
         self._seen: dict[tuple[ObjectKey, str], Eviction] = {}
+        self.by_source: dict[tuple[ObjectKey, str], dict[int, Eviction]] = {}
+        """What each source has said, since a user may be allowed to read only some."""
         self._by_owner: dict[tuple[str, str], set[ObjectKey]] = {}
         for kind in (Pod, BindRequest, EvictionEvent):
             for key, value in snapshot.by_key(kind).items():
                 self._changed(kind, key, None, value)
         snapshot.watchers.append(self._changed)
+
+    def learn(self, other: "EvictionHistory", allows: Callable[[type[KubernetesObject], str], bool]) -> None:
+        """Take in what another history has from objects whose kind and namespace a user may list."""
+        for one in (each for sources in other.by_source.values() for each in sources.values()):
+            namespace = one.pod.namespace
+            if one.source == BY_PROMISE:
+                is_allowed = one.preemptor is not None and allows(BindRequest, one.preemptor.namespace)
+            else:
+                is_allowed = one.source == BY_CONDITION or allows(EvictionEvent, namespace)
+            if is_allowed and allows(Pod, namespace):
+                self._note(one)
 
     def newest_first(self) -> list[Eviction]:
         """Return all that are known, each with its job as that is now."""
@@ -140,8 +153,10 @@ class EvictionHistory:
         best, other = (one, known) if one.source > known.source else (known, one)
         places = {name: getattr(best, name) or getattr(other, name) for name in ("node", "owner", "group")}
         self._seen[one.pod, one.uid] = replace(best, **places)
+        self.by_source.setdefault((one.pod, one.uid), {}).setdefault(one.source, one)
         if len(self._seen) > MOST_KEPT + MOST_KEPT // 10:
             self._seen = dict(sorted(self._seen.items(), key=lambda item: item[1].time)[-MOST_KEPT:])
+            self.by_source = {key: self.by_source[key] for key in self._seen}
 
 
 def recent_evictions(snapshot: Snapshot) -> list[Eviction]:

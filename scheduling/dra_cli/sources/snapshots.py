@@ -145,12 +145,13 @@ class Snapshot:
     def change(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
         """Take in the new state of an object, None if it is gone."""
         if self.shard is None:
-            self._set(kind, key, value)
+            self.change_as_seen(kind, key, value)
             return
         for change in self.shard.changes(kind, key, value, self.by_key(Pod)):
-            self._set(*change)
+            self.change_as_seen(*change)
 
-    def _set(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
+    def change_as_seen(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
+        """Take in a change that has passed the filter of the shard."""
         cluster: Cluster | None = vars(self).get("cluster")
         before = self._objects.get((kind, key))
         if value is not None:

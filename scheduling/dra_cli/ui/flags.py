@@ -12,6 +12,8 @@ from dra_scheduling.basics.times import seconds_named
 
 LAST_PORT = 65535
 LONGEST_WHAT_IF = 9999
+BY_TOKEN, BY_HEADERS = "token", "headers"
+PUBLIC_URL = r"https?://([0-9A-Za-z.-]+|\[[0-9a-f:]+\])(:[0-9]{1,5})?(/[0-9A-Za-z._~-]+)*/?"
 
 
 def _add_ui(ui: argparse.ArgumentParser) -> None:
@@ -36,7 +38,29 @@ def _add_ui(ui: argparse.ArgumentParser) -> None:
         type=_budget,
         help="stop a what-if after this time (default: 30, and 1 more for each 500 objects)",
     )
+    _add_sharing(ui.add_argument_group("one address for a team, behind a login proxy"))
     ui.set_defaults(name=None, all_namespaces=False, selector=Selector(), watch=False, output=None)
+
+
+def _add_sharing(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--login",
+        choices=(BY_TOKEN, BY_HEADERS),
+        help="show each user only what the API server lets them list. token: the proxy sends a bearer token that the "
+        "API server accepts. headers: a proxy on 127.0.0.1 names user and groups",
+    )
+    group.add_argument("--public-url", metavar="URL", type=_public_url, help="the address that users open")
+    for flag, default in (("--user-header", "X-Forwarded-Email"), ("--groups-header", "X-Forwarded-Groups")):
+        group.add_argument(flag, metavar="NAME", default=default, help="with --login headers (default: %(default)s)")
+    for flag in ("--user-prefix", "--group-prefix"):
+        text = "with --login headers, what the API server puts before such a name, such as oidc:"
+        group.add_argument(flag, metavar="TEXT", default="", help=text)
+
+
+def _public_url(text: str) -> str:
+    if not re.fullmatch(PUBLIC_URL, text):
+        raise argparse.ArgumentTypeError("expected an address such as https://gpus.example.com/")
+    return text
 
 
 def _port(text: str) -> int:
@@ -55,6 +79,14 @@ def _budget(text: str) -> int:
 def _settle_ui(arguments: argparse.Namespace) -> None:
     if arguments.example:
         arguments.paths = [str(WEB_VIEW_EXAMPLE), *arguments.paths]
+    if bool(arguments.login) != bool(arguments.public_url):
+        raise ValueError("--login and --public-url need each other")
+    if arguments.login and arguments.paths:
+        raise ValueError("--login needs a cluster, whose API server says what each user may read; it takes no files")
+    if arguments.login == BY_HEADERS and arguments.address:
+        raise ValueError(
+            "on the network anybody could send such headers: drop --expose-to-network, or use --login token"
+        )
 
 
 UI = Command(

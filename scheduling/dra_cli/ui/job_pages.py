@@ -6,6 +6,7 @@ from typing import NamedTuple
 from dra_cli.reports.eviction_history import Eviction, EvictionHistory, recent_evictions
 from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
+from dra_cli.reports.explain.recorded_evictions import recorded_evictions
 from dra_cli.reports.explain.request_counts import count_cells
 from dra_cli.reports.instance_type_tables import SERVES, price_text
 from dra_cli.reports.job_summaries import job_summaries
@@ -94,6 +95,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "faults": request.paged(report.faults, OTHER_ROWS, "faults"),
         "held": request.paged(report.held, OTHER_ROWS, "held"),
         "evicted": request.paged(report.evicted, OTHER_ROWS, "evicted"),
+        "recorded": [] if report.evicted else recorded_evictions(snapshot, report.record),
         "evicted_for": request.paged(report.evicted_for, OTHER_ROWS, "victims"),
     }
     return Rendering("job.html", values | _verdicts(request, report))

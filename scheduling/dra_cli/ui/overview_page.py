@@ -4,15 +4,26 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.device_filters import model_figures
 from dra_cli.ui.job_pages import filtered_evictions
 from dra_cli.ui.page_contract import PageRequest, Rendering
-from dra_cli.ui.queue_pages import top_queues, waiting_reasons
+from dra_cli.ui.plots.queue_history import QueueHistory
+from dra_cli.ui.plots.stacked_plots import StackedPlot, stacked_plots
+from dra_cli.ui.queue_pages import queue_test, top_queues, waiting_reasons
 
 
 def overview_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     """Return the devices by model, the queues, the waiting jobs by reason, and the latest evictions."""
     values = {
         "figures": model_figures(snapshot, request),
+        "plots": _plots(snapshot, request),
         "queues": top_queues(snapshot, request),
         "waiting": waiting_reasons(snapshot, request),
         "evictions": filtered_evictions(snapshot, request),
     }
     return Rendering("overview.html", values)
+
+
+def _plots(snapshot: Snapshot, request: PageRequest) -> list[StackedPlot]:
+    namespace, queue, is_in_queue = request.namespace, request.queue, queue_test(snapshot, request.queue)
+    return stacked_plots(
+        snapshot.kept(QueueHistory),
+        lambda one: (not namespace or one.namespace == namespace) and (not queue or is_in_queue(one.queue)),
+    )

@@ -6,6 +6,7 @@ from http import HTTPStatus
 from typing import Generic, NamedTuple, TypeVar
 
 from dra_cli.sources.snapshots import Snapshot
+from dra_cli.ui.sharing.read_rights import Visitor
 
 T = TypeVar("T")
 U = TypeVar("U")
@@ -42,6 +43,8 @@ class PageRequest:
     path: Mapping[str, str] = field(default_factory=dict)
     query: Mapping[str, str] = field(default_factory=dict)
     form: Mapping[str, str] | None = None
+    visitor: Visitor | None = None
+    """Who asks a shared view. Pages need not look at the rights: their snapshot has nothing else."""
 
     @property
     def namespace(self) -> str:

@@ -5,6 +5,10 @@ import re
 import secrets
 from collections.abc import Mapping
 
+from multidict import MultiMapping
+
+from dra_cli.ui.sharing.read_rights import Visitor
+
 LOOPBACK = "127.0.0.1"
 SAFETY_HEADERS = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
@@ -21,6 +25,8 @@ _HOST = re.compile(r"(?:\[(?P<six>[0-9a-f:.]+)\]|(?P<name>[0-9a-z_.-]+))(?::[0-9
 
 class RequestGuard:
     """The check of host, origin and token. The token is the first step of a path: cookies go to all ports."""
+
+    is_shared = False
 
     def __init__(self, exposed_as: str | None = None) -> None:
         """With `exposed_as`, that name and every IP address may stand in `Host`; none of them can be rebound."""
@@ -39,6 +45,10 @@ class RequestGuard:
         if not secrets.compare_digest(given.encode(errors="replace"), self.root.encode()):
             return "The token is missing or wrong. Open the address that dra ui has printed; each start has a new one."
         return ""
+
+    async def visitor(self, headers: MultiMapping[str], peer: str | None) -> Visitor | None:  # noqa: ARG002  a shared view's guard reads them
+        """Return who asks; None, since the token stands for the user who started the view."""
+        return None
 
     def _is_own(self, host: str) -> bool:
         # Any port will do, so that a tunnel may have another one.

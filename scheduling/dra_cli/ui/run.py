@@ -25,11 +25,15 @@ from dra_cli.ui.cluster_feed import ClusterFeed
 from dra_cli.ui.page_contract import PageRequest
 from dra_cli.ui.request_guard import LOOPBACK, RequestGuard
 from dra_cli.ui.routes import PageUrls
+from dra_cli.ui.sharing.access_reviews import AccessReviews
+from dra_cli.ui.sharing.shared_guard import SharedGuard
 from dra_cli.ui.site_thread import SiteThread
 from dra_cli.ui.source_notices import file_notices
 from dra_cli.ui.web_server import WebServer
 from dra_cli.ui.web_site import WebSite
 
+LONGEST_HEADER = 64 << 10
+"""A login proxy's cookie or token lists the user's groups, and often exceeds aiohttp's 8 KiB."""
 YOUNG_OBJECTS = 50_000
 """Garbage is looked for after so many new objects. With Python's 700, that takes half of the time of the first list."""
 
@@ -46,8 +50,11 @@ def run_ui(arguments: argparse.Namespace) -> int:
         else:
             live = ReconnectingCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
             stack.callback(live.close)
-            snapshot = Snapshot(arguments, "cluster", live.namespace)
-            thread = SiteThread(WebSite(snapshot, guard.root, live.context or live.server, is_live=True))
+            if arguments.login:
+                guard = SharedGuard(arguments, AccessReviews(live.request), lambda: thread.sites.scope)
+            snapshot = Snapshot(arguments, "cluster", "default" if arguments.login else live.namespace)
+            site = WebSite(snapshot, guard.root, live.context or live.server, is_live=True)
+            thread = SiteThread(site, is_shared=guard.is_shared)
             ClusterFeed(live, thread).start()
         gc.set_threshold(YOUNG_OBJECTS)
         gc.enable()
@@ -87,7 +94,8 @@ async def _serve(
     server = WebServer(thread, guard)
     logging.getLogger("aiohttp.server").addFilter(_is_our_fault)
     runner = web.ServerRunner(
-        web.Server(server.handle, access_log=None, handler_cancellation=True), shutdown_timeout=0.2
+        web.Server(server.handle, access_log=None, handler_cancellation=True, max_field_size=LONGEST_HEADER),
+        shutdown_timeout=0.2,
     )
     await runner.setup()
     ended = asyncio.Event()
@@ -110,6 +118,9 @@ def _is_our_fault(record: logging.LogRecord) -> bool:
 def _announce(url: str, arguments: argparse.Namespace) -> None:
     sys.stdout.write(f"{url}\n")
     sys.stdout.flush()
+    if arguments.login:
+        sys.stderr.write(f"This is the upstream for the login proxy of {arguments.public_url}\n")
+        return
     if arguments.address:
         sys.stderr.write(
             f"warning: exposed on {arguments.address} without encryption. Whoever has the address, or reads the "

@@ -5,9 +5,11 @@ import itertools
 import queue
 import sys
 import threading
+import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
+from contextlib import suppress
 from enum import IntEnum
 from functools import partial
 from http import HTTPStatus
@@ -16,12 +18,16 @@ from typing import TypeVar
 from dra_cli.sources.live_cluster import Change
 from dra_cli.sources.snapshots import time_now
 from dra_cli.ui.page_contract import PageError, PageRequest
+from dra_cli.ui.plots.queue_history import sample_of
 from dra_cli.ui.routes import ROUTES
+from dra_cli.ui.sharing.user_sites import UserSites
 from dra_cli.ui.web_site import HtmlPage, PageNotice, WebSite
 from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.pods import Pod
 
 T = TypeVar("T")
+SAMPLE_SECONDS = 10.0
 
 
 class WorkRank(IntEnum):
@@ -35,11 +41,14 @@ class WorkRank(IntEnum):
 class SiteThread:
     """The thread that applies changes to a site and builds its pages, one at a time. Any thread may call it.
 
-    `changed` is called after each change; `is_ready` says whether there is anything to show.
+    `changed` is called after each change; `is_ready` says whether there is anything to show. `site` has the whole
+    cluster, and pages are built from the one of `sites` that their visitor may see. A live site is sampled for plots.
     """
 
-    def __init__(self, site: WebSite) -> None:
+    def __init__(self, site: WebSite, *, is_shared: bool = False, sample_seconds: float = SAMPLE_SECONDS) -> None:
         self.site = site
+        self.sites = UserSites(site, is_shared=is_shared)
+        self._sample_seconds = sample_seconds
         self.is_ready = False
         self.changed: Callable[[], None] = lambda: None
         self._work: queue.PriorityQueue[tuple[WorkRank, int, Callable[[], None]]] = queue.PriorityQueue()
@@ -63,6 +72,11 @@ class SiteThread:
         """Return once the snapshot has these changes; after the first ones, once the main pages are quick."""
         self._submit(partial(self._apply, changes), WorkRank.ASKED).result()
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether the cluster is not followed at the moment."""
+        return any(notice.level == "error" for notice in self.site.notices)
+
     tell = OldAttribute("show_notices")
 
     def show_notices(self, notices: Callable[[], Sequence[PageNotice]]) -> None:
@@ -72,6 +86,7 @@ class SiteThread:
                 return
             self.site.notices = found
             self.site.version += 1
+        self.sites.touch()
         self.changed()
 
     def report(self, error: Exception) -> None:
@@ -87,13 +102,31 @@ class SiteThread:
         return future
 
     def _run(self) -> None:
+        due = time.monotonic() + self._sample_seconds
         while True:
-            self._work.get()[2]()
+            with suppress(queue.Empty):
+                self._work.get(timeout=max(due - time.monotonic(), 0))[2]()
+            if time.monotonic() >= due:
+                if self.is_ready:
+                    self._sample()
+                due = time.monotonic() + self._sample_seconds
 
-    def _begin(self, request: PageRequest) -> HtmlPage | Callable[[], HtmlPage]:
+    def _sample(self) -> None:
+        # What is only the last known state leaves a gap in the plots.
+        if self.site.is_live and not self.has_failed:
+            self._set_time()
+            try:
+                self.sites.record(seconds_of(self.site.snapshot.now), sample_of(self.site.snapshot))
+            except Exception as error:  # noqa: BLE001  a plot must not end the view
+                self.report(error)
+
+    def _set_time(self) -> None:
         if self.site.is_live:
             self.site.snapshot.now = self.site.snapshot.arguments.now or time_now()
-        return self._guarded(request, partial(self.site.begin, request))
+
+    def _begin(self, request: PageRequest) -> HtmlPage | Callable[[], HtmlPage]:
+        self._set_time()
+        return self._guarded(request, lambda: self.sites.of(request.visitor).begin(request))
 
     def _guarded(self, request: PageRequest, work: Callable[[], T]) -> T | HtmlPage:
         try:
@@ -102,9 +135,11 @@ class SiteThread:
             self.report(error)
             message = "This is a bug in dra. The terminal that runs dra ui has the details."
             failure = PageError("This page could not be built", message, HTTPStatus.INTERNAL_SERVER_ERROR)
-            return self.site.render(request, failure.rendering)
+            return self.sites.bare(request.visitor).render(request, failure.rendering)
 
     def _apply(self, changes: Sequence[Change]) -> None:
+        # An eviction is dated by it, also while no page is open.
+        self._set_time()
         for change in changes:
             try:
                 self.site.snapshot.change(*change)
@@ -112,7 +147,8 @@ class SiteThread:
                 self.report(error)
         if not self.is_ready:
             for request in self._first_pages():
-                self._begin(request)
+                self._guarded(request, partial(self.site.begin, request))
+            self._sample()
             # Most of a cluster stays as it is, and to search it for garbage would stall a page for seconds.
             gc.freeze()
             self.is_ready = True

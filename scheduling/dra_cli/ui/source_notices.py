@@ -1,6 +1,6 @@
 """What every page says about its source: that it is lost, or hidden or missing in part."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from http import HTTPStatus
 
 from dra_cli.manifests.shipped_files import crd_files
@@ -9,11 +9,19 @@ from dra_cli.sources.reconnecting_cluster import ReconnectingCluster
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.ui.sharing.read_rights import Kind, ReadRights
 from dra_cli.ui.web_site import PageNotice
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.kinds import KIND_OF, ApiKind
 from dra_scheduling.model.pods import Pod
 
 MOST_DETAILS = 20
+SHOWN_NAMESPACES = 5
+AS_WRITTEN = (
+    "Other namespaces, and whatever else you may not list, are hidden. "
+    "Why a job waits is what the scheduler wrote on it."
+)
+INCOMPLETE = "Your rights do not reach every kind that the scheduler reads, so figures may be incomplete."
 
 
 def cluster_notices(live: ReconnectingCluster, *, is_loaded: bool) -> list[PageNotice]:
@@ -33,6 +41,22 @@ def file_notices(snapshot: Snapshot) -> list[PageNotice]:
         text = f"To see them as its jobs, start dra ui with --scheduler-name {','.join(sorted(names)[:MOST_DETAILS])}"
         notices.append(PageNotice("foreign", "info", "No pod of these files names this scheduler.", text))
     return notices
+
+
+def visitor_notices(whole: Sequence[PageNotice], rights: ReadRights, unseen: Collection[Kind]) -> list[PageNotice]:
+    """Return the notices for a user of a shared view. Those of the `whole` may name objects, so none is copied."""
+    details = [f"You may not list: {_plurals(KIND_OF[kind] for kind in unseen)}."] if unseen else []
+    if Pod in rights.everywhere:
+        hidden = PageNotice("hidden", "info", "Some objects are hidden.", INCOMPLETE, details)
+    elif own := sorted(name for kind, name in rights.local if kind is Pod):
+        title = f"You see {'namespaces' if own[1:] else 'namespace'} {in_short(own, SHOWN_NAMESPACES)} only."
+        hidden = PageNotice("hidden", "info", title, AS_WRITTEN, details)
+    else:
+        text = "A namespace appears once it has a job and you may list its pods, as with the role view."
+        hidden = PageNotice("hidden", "warning", "There are no jobs that you may see.", text)
+    text = "The pages show the last known state. The view's log has the cause."
+    lost = PageNotice("cluster", "error", "The view cannot follow the cluster.", text)
+    return [lost, hidden] if any(one.level == "error" for one in whole) else [hidden]
 
 
 def _passed_over(problems: Sequence[InputProblem], hint: str = "") -> list[PageNotice]:
@@ -74,14 +98,9 @@ def _hidden(live: ReconnectingCluster) -> Iterator[PageNotice]:
         title = f"You may not list the pods of namespace {live.namespace}, nor those of all namespaces."
         yield PageNotice("hidden", "warning", title, "To see your own namespace: dra ui -n NAMESPACE.", details)
     elif KIND_OF[Pod] in narrowed:
-        text = (
-            "Other namespaces, and whatever else you may not list, are hidden. "
-            "Why a job waits is what the scheduler wrote on it."
-        )
-        yield PageNotice("hidden", "info", f"You see namespace {live.namespace} only.", text, details)
+        yield PageNotice("hidden", "info", f"You see namespace {live.namespace} only.", AS_WRITTEN, details)
     elif details:
-        text = "Your rights do not reach every kind that the scheduler reads, so figures may be incomplete."
-        yield PageNotice("hidden", "info", "Some objects are hidden.", text, details)
+        yield PageNotice("hidden", "info", "Some objects are hidden.", INCOMPLETE, details)
 
 
 def _absent(absent: Sequence[ApiKind]) -> Iterator[PageNotice]:

@@ -1,9 +1,12 @@
 """The view over HTTP: pages, static files, and a WebSocket for each open page that brings it up to date."""
 
 import asyncio
+import math
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
+from functools import partial
 from http import HTTPStatus
 from pathlib import Path
 
@@ -13,6 +16,7 @@ from aiohttp.http_exceptions import HttpProcessingError
 from dra_cli.ui.page_contract import PageError, PageRequest
 from dra_cli.ui.request_guard import SAFETY_HEADERS, RequestGuard
 from dra_cli.ui.routes import ROUTES, request_for
+from dra_cli.ui.sharing.read_rights import NotAdmittedError, Visitor
 from dra_cli.ui.site_thread import SiteThread, WorkRank
 from dra_cli.ui.web_site import HtmlPage
 from dra_deprecated.old_members import old_arguments
@@ -24,6 +28,10 @@ FIRST_LIST_SECONDS = 3.0
 CLOCK_SECONDS = 10.0
 """So often a page is built though nothing has changed, for its ages."""
 SHORTEST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 0.3, 1.0
+LOGIN_SECONDS = 300.0
+"""So long a WebSocket of a shared view lasts. The proxy checks a login only when one is opened."""
+LOG_IN_AGAIN = 4000
+"""The code of closing after which live.js opens another one at once."""
 STATIC_TYPES = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 
 
@@ -33,7 +41,6 @@ class WebServer:
     @old_arguments(keeper="thread")
     def __init__(self, thread: SiteThread, guard: RequestGuard) -> None:
         self._thread = thread
-        self._site = thread.site
         self._guard = guard
         self._change = asyncio.Event()
         self._sockets: set[web.WebSocketResponse] = set()
@@ -49,19 +56,22 @@ class WebServer:
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
         """Return the answer to any request."""
-        if refusal := self._guard.refusal(request.raw_path.partition("?")[0], request.headers):
-            return _response(HTTPStatus.FORBIDDEN, f"{refusal}\n", "text/plain")
+        try:
+            visitor = await self._visitor(request)
+        except NotAdmittedError as error:
+            return _response(error.status, f"{error}\n", "text/plain")
         target = request.raw_path[len(self._guard.root) - 1 :].removeprefix("/")
-        asked = request_for(target)
+        asked = replace(request_for(target), visitor=visitor)
         if request.method == "POST" and asked.route and ROUTES[asked.route].takes_form:
-            return await self._posted(request.clone(client_max_size=MOST_FORM_BYTES), target)
+            return await self._posted(request.clone(client_max_size=MOST_FORM_BYTES), asked)
         if request.method not in {"GET", "HEAD"}:
             response = _response(HTTPStatus.METHOD_NOT_ALLOWED, "dra ui changes nothing.\n", "text/plain")
             response.headers["Allow"] = "GET, HEAD"
             return response
         if (path := self._static.get(target)) is not None:
             response = _response(HTTPStatus.OK, path.read_text(encoding="utf-8"), STATIC_TYPES[path.suffix])
-            response.headers["Cache-Control"] = "private, max-age=86400"
+            # A shared view keeps its address through an upgrade.
+            response.headers["Cache-Control"] = f"private, max-age={60 if self._guard.is_shared else 86400}"
             return response
         socket = web.WebSocketResponse(timeout=1.0, heartbeat=30.0, compress=False, max_msg_size=1024)
         if socket.can_prepare(request):
@@ -70,9 +80,15 @@ class WebServer:
 
     async def close(self) -> None:
         """Close the sockets of the open pages."""
-        await asyncio.gather(*(socket.close(code=WSCloseCode.GOING_AWAY) for socket in self._sockets))
+        code = WSCloseCode.SERVICE_RESTART if self._guard.is_shared else WSCloseCode.GOING_AWAY
+        await asyncio.gather(*(socket.close(code=code) for socket in self._sockets))
 
-    async def _posted(self, request: web.BaseRequest, target: str) -> web.Response:
+    async def _visitor(self, request: web.BaseRequest) -> Visitor | None:
+        if refusal := self._guard.refusal(request.raw_path.partition("?")[0], request.headers):
+            raise NotAdmittedError(HTTPStatus.FORBIDDEN, refusal)
+        return await self._guard.visitor(request.headers, request.remote)
+
+    async def _posted(self, request: web.BaseRequest, asked: PageRequest) -> web.Response:
         try:
             fields = await request.post()
         except web.HTTPRequestEntityTooLarge:
@@ -81,22 +97,22 @@ class WebServer:
         except (ValueError, LookupError, HttpProcessingError):
             problem = PageError("The form cannot be read", "Expected text in UTF-8.", HTTPStatus.BAD_REQUEST)
         else:
-            return await self._answer(request_for(target, {name: _text(value) for name, value in fields.items()}))
-        return _html(self._site.render(request_for(target, {}), problem.rendering))
+            return await self._answer(replace(asked, form={name: _text(value) for name, value in fields.items()}))
+        return self._message(asked, problem)
+
+    def _message(self, asked: PageRequest, problem: PageError) -> web.Response:
+        """Return a page with only a message. Like the answer to a form, it is not kept live."""
+        return _html(self._thread.sites.bare(asked.visitor).render(replace(asked, form={}), problem.rendering))
 
     async def _answer(self, asked: PageRequest) -> web.Response:
-        await self._until(lambda: self._thread.is_ready or self._has_failed(), FIRST_LIST_SECONDS)
+        await self._until(lambda: self._thread.is_ready or self._thread.has_failed, FIRST_LIST_SECONDS)
         if self._thread.is_ready:
             return _html(await self._page(asked, WorkRank.ASKED))
-        title = "Waiting for the cluster" if self._has_failed() else "Reading the cluster"
+        title = "Waiting for the cluster" if self._thread.has_failed else "Reading the cluster"
         waiting = PageError(title, "This page appears as soon as the objects are read.", HTTPStatus.OK)
-        # Like the answer to a form, this one is not kept live.
-        response = _html(self._site.render(PageRequest(asked.route, asked.path, asked.query, {}), waiting.rendering))
+        response = self._message(asked, waiting)
         response.headers["Refresh"] = "2"
         return response
-
-    def _has_failed(self) -> bool:
-        return any(notice.level == "error" for notice in self._site.notices)
 
     async def _page(self, asked: PageRequest, rank: WorkRank) -> HtmlPage:
         page = await asyncio.wrap_future(self._thread.page(asked, rank))
@@ -109,7 +125,7 @@ class WebServer:
         await socket.prepare(request)
         self._sockets.add(socket)
         versions: asyncio.Queue[str] = asyncio.Queue(1)
-        sender = asyncio.create_task(self._send_pages(socket, asked, versions))
+        sender = asyncio.create_task(self._send_pages(socket, request, asked, versions))
         try:
             async for message in socket:
                 if message.type is WSMsgType.TEXT and versions.empty():
@@ -120,17 +136,30 @@ class WebServer:
         return socket
 
     async def _send_pages(
-        self, socket: web.WebSocketResponse, asked: PageRequest, versions: asyncio.Queue[str]
+        self, socket: web.WebSocketResponse, request: web.BaseRequest, asked: PageRequest, versions: asyncio.Queue[str]
     ) -> None:
-        with suppress(ConnectionError):
+        end = time.monotonic() + LOGIN_SECONDS if self._guard.is_shared else math.inf
+        with suppress(ConnectionError, NotAdmittedError):
             while True:
                 shown = await versions.get()
                 await self._until(lambda: self._thread.is_ready, None)
-                await self._until(lambda shown=shown: str(self._site.version) != shown, CLOCK_SECONDS)  # type: ignore[misc]
+                if await self._visitor(request) == asked.visitor:
+                    await self._until(partial(self._has_news, asked.visitor, shown), CLOCK_SECONDS)
+                if time.monotonic() > end:
+                    break
+                # Rights change while a page is open.
+                asked = replace(asked, visitor=await self._visitor(request))
                 began = time.monotonic()
                 await socket.send_str(_sendable((await self._page(asked, WorkRank.REFRESH)).html))
                 # In a busy cluster, changes gather meanwhile, and open pages do not take a whole core.
                 await asyncio.sleep(min(max(time.monotonic() - began, SHORTEST_PAUSE_SECONDS), LONGEST_PAUSE_SECONDS))
+        # Closing ends the task that reads, which cancels this one.
+        await asyncio.shield(socket.close(code=LOG_IN_AGAIN))
+
+    def _has_news(self, visitor: Visitor | None, shown: str) -> bool:
+        version = self._thread.sites.version(visitor)
+        # A site that was dropped to make room waits for the clock, or open pages would push each other out.
+        return version is not None and str(version) != shown
 
     async def _until(self, is_so: Callable[[], bool], seconds: float | None) -> None:
         with suppress(TimeoutError):

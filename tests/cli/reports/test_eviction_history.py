@@ -9,10 +9,12 @@ from dra_operator.roles.binder.role import EventReport
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, BindRequestStatus, Victim
+from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.eviction_events import EvictionEvent, InvolvedObject
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition, PodSpec, PodStatus
+from dra_scheduling.victims.eviction_backoff import record_key
 from dra_scheduling.wire import key_of
 
 SPEC = PodSpec(scheduler_name="dra-scheduler")
@@ -93,6 +95,20 @@ def test_an_eviction_is_one_row_in_any_order_and_outlasts_its_sources(order):
     assert [(one.node, one.reason, one.preemptor, one.is_under_way) for one in recent_evictions(snapshot)] == [
         ("n1", "Reclaim", ObjectKey("b", "urgent"), False)
     ]
+
+
+@pytest.mark.parametrize(
+    ("others", "said"), [([WINNER], ">Pod b/urgent</a>, 2h ago"), ([], "for b/pod-urgent, 2h ago")]
+)
+def test_without_an_event_the_record_says_whom_a_job_made_room_for(others, said):
+    successor = member("web-2")
+    site = site_of_objects([successor, *others])
+    own, winner = (record_key(site.snapshot.cluster, pod) for pod in (successor, WINNER))
+    spec = EvictionRecordSpec(evicted_for=(EvictedFor(record=str(winner), time="2026-01-01T10:00:00Z"),))
+
+    site.snapshot.add([EvictionRecord(ObjectMeta(name=own.name, namespace=own.namespace), spec)])
+
+    assert said in site.get("/pods/a/web-2").html
 
 
 def test_only_evictions_count_and_only_so_many():

@@ -2,21 +2,26 @@
 
 import re
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from urllib.parse import urlsplit
 
 import pytest
+import requests
 from playwright.sync_api import expect
 
+from dra_browser.login_proxy import LoginProxy
 from dra_browser.served_view import ServedView
 from dra_builders import manifests
 from dra_cluster.faults import Match, answer, passing, reset
 from dra_cluster.mirror import PODS
+from dra_cluster.namespaces import own_namespace
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.client import path_of
 from dra_controlplane.kubeconfig import write_for_token
 from dra_controlplane.server import ControlPlane, service_account_token
 from dra_controlplane.waiting import wait_until
+from dra_manifests.chart import WITHOUT_CRDS, render
 
 pytestmark = pytest.mark.controlplane
 
@@ -64,8 +69,8 @@ def view_as(ground: World, line: Proxy, tmp_path):
     return view
 
 
-def may_list_pods(world: World, account: str) -> bool:
-    wanted = {"namespace": world.namespace, "verb": "list", "resource": "pods"}
+def may_list_pods(world: World, account: str, namespace: str | None = None) -> bool:
+    wanted = {"namespace": namespace or world.namespace, "verb": "list", "resource": "pods"}
     spec = {"user": f"system:serviceaccount:{world.namespace}:{account}", "resourceAttributes": wanted}
     review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview", "spec": spec}
     return world.api.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)["status"]["allowed"]
@@ -203,3 +208,102 @@ def test_a_user_of_one_namespace_sees_it_and_a_note_on_the_rest(ground, view_as,
             tab.close()
     finally:
         ground.api.delete(PODS, other, namespace="default", options={"gracePeriodSeconds": 0})
+
+
+def bind(world: World, role: str, subject: dict, namespace: str = "") -> dict:
+    """Grants a ClusterRole in a namespace, or everywhere."""
+    kind, reference = "RoleBinding" if namespace else "ClusterRoleBinding", {"apiGroup": RBAC, "kind": "ClusterRole"}
+    rights = {"roleRef": reference | {"name": role}, "subjects": [subject]}
+    body = {"apiVersion": f"{RBAC}/v1", "kind": kind, "metadata": {"generateName": f"{role}-"}, **rights}
+    return world.api.create(body, namespace=namespace or None)
+
+
+def account(world: World, name: str) -> tuple[dict, str]:
+    """A new service account as the subject of a binding, and its token."""
+    world.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}})
+    subject = {"kind": "ServiceAccount", "name": name, "namespace": world.namespace}
+    return subject, service_account_token(world.api, world.namespace, name)
+
+
+@pytest.fixture
+def charted_login(ground: World, control_plane: ControlPlane, tmp_path) -> Iterator[str]:
+    """A kubeconfig with the rights that the chart gives the view. Its reading role is `ground.named("reader")`."""
+    values = WITHOUT_CRDS | {"view": {"enabled": True, "url": "https://gpus.example.com"}}
+    roles = {one.body["metadata"]["name"]: one.body for one in render(values) if one.body["kind"] == "ClusterRole"}
+    subject, token = account(ground, "view")
+    with ExitStack() as stack:
+        for charted, name in (("dra-view", ground.named("reviews")), ("dra-cluster-reader", ground.named("reader"))):
+            ground.api.create(roles[charted] | {"metadata": {"name": name}})
+            stack.callback(ground.api.delete, f"{RBAC}/v1/clusterroles", name)
+            binding = bind(ground, name, subject)["metadata"]["name"]
+            stack.callback(ground.api.delete, f"{RBAC}/v1/clusterrolebindings", binding)
+        wait_until(lambda: may_list_pods(ground, "view"), "the rights to hold")
+        yield write_for_token(tmp_path / "kubeconfig", url=control_plane.url, ca=control_plane.ca, token=token)
+
+
+def test_two_users_at_one_address_see_each_their_own_jobs_and_why_they_wait(world, charted_login, open_tab) -> None:
+    node = world.gpu_node("n1", 2)
+    world.gpu_class(extended=world.resource)
+    world.pod("too-large", limits={world.resource: 3})
+    why = world.pending("too-large")
+    (first, first_token), (second, second_token) = account(world, "first"), account(world, "second")
+    tokens = {"first": first_token, "second": second_token, "expired": "no-longer-valid"}
+    with (
+        own_namespace(world.api) as other,
+        LoginProxy({name: {"Authorization": f"Bearer {token}"} for name, token in tokens.items()}) as proxy,
+    ):
+        world.api.create(manifests.pod("their-job"), namespace=other)
+        bind(world, world.named("reader"), first, world.namespace)
+        bind(world, world.named("reader"), second, other)
+        wait_until(lambda: may_list_pods(world, "second", other), "the rights to hold")
+        address = f"{proxy.origin}/gpus/"
+        with ServedView("--kubeconfig", charted_login, "--login", "token", "--public-url", address) as view:
+            proxy.upstream = urlsplit(view.url).port
+
+            def tab_of(session):
+                tab = open_tab(address)
+                tab.page.context.add_cookies([{"name": proxy.COOKIE, "value": session, "url": address}])
+                return tab, tab.open("jobs"), tab.page.locator("body")
+
+            (mine, _, my_page), (theirs, _, their_page) = tab_of("first"), tab_of("second")
+            expect(my_page).to_contain_text("too-large")
+            expect(their_page).to_contain_text("their-job")
+            world.api.create(manifests.pod("their-later"), namespace=other)
+            expect(their_page).to_contain_text("their-later")
+            world.pod("my-later", limits={world.resource: 3})
+            expect(my_page).to_contain_text("my-later")
+            assert [name for name in ("their-", other, node) if name in mine.page.content()] == []
+            assert [name for name in ("too-large", "my-later", node) if name in theirs.page.content()] == []
+
+            my_page.get_by_role("link", name="too-large").first.click()
+            expect(mine.page.locator("#why")).to_contain_text(why)
+            expect(mine.page.locator(".connection")).to_contain_text(":first")
+            mine.open()
+            expect(mine.page.locator("#plot-waiting-jobs svg[role=img]")).to_be_visible()
+            assert theirs.page.request.get(f"{address}pods/{world.namespace}/too-large").status == 404
+            for session in ("expired", "none"):
+                answer = theirs.page.request.get(f"{address}jobs", headers={"Cookie": f"{proxy.COOKIE}={session}"})
+                assert (answer.status, "<html" in answer.text()) == (401, False)
+            mine.close()
+            theirs.close()
+            assert "Traceback" not in view.output, view.output
+
+
+def test_a_proxy_on_loopback_names_a_group_and_the_server_says_what_that_may_see(ground, charted_login) -> None:
+    ground.pod("of-the-team")
+    bind(ground, ground.named("reader"), {"kind": "Group", "name": ground.named("team")}, ground.namespace)
+    # The server learns of bindings in their order.
+    bind(ground, ground.named("reader"), account(ground, "later")[0], ground.namespace)
+    wait_until(lambda: may_list_pods(ground, "later"), "the rights to hold")
+    words = ("--login", "headers", "--public-url", "https://gpus.example.com/gpus/")
+    with ServedView("--kubeconfig", charted_login, *words) as view, requests.Session() as session:
+        session.trust_env = False
+
+        def jobs(groups):
+            headers = {"X-Forwarded-Email": "one@example.com", "X-Forwarded-Groups": groups, "Cookie": "c" * 20_000}
+            return session.get(f"{view.url}jobs", headers=headers).text
+
+        wait_until(lambda: "of-the-team" in jobs(f"other,{ground.named('team')}"), "the first list")
+
+        assert "There are no jobs that you may see" in jobs("other,system:masters")
+        assert view.ask("jobs").status_code == 401

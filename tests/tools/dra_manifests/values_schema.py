@@ -5,6 +5,7 @@ from typing import get_args
 
 from dra_cli.commands.install.flags import RESERVED_SHARDS
 from dra_cli.manifests.shipped_files import OTHER_OWNERS
+from dra_cli.ui.flags import BY_HEADERS, BY_TOKEN, PUBLIC_URL
 from dra_controlplane.client import Json
 from dra_operator.settings import SETTINGS, Role
 from dra_scheduling.model.shards import SHARD_NAME
@@ -65,6 +66,8 @@ def values_schema() -> Json:
     }
     of_shard = {name: rule for name, rule in definitions["role"]["properties"].items() if name != "enabled"}
     shard = _object(name={**TEXT, "pattern": SHARD_NAME, "not": {"enum": list(RESERVED_SHARDS)}}, **of_shard)
+    ports = {"type": "array", "minItems": 1, "items": {"type": "object", "required": ["containerPort"]}}
+    container = {"required": ["image", "ports"], "properties": {"image": NAME, "ports": ports}}
     values = _object(
         image=_object(
             repository=REPOSITORY,
@@ -93,6 +96,15 @@ def values_schema() -> Json:
         optIn=_object(enabled=FLAG),
         tenants=_object(enabled=FLAG, namespaceLabel={**TEXT, "pattern": r"^[\w./-]+$"}, sharedQueues=NAMES),
         queueReaders=NAMES,
+        view=_object(
+            enabled=FLAG,
+            url={**TEXT, "pattern": f"^({PUBLIC_URL})?$"},
+            login={"enum": [BY_TOKEN, BY_HEADERS]},
+            proxy={"type": "object", "if": {"minProperties": 1}, "then": container},
+            args=NAMES,
+            resources=of_shard["resources"],
+            pod=_defined("pod"),
+        ),
         flowSchema=_object(enabled=FLAG, priorityLevel=NAME),
         service=_object(enabled=FLAG, annotations=LABELS),
         monitoring=_object(

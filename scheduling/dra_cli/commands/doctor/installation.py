@@ -14,6 +14,8 @@ from dra_operator.settings import DEFAULT_NAMESPACE, PROGRAM_DEFAULTS, Role, Set
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.settings.setting import SettingsError
 
+NOT_THE_VIEW = "app.kubernetes.io/name!=dra-view"
+
 
 class OperatorDeployment(msgspec.Struct, frozen=True, kw_only=True):
     """One Deployment of the operator. With a `refusal` its pods do not start, and `settings` has only its roles."""
@@ -77,7 +79,7 @@ async def installation_in(cluster: ExaminedCluster, namespace: str | None, *, is
 async def _deployments(cluster: ExaminedCluster, namespace: str | None) -> list[Json]:
     path = f"/apis/apps/v1/namespaces/{namespace}/deployments" if namespace else "/apis/apps/v1/deployments"
     try:
-        return await cluster.items(path, labelSelector=f"{PART_OF}={PROJECT}")
+        return await cluster.items(path, labelSelector=f"{PART_OF}={PROJECT},{NOT_THE_VIEW}")
     except ApiError as error:
         if namespace or error.code != HTTPStatus.FORBIDDEN:
             raise

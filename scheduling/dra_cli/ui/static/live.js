@@ -4,6 +4,7 @@
 
 (() => {
   const GOING_AWAY = 1001;
+  const LOG_IN_AGAIN = 4000; // A shared view wants the login proxy to see this user again.
   const FIRST_RETRY_MS = 3000;
   const LONGEST_RETRY_MS = 30000;
   const SILENCE_MS = 20000; // The server sends a page every ten seconds at least.
@@ -145,7 +146,7 @@
   }
 
   function connect() {
-    const own = new WebSocket(`ws://${location.host}${location.pathname}${location.search}`);
+    const own = new WebSocket(`${location.protocol.replace("http", "ws")}//${location.host}${location.pathname}${location.search}`);
     socket = own;
     own.onopen = () => {
       retry = FIRST_RETRY_MS;
@@ -166,6 +167,7 @@
     own.onclose = ({ code }) => {
       if (socket !== own) return;
       clearTimeout(silence);
+      if (code === LOG_IN_AGAIN) return connect();
       // The next dra ui has another token, so there is nothing to try again.
       if (code === GOING_AWAY) return tell("ended");
       tell("lost");

@@ -1,0 +1,98 @@
+"""The history as stacked bands, one for each queue. Paths are in a box of 1,000 by 100, which the page stretches."""
+
+import math
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import groupby
+from typing import NamedTuple
+
+from dra_cli.reports.nodeclaim_progress import age_text
+from dra_cli.ui.plots.queue_history import WAITING_JOBS, QueueHistory, Series
+from dra_scheduling.basics.times import time_of
+
+WIDTH, HEIGHT = 1000, 100
+MOST_BANDS, MOST_RESOURCES = 8, 3
+ByQueue = Mapping[str, Mapping[int, float]]
+"""The means of each queue, by the number of the period."""
+
+
+class Band(NamedTuple):
+    """A queue, or with None the smaller queues together. `latest` is its last figure."""
+
+    queue: str | None
+    path: str
+    latest: str
+
+
+class StackedPlot(NamedTuple):
+    """The plot of one measure. `amounts` label its axis from the top, and `age` is that of its left edge."""
+
+    measure: str
+    bands: Sequence[Band]
+    amounts: Sequence[str]
+    age: str
+
+
+def stacked_plots(history: QueueHistory, is_wanted: Callable[[Series], bool]) -> list[StackedPlot]:
+    """Return the plots of the most used device resources and of the waiting jobs; none without a sample."""
+    if not history.periods:
+        return []
+    means: defaultdict[str, defaultdict[str, dict[int, float]]] = defaultdict(lambda: defaultdict(dict))
+    for number, period in history.periods.items():
+        for series in filter(is_wanted, period.sums):
+            own = means[series.measure][series.queue]
+            own[number] = own.get(number, 0.0) + period.sums[series] / period.count
+    waiting = means.pop(WAITING_JOBS, None) or defaultdict(dict)
+    resources = sorted(means, key=lambda name: (-sum(sum(one.values()) for one in means[name].values()), name))
+    measures = [*((name, means[name]) for name in resources[:MOST_RESOURCES]), (WAITING_JOBS, waiting)]
+    latest = [item for item in history.latest.items() if is_wanted(item[0])]
+    return [_plot(history, name, by_queue, latest) for name, by_queue in measures]
+
+
+def _plot(
+    history: QueueHistory, measure: str, by_queue: ByQueue, latest: Sequence[tuple[Series, float]]
+) -> StackedPlot:
+    largest = sorted(by_queue, key=lambda name: (-sum(by_queue[name].values()), name))
+    named = MOST_BANDS - 1 if len(largest) > MOST_BANDS else MOST_BANDS
+    # By name, so that bands do not change places while somebody looks.
+    groups: dict[str | None, set[str]] = {name: {name} for name in sorted(largest[:named])}
+    if others := set(largest[named:]):
+        groups[None] = others
+    top = _round_above(max(sum(one.get(number, 0.0) for one in by_queue.values()) for number in history.periods))
+    bands, below = [], dict.fromkeys(history.periods, 0.0)
+    for name, queues in groups.items():
+        above = {n: y + sum(by_queue[one].get(n, 0.0) for one in queues) / top for n, y in below.items()}
+        now = sum(amount for series, amount in latest if series.measure == measure and series.queue in queues)
+        bands.append(Band(name, "".join(_outlines(history, below, above)), _amount_text(now)))
+        below = above
+    age = age_text(time_of(history.start), time_of(history.end))
+    return StackedPlot(measure, bands, [_amount_text(one) for one in (top, top / 2, 0)], age)
+
+
+def _outlines(history: QueueHistory, below: Mapping[int, float], above: Mapping[int, float]) -> Iterator[str]:
+    """Yield a closed path for each run of periods. Where nothing was sampled, nothing is drawn."""
+    count = max(below) + 1
+    span = max(history.end - history.start, (count - 0.5) * history.seconds)
+
+    def x(number: int) -> str:
+        return f"{WIDTH if number == count else WIDTH * number * history.seconds / span:.0f}"
+
+    def y(part: float) -> str:
+        return f"{HEIGHT * (1 - part):.1f}"
+
+    for _, pairs in groupby(enumerate(sorted(below)), lambda pair: pair[1] - pair[0]):
+        run = [number for _, number in pairs]
+        there = "".join(f"V{y(above[one])}H{x(one + 1)}" for one in run)
+        back = "".join(f"V{y(below[one])}H{x(one)}" for one in reversed(run))
+        yield f"M{x(run[0])} {y(below[run[0]])}{there}{back}Z"
+
+
+def _round_above(amount: float) -> int:
+    """Return the top of an axis: a round number whose half is whole."""
+    unit = 10 ** math.floor(math.log10(max(amount, 1)))
+    tops = (tenths * unit // 10 for tenths in (10, 12, 16, 20, 24, 30, 40, 50, 60, 80, 100))
+    return int(next(top for top in tops if top >= amount and top % 2 == 0))
+
+
+def _amount_text(amount: float) -> str:
+    return f"{amount:,.2f}".rstrip("0").rstrip(".")
