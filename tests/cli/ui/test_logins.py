@@ -10,7 +10,7 @@ from dra_cases.command import dra
 from dra_cases.waiting_pods import waiting_pod
 from dra_cases.web_sites import site_of_objects
 from dra_cli.arguments import parser
-from dra_cli.ui.sharing.access_reviews import ANSWER_SECONDS, MOST_USERS, AccessReviews, Identity
+from dra_cli.ui.sharing.access_reviews import ANSWER_SECONDS, MOST_USERS, AccessReviews, ClusterUser
 from dra_cli.ui.sharing.read_rights import NotAdmittedError, ReviewScope
 from dra_cli.ui.sharing.shared_guard import SharedGuard
 from dra_cli.ui.site_thread import SiteThread
@@ -108,12 +108,12 @@ def test_it_answers_at_its_address_and_only_its_own_pages(path, headers, is_answ
 
 
 async def test_answers_are_kept_for_a_short_time_and_never_stand_in_for_a_missing_one(capsys) -> None:
-    server, user = Server(), Identity("one")
+    server, user = Server(), ClusterUser("one")
     first = await server.reviews.rights_of(user, SCOPE)
     assert len(server.asked) == len(KIND_OF) + len(SCOPE.namespaces) + 1
     server.namespace = "second"
     assert await server.reviews.rights_of(user, SCOPE) == first
-    assert (await server.reviews.rights_of(Identity("one", ("other",)), SCOPE)) != first
+    assert (await server.reviews.rights_of(ClusterUser("one", ("other",)), SCOPE)) != first
 
     server.now, server.status = ANSWER_SECONDS, 403
     with pytest.raises(NotAdmittedError, match="shows nothing"):

@@ -26,7 +26,7 @@ UNKNOWN_TOKEN = "The API server does not accept your token. Log in again."  # no
 NO_ANSWER = "The view cannot ask the API server what you may read, so it shows nothing. Its log has the cause."
 
 
-class Identity(NamedTuple):
+class ClusterUser(NamedTuple):
     """A user as authorizers see one."""
 
     name: str
@@ -71,11 +71,11 @@ class AccessReviews:
     ) -> None:
         self._request = request
         self._threads = ThreadPoolExecutor(REVIEWS_AT_ONCE)
-        self._identities = _Recent[Identity](clock)
+        self._identities = _Recent[ClusterUser](clock)
         self._answers = _Recent[_Answers](clock)
         self._last_failure = ""
 
-    async def identity_of(self, token: str) -> Identity:
+    async def identity_of(self, token: str) -> ClusterUser:
         """Return the user whose bearer token this is."""
         digest = hashlib.sha256(token.encode(errors="backslashreplace")).digest()
         if (known := self._identities.get(digest)) is not None:
@@ -85,10 +85,10 @@ class AccessReviews:
         if status.get("authenticated") is not True or not user.get("username"):
             raise NotAdmittedError(HTTPStatus.UNAUTHORIZED, UNKNOWN_TOKEN)
         extra = tuple((name, tuple(values)) for name, values in sorted((user.get("extra") or {}).items()))
-        found = Identity(user["username"], tuple(user.get("groups") or ()), user.get("uid", ""), extra)
+        found = ClusterUser(user["username"], tuple(user.get("groups") or ()), user.get("uid", ""), extra)
         return self._identities.put(digest, found)
 
-    async def rights_of(self, user: Identity, scope: ReviewScope) -> ReadRights:
+    async def rights_of(self, user: ClusterUser, scope: ReviewScope) -> ReadRights:
         """Return what the user may list. A namespace costs one review, unless the user may list its pods."""
         answers = self._answers.get(user) or self._answers.put(user, _Answers())
 
@@ -103,7 +103,9 @@ class AccessReviews:
             local = await allowed((kind, name) for kind in scope.kinds - everywhere for name in own)
         return ReadRights(everywhere, frozenset(local))
 
-    async def _allowed(self, user: Identity, known: dict[Question, bool], questions: list[Question]) -> list[Question]:
+    async def _allowed(
+        self, user: ClusterUser, known: dict[Question, bool], questions: list[Question]
+    ) -> list[Question]:
         who = {"user": user.name, "groups": user.groups, "uid": user.uid, "extra": dict(user.extra)}
         # The askers share it, so that one user with many namespaces does not fill the line of the threads.
         unknown = iter([one for one in questions if one not in known])

@@ -10,7 +10,7 @@ from multidict import MultiMapping
 
 from dra_cli.ui.flags import BY_HEADERS
 from dra_cli.ui.request_guard import RequestGuard
-from dra_cli.ui.sharing.access_reviews import AccessReviews, Identity
+from dra_cli.ui.sharing.access_reviews import AccessReviews, ClusterUser
 from dra_cli.ui.sharing.read_rights import NotAdmittedError, ReviewScope, Visitor
 
 RESERVED = "system:"
@@ -52,7 +52,7 @@ class SharedGuard(RequestGuard):
             user = await self._reviews.identity_of(_token(headers))
         return Visitor(user.name, await self._reviews.rights_of(user, self._scope()))
 
-    def _named_by_proxy(self, headers: MultiMapping[str], peer: str | None) -> Identity:
+    def _named_by_proxy(self, headers: MultiMapping[str], peer: str | None) -> ClusterUser:
         given = self._arguments
         if not (peer and ipaddress.ip_address(peer).is_loopback):
             raise NotAdmittedError(HTTPStatus.FORBIDDEN, "Only a login proxy on 127.0.0.1 may name a user.")
@@ -64,7 +64,7 @@ class SharedGuard(RequestGuard):
             raise NotAdmittedError(HTTPStatus.FORBIDDEN, f"A login proxy may not name a user {RESERVED}…")
         listed = (one.strip() for line in headers.getall(given.groups_header, ()) for one in line.split(","))
         groups = {given.group_prefix + one for one in listed if one}
-        return Identity(name, (*sorted(one for one in groups if not one.startswith(RESERVED)), AUTHENTICATED))
+        return ClusterUser(name, (*sorted(one for one in groups if not one.startswith(RESERVED)), AUTHENTICATED))
 
 
 def _token(headers: Mapping[str, str]) -> str:
