@@ -15,6 +15,7 @@ from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import DEFINITIONS, OPERATOR_NAMESPACE, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
+from dra_manifests.chart import WITHOUT_CRDS, render
 from dra_tools.programs import program
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "DRAListTypeAttributes, MutatingAdmissionPolicy")]
@@ -149,7 +150,9 @@ def test_before_installing_the_remedy_is_to_install(before) -> None:
 
 
 def test_an_installation_with_leaders_has_no_error(plane) -> None:
-    with existing(plane, gpus("one", "gpu.example.com", "n1")):
+    charted = render(WITHOUT_CRDS | {"view": {"enabled": True, "url": "https://gpus.example.com"}})
+    (view,) = (one.body for one in charted if (one.template, one.body["kind"]) == ("view", "Deployment"))
+    with existing(plane, gpus("one", "gpu.example.com", "n1")), existing(plane, view):
         code, lines = doctor(plane.kubeconfig)
         table = dra("doctor", f"--kubeconfig={plane.kubeconfig}", "-o", "table").out
 
@@ -159,6 +162,7 @@ def test_an_installation_with_leaders_has_no_error(plane) -> None:
     assert has(lines, "operator warning", "dra-binder has 0 of 2 replicas ready")
     assert has(lines, "competitors ok")
     assert has(lines, "races ok")
+    assert not has(lines, "", "dra-view")
     assert has(lines, "fractions ok", "get a claim")
     assert "remedy: " in table
     assert table.splitlines()[-1].startswith("0 errors, ")
