@@ -7,7 +7,9 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.restricted_nodes import DOWN_TAINTS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
@@ -22,6 +24,10 @@ from dra_scheduling.state.node_state import NodeState
 
 DRA, DEVICE_PLUGIN = "DRA", "DevicePlugin"
 FREE, USED, SHARED, HELD, TAINTED, OVERLAPPED = "free", "used", "shared", "held", "tainted", "overlapped"
+CORDONED, NOT_READY = "cordoned", "not ready"
+"""The states of a node that takes no new pods, and of its idle devices."""
+PARENT_ATTRIBUTE = "parentUUID"
+"""Names the card of a MIG device that was made in advance, and so draws from no counters."""
 MODEL_ATTRIBUTES = ("productName", "modelName", "model", "product")
 MODEL_LABELS = ("{}.product", "{}.product-name", "cloud.google.com/gke-accelerator", "k8s.amazonaws.com/accelerator")
 """Labels of a node that name the model behind an extended resource, which takes the place of the braces."""
@@ -63,13 +69,21 @@ class DeviceEntry(NamedTuple):
     """Its taints that have an effect, and what kubelet reports to its pods."""
     published: Device | None = None
     card: str = ""
-    """The counter set of a partition, which stands for the physical device."""
+    """The counter set or parent of a partition, which stands for the physical device."""
     size: float = 1.0
     """The part of the card that it takes, by the counter of which it draws most."""
     is_tainted: bool = False
     """Whether a taint keeps new pods from it, be it in use or not."""
     notes: tuple[str, ...] = ()
     """Its taints that only inform."""
+    cordoned: int = 0
+    profile: str = ""
+    """The end of `model` that names the kind of partition."""
+
+    @property
+    def product(self) -> str:
+        """The model of the physical device."""
+        return self.model.removesuffix(self.profile).rstrip() if self.card else self.model
 
     @property
     def source(self) -> str:
@@ -94,7 +108,7 @@ class DeviceEntry(NamedTuple):
 
 
 class DeviceCounts(NamedTuple):
-    """Devices by state. `stranded` ones are also `free`; `held` and `tainted` ones are also `unavailable`.
+    """Devices by state. `stranded` ones are also `free`; `held`, `tainted` and `cordoned` ones `unavailable`.
 
     `faulty` are the used ones that are tainted or unhealthy.
     """
@@ -107,16 +121,42 @@ class DeviceCounts(NamedTuple):
     tainted: int = 0
     stranded: int = 0
     faulty: int = 0
+    cordoned: int = 0
 
 
 def counts_of(entries: Iterable[DeviceEntry]) -> DeviceCounts:
     """Return the sums of the entries."""
-    total = used = free = held = tainted = stranded = faulty = 0
+    total = used = free = held = tainted = stranded = faulty = cordoned = 0
     for one in entries:
         total, used, free, held = total + one.total, used + one.used, free + one.free, held + one.held
         tainted, stranded = tainted + (one.state == TAINTED), stranded + one.stranded
-        faulty += min(len(one.faults), one.used)
-    return DeviceCounts(total, used, free, total - used - free, held, tainted, stranded, faulty)
+        faulty, cordoned = faulty + min(len(one.faults), one.used), cordoned + one.cordoned
+    return DeviceCounts(total, used, free, total - used - free, held, tainted, stranded, faulty, cordoned)
+
+
+def whole_cards(entries: Sequence[DeviceEntry]) -> list[DeviceEntry]:
+    """Return the physical devices: one entry in place of all partitions of a card, in use if any of them is."""
+    cards = grouped_by((one for one in entries if one.card), lambda one: (one.driver, one.pool, one.card))
+    return [*(one for one in entries if not one.card), *map(_as_card, cards.values())]
+
+
+def _as_card(partitions: Sequence[DeviceEntry]) -> DeviceEntry:
+    telling = max(
+        partitions, key=lambda one: (one.used, one.held, one.free, -one.stranded, one.cordoned, one.is_tainted)
+    )
+    return telling._replace(
+        model=max(partitions, key=lambda one: one.size).product,
+        profile="",
+        holders=tuple([holder for one in partitions for holder in one.holders]),
+        faults=tuple([fault for one in partitions if one.used for fault in one.faults]),
+    )
+
+
+def closed_state(node: Node) -> str:
+    """Return why the node takes no new pods; empty if it does."""
+    if any(one.key in DOWN_TAINTS for one in node.spec.taints):
+        return NOT_READY
+    return CORDONED if node.spec.unschedulable else ""
 
 
 def added_counts(counts: Iterable[DeviceCounts]) -> DeviceCounts:
@@ -142,6 +182,7 @@ def pool_devices(
     for device in filter(None, map(pool.current.device, taken if pool.totals else ())):
         spent.update(dict(charge_of(device)))
     may_be_tainted = cluster.faults.may_be_tainted(pool.key)
+    siblings = Counter(_parent(one) for indexed in pool.current.slices.values() for one in indexed.devices)
     for _, indexed in sorted(pool.current.slices.items()):
         for number, device in enumerate(indexed.devices):
             id_, own = DeviceID(*pool.key, device.name), results.get(device.name, ())
@@ -151,10 +192,11 @@ def pool_devices(
             holders = tuple([_holder(claim, result, device, book) for claim, result in own])
             taints = cluster.faults.taints(id_) if may_be_tainted else []
             blocking = [one.cause for one in taints if is_blocking(one)]
+            (model, profile), (card, size) = _model(device.attributes), _part_of_card(device, pool.totals, siblings)
             yield DeviceEntry(
                 *id_,
                 node=indexed.content.spec.node_name or device.node_name,
-                model=_model(device.attributes),
+                model=model,
                 state=state,
                 total=1,
                 used=int(bool(uses)),
@@ -163,10 +205,11 @@ def pool_devices(
                 holders=holders,
                 faults=(*blocking, *(_unhealthy(cluster, id_) if own and cluster.faults.pods else ())),
                 published=device,
-                card=device.consumes_counters[0].counter_set if device.consumes_counters else "",
-                size=_size(device, pool.totals) if device.consumes_counters else 1.0,
+                card=card,
+                size=size,
                 is_tainted=is_tainted,
                 notes=tuple([one.cause for one in taints if not is_blocking(one)]),
+                profile=profile,
             )
 
 
@@ -245,10 +288,16 @@ def _idle_state(
     return OVERLAPPED if overlaps else FREE
 
 
-def _size(device: Device, totals: Mapping[CounterKey, int]) -> float:
+def _parent(device: Device) -> str:
+    return _text(found) if (found := device.attributes.get(PARENT_ATTRIBUTE)) else ""
+
+
+def _part_of_card(device: Device, totals: Mapping[CounterKey, int], siblings: Counter[str]) -> tuple[str, float]:
+    if not device.consumes_counters:
+        return (parent, 1 / siblings[parent]) if (parent := _parent(device)) else ("", 1.0)
     # Memory slices are counters of 1, of which any partition draws all.
     parts = [amount / totals[key] for key, amount in charge_of(device) if totals.get(key)]
-    return max((part for part in parts if part < 1), default=1.0)
+    return device.consumes_counters[0].counter_set, max((part for part in parts if part < 1), default=1.0)
 
 
 def _text(attribute: DeviceAttribute) -> str:
@@ -256,17 +305,17 @@ def _text(attribute: DeviceAttribute) -> str:
     return value if isinstance(value, str) else msgspec.json.encode(value).decode()
 
 
-def _model(attributes: Mapping[str, DeviceAttribute]) -> str:
-    """Return the product, with the profile of a partition."""
-    return " ".join([_text(attributes[name]) for name in _naming(tuple(attributes))]).strip()
+def _model(attributes: Mapping[str, DeviceAttribute]) -> tuple[str, str]:
+    """Return the product with the profile of a partition, and that profile."""
+    product, profile = [_text(attributes[name]) if name else "" for name in _naming(tuple(attributes))]
+    return f"{product} {profile}".strip(), profile.strip()
 
 
 @lru_cache(maxsize=1024)
-def _naming(names: tuple[str, ...]) -> tuple[str, ...]:
-    """Return the attributes that name the model. They may be qualified by a domain."""
+def _naming(names: tuple[str, ...]) -> tuple[str, str]:
+    """Return the attributes that name product and profile. They may be qualified by a domain."""
     bare = {name.rpartition("/")[2]: name for name in sorted(names)}
-    product = next((bare[name] for name in MODEL_ATTRIBUTES if name in bare), None)
-    return tuple(filter(None, (product, bare.get("profile"))))
+    return next((bare[name] for name in MODEL_ATTRIBUTES if name in bare), ""), bare.get("profile", "")
 
 
 def _labelled_model(node: Node, resource: str) -> str:

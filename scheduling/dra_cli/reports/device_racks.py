@@ -11,6 +11,7 @@ from dra_scheduling.model.pods import Node
 
 HOST_NAME = "kubernetes.io/hostname"
 RACK = re.compile(r"(^|[/.\-_])rack([-_]?(id|name))?$", re.IGNORECASE)
+DIGITS = re.compile(r"\d+")
 USUAL_LABELS = (
     "nvidia.com/gpu.clique",
     "cloud.google.com/gce-topology-subblock",
@@ -50,7 +51,7 @@ class _KeptRacks:
 @lru_cache(maxsize=65_536)
 def natural_order(name: str) -> tuple[str, str]:
     """Return a key by which `node-2` comes before `node-10`."""
-    return re.sub(r"\d+", lambda digits: digits[0].zfill(20), name), name
+    return DIGITS.sub(lambda digits: digits[0].zfill(20), name), name
 
 
 def _node_racks(snapshot: Snapshot) -> dict[str, NodeRack]:

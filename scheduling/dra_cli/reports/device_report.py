@@ -2,12 +2,12 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from dra_cli.reports import device_census
-from dra_cli.reports.device_census import FREE, HELD, DeviceCounts, DeviceEntry, results_of
+from dra_cli.reports.device_census import CORDONED, FREE, HELD, DeviceCounts, DeviceEntry, results_of
 from dra_cli.sources.snapshots import Snapshot
-from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.mappings import exchange, grouped_by, move_member
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.cluster.pod_mix import mix_of
@@ -23,8 +23,10 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import MEMORY
 from dra_scheduling.state.node_state import NodeState
 
+K = TypeVar("K")
 NETWORK = ""
 """Stands for the node of devices that have none."""
+WHOLE = 100
 SMALL_CLUSTER, NOTICEABLE_PART = 2_000, 10
 """With more pods and nodes than this, the usual need is learned again only after a tenth as many changes."""
 
@@ -39,6 +41,18 @@ class DeviceModel(NamedTuple):
         return self.model or self.driver
 
 
+class PartitionProfile(NamedTuple):
+    """One way to divide the cards of a model. Without a `profile`, its `size` in percent tells it from others."""
+
+    card: DeviceModel
+    size: int
+    profile: str
+    model: str
+
+    def __str__(self) -> str:
+        return self.profile or ("whole card" if self.size == WHOLE else f"{self.size}% of a card")
+
+
 class DeviceUser(NamedTuple):
     """Who has devices of a model."""
 
@@ -48,7 +62,10 @@ class DeviceUser(NamedTuple):
 
 
 class DevicesOfNode(NamedTuple):
-    """The devices of one node in the order of their slices, with their sums. A share counts as its device."""
+    """The devices of one node in the order of their slices, with their sums.
+
+    A share counts as its device, and a partition as its card, except in `partitions`.
+    """
 
     node: str
     entries: tuple[DeviceEntry, ...]
@@ -56,7 +73,8 @@ class DevicesOfNode(NamedTuple):
     models: Mapping[DeviceModel, DeviceCounts]
     users: Mapping[DeviceUser, int]
     words: str
-    """The names of its models, holders and their queues, to search in."""
+    """The names of its models, holders and their queues, and its taints, to search in."""
+    partitions: Mapping[PartitionProfile, DeviceCounts] = {}
 
 
 class DeviceReport(NamedTuple):
@@ -65,6 +83,12 @@ class DeviceReport(NamedTuple):
     nodes: Mapping[str, DevicesOfNode]
     models: Mapping[DeviceModel, DeviceCounts]
     needs: Mapping[str, UsualNeed]
+    partitions: Mapping[PartitionProfile, DeviceCounts] = {}
+
+    @property
+    def model_names(self) -> list[str]:
+        """The models of cards and of partitions, sorted."""
+        return sorted({*map(str, self.models), *(one.model for one in self.partitions)})
 
 
 class _PoolRecord(NamedTuple):
@@ -111,6 +135,7 @@ class DeviceTracker:
         self._stale_pools, self._stale_nodes = set[PoolKey](), set(self._cluster.nodes)
         self._nodes: dict[str, DevicesOfNode] = {}
         self._models: dict[DeviceModel, DeviceCounts] = {}
+        self._partitions: dict[PartitionProfile, DeviceCounts] = {}
         self._needs: dict[str, UsualNeed] = {}
         self._sample = PodSample(self._cluster)
         self._arrivals: int | None = None
@@ -141,7 +166,8 @@ class DeviceTracker:
             for name in self._stale_nodes:
                 self._set_node(name, self._read_node(name, book))
             self._stale_nodes.clear()
-            self._report = DeviceReport(dict(self._nodes), dict(sorted(self._models.items())), self._needs)
+            models, partitions = dict(sorted(self._models.items())), dict(sorted(self._partitions.items()))
+            self._report = DeviceReport(dict(self._nodes), models, self._needs, partitions)
         return self._report
 
     def _note(self, kind: type, key: ObjectKey, before: object, now: object) -> None:
@@ -192,7 +218,8 @@ class DeviceTracker:
             self._stale_nodes.update(name for name, one in self._nodes.items() if self._may_be_stranded(one))
 
     def _may_be_stranded(self, devices: DevicesOfNode) -> bool:
-        node, counts = self._cluster.nodes.get(devices.node), devices.counts
+        node = self._cluster.nodes.get(devices.node)
+        counts = device_census.counts_of(devices.entries) if devices.partitions else devices.counts
         if node is None or not counts.free:
             return False
         return bool(counts.stranded) or any(_stranded(one, node, counts.free * ONE) for one in self._needs.values())
@@ -222,10 +249,9 @@ class DeviceTracker:
 
     def _set_node(self, name: str, devices: DevicesOfNode | None) -> None:
         for one, sign in ((exchange(self._nodes, name, devices), -1), (devices, 1)):
-            for model, counts in one.models.items() if one else ():
-                pairs = zip(self._models.get(model, DeviceCounts()), counts, strict=True)
-                sums = DeviceCounts(*(known + sign * count for known, count in pairs))
-                exchange(self._models, model, sums if sums.total else None)
+            if one is not None:
+                _add(self._models, one.models, sign)
+                _add(self._partitions, one.partitions, sign)
 
     def _read_node(self, name: str, book: ChargeBook | None) -> DevicesOfNode | None:
         cluster, state = self._cluster, self._cluster.nodes.get(name)
@@ -234,6 +260,8 @@ class DeviceTracker:
             entries += device_census.plugin_gpus(cluster, state, book)
             for hold in cluster.holds.on(name):
                 entries = [_reserved(one) if one.free and is_reserved_by(hold, one) else one for one in entries]
+            if closed := device_census.closed_state(state.node):
+                entries = [_closed(one, closed) if one.free else one for one in entries]
             for source in {one.driver for one in entries if one.free} & self._needs.keys():
                 entries = list(self._with_stranded(entries, state, self._needs[source]))
         if not self._pools_on.get(name):
@@ -257,6 +285,13 @@ class DeviceTracker:
             served = max(served - count, 0)
 
 
+def _add(totals: dict[K, DeviceCounts], more: Mapping[K, DeviceCounts], sign: int) -> None:
+    for key, counts in more.items():
+        pairs = zip(totals.get(key, DeviceCounts()), counts, strict=True)
+        sums = DeviceCounts(*(known + sign * count for known, count in pairs))
+        exchange(totals, key, sums if sums.total else None)
+
+
 def _stranded(need: UsualNeed, node: NodeState, amount: int) -> int:
     return need.stranded(amount, node.free.get(CPU, 0), node.free.get(MEMORY, 0))
 
@@ -265,7 +300,7 @@ def node_devices(name: str, entries: Iterable[DeviceEntry]) -> DevicesOfNode:
     """Return these devices with their sums."""
     own, users = tuple(entries), defaultdict[DeviceUser, int](int)
     by_model = defaultdict[tuple[str, str], list[DeviceEntry]](list)
-    for one in own:
+    for one in device_census.whole_cards(own):
         by_model[one.model, one.driver].append(one)
     for model, members in zip(map(DeviceModel._make, by_model), by_model.values(), strict=True):
         for one in members:
@@ -274,8 +309,25 @@ def node_devices(name: str, entries: Iterable[DeviceEntry]) -> DevicesOfNode:
                 users[DeviceUser(model, namespace, queue)] += int(count)
     models = {DeviceModel(*model): device_census.counts_of(members) for model, members in by_model.items()}
     holders = (f"{each.namespace}/{name}" for one in own for each in one.holders for name in (each.claim, *each.pods))
-    words = " ".join(dict.fromkeys((*map(str, models), *(one.queue for one in users), *holders)))
-    return DevicesOfNode(name, own, device_census.added_counts(models.values()), models, users, words)
+    partitions = _partitions(own)
+    names = (*map(str, models), *(one.model for one in partitions), *(one.queue for one in users))
+    words = " ".join(dict.fromkeys((*names, *holders, *(text for one in own for text in one.faults + one.notes))))
+    return DevicesOfNode(name, own, device_census.added_counts(models.values()), models, users, words, partitions)
+
+
+def _partitions(entries: Sequence[DeviceEntry]) -> dict[PartitionProfile, DeviceCounts]:
+    found = defaultdict[PartitionProfile, list[DeviceEntry]](list)
+    for card in grouped_by((one for one in entries if one.card), lambda one: (*one[:2], one.card)).values():
+        model = DeviceModel(max(card, key=lambda one: one.size).product, card[0].driver)
+        for one in card:
+            size = 0 if one.profile else round(WHOLE * one.size)
+            found[PartitionProfile(model, size, one.profile, one.model or one.driver)].append(one)
+    return {profile: device_census.counts_of(some) for profile, some in found.items()}
+
+
+def _closed(entry: DeviceEntry, state: str) -> DeviceEntry:
+    cordoned = entry.free if state == CORDONED else 0
+    return entry._replace(state=state if entry.state == FREE else entry.state, free=0, cordoned=cordoned)
 
 
 def _reserved(entry: DeviceEntry) -> DeviceEntry:

@@ -2,7 +2,7 @@
 
 from bisect import bisect_left, insort
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_cli.reports.gang_states import job_state
@@ -11,14 +11,24 @@ from dra_cli.reports.wait_causes import PendingCause, cause_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.staleness import progress, stale_parts
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.queues.amounts import NODE_RESOURCES
 
 WAITING, RUNNING, FINISHED, WITHOUT_PODS = PHASES = ("waiting", "running", "finished", "empty")
 MOST_INSERTED = 500
+FAULTY_DEVICE = "Faulty device"
 
 
 class JobSummary(NamedTuple):
@@ -38,6 +48,13 @@ class JobSummary(NamedTuple):
     message: str = ""
 
 
+class JobTrouble(NamedTuple):
+    """What is wrong with a job whose pods run."""
+
+    title: str
+    message: str
+
+
 class CauseTotal(NamedTuple):
     """The jobs that wait for one cause."""
 
@@ -54,13 +71,19 @@ class JobSummaries:
         self._snapshot, self._cluster = snapshot, snapshot.cluster
         self.by_key: dict[JobKey, JobSummary] = {}
         self.waiting: dict[JobKey, JobSummary] = {}
+        self.troubles: dict[JobKey, tuple[JobTrouble, ...]] = {}
+        """Of the jobs that need repair or have a faulty device."""
         self.of_pod: dict[ObjectKey, JobKey] = {}
         self._pods: dict[JobKey, set[ObjectKey]] = {}
         self._order: list[JobKey] = []
         self._unfinished = Counter[str]()
+        self._device_totals: dict[JobKey, int] = {}
+        self._uncounted: set[JobKey] = set()
+        self._counted_in: ChargeBook | None = None
         self._stale_pods, self._stale_jobs = set(self._cluster.placements.pods), set(self._cluster.jobs.groups)
-        snapshot.watchers.append(self._note)
+        snapshot.watchers += (self._note, self._note_devices)
         self._cluster.placements.pod_watchers.append(self._stale_pods.add)
+        self._cluster.faults.watchers.append(self._stale_pods.add)
         self._cluster.jobs.watchers.append(lambda pods: self._stale_pods.update(pod.key for pod in pods))
         self._cluster.jobs.group_watchers.append(self._stale_jobs.add)
 
@@ -76,6 +99,24 @@ class JobSummaries:
     def pods_of(self, key: JobKey) -> list[Pod]:
         """Return the pods of a job in any state, in no fixed order."""
         return list(filter(None, map(self._cluster.pod, self._pods.get(key, ()))))
+
+    def devices_of(self, key: JobKey) -> Counter[str]:
+        """Return the devices that a job holds and asks for, as Queues count them."""
+        charges, pods = self._cluster.charges, self.pods_of(key)
+        amounts = Counter[str]()
+        for name, amount in (*charges.held_by(pods).items(), *charges.demand(pods).items()):
+            if amount and name not in NODE_RESOURCES:
+                amounts[name] += amount
+        return amounts
+
+    def device_totals(self) -> Mapping[JobKey, int]:
+        """Return the sum of `devices_of` for each job that has any. Counting all jobs takes too long for a page."""
+        if (book := self._cluster.charges.book()) is not self._counted_in:
+            self._counted_in, self._uncounted = book, set(self.by_key)
+        while self._uncounted:
+            key = self._uncounted.pop()
+            exchange(self._device_totals, key, self.devices_of(key).total() or None)
+        return self._device_totals
 
     def refresh(self) -> None:
         """Read the jobs that have changed."""
@@ -93,8 +134,24 @@ class JobSummaries:
         while self._stale_jobs:
             stale = self._stale_jobs.pop()
             self._set(stale, self._read(stale, cluster.jobs.get(stale) or known.get(stale)), keeps_order=not is_many)
+            exchange(self.troubles, stale, self._troubles(stale) or None)
         if is_many:
             self._order = sorted(self.by_key)
+
+    def _troubles(self, key: JobKey) -> tuple[JobTrouble, ...]:
+        cluster, summary = self._cluster, self.by_key.get(key)
+        if summary is None or not summary.placed:
+            return ()
+        faulty = sorted(cluster.faults.pods.keys() & self._pods[key])
+        found = [*_shortfalls(cluster, job)] if (job := cluster.jobs.get(key)) and job.is_gang else []
+        if fault := fault_condition(cluster, filter(None, map(cluster.pod, faulty))) or self._written_fault(key):
+            found.append(JobTrouble(FAULTY_DEVICE, fault.message))
+        return tuple(found)
+
+    def _written_fault(self, key: JobKey) -> Condition | None:
+        """Return what the scheduler wrote, for a user who may not read the taints."""
+        group = self._cluster.jobs.groups.get(key) if self._snapshot.is_partial else None
+        return None if group is None else condition_of(group.status.conditions, DEVICE_FAULT)
 
     def _note(self, kind: type, key: ObjectKey, _before: object, now: object) -> None:
         if kind is Pod and (now is not None or key in self.of_pod):
@@ -102,12 +159,33 @@ class JobSummaries:
         elif kind is Pod:
             # Pods and groups come and go while nobody asks for a page.
             self._stale_pods.discard(key)
+        elif (group := JobKey(*key, KIND_NAMES.get(kind, ""))) in self.by_key:
+            # No watcher of the cluster reports a change of a group's conditions alone.
+            self._stale_jobs.add(group)
         groups = self._cluster.jobs.groups
         if len(self._stale_jobs) > 2 * (len(self.by_key) + len(groups)) + MOST_INSERTED:
             self._stale_jobs.intersection_update(self.by_key.keys() | groups.keys())
 
+    def _note_devices(self, kind: type, _key: ObjectKey, before: object, now: object) -> None:
+        if kind is DeviceClass:
+            self._uncounted.update(self.by_key)
+        elif kind is ResourceClaimTemplate:
+            self._uncounted.update(self.waiting)
+        for claim in (one for one in (before, now) if isinstance(one, ResourceClaim)):
+            names = [one.name for one in claim.status.reserved_for] + [
+                one.name for one in claim.metadata.owner_references
+            ]
+            self._uncounted.update(
+                filter(None, (self.of_pod.get(ObjectKey(claim.key.namespace, one)) for one in names))
+            )
+            if not names:
+                # A claim that pods name has no owner, and knows its pods only once they are placed.
+                self._uncounted.update(one for one in self.waiting if one.namespace == claim.key.namespace)
+
     def _set(self, key: JobKey, now: JobSummary | None, *, keeps_order: bool) -> None:
         before = exchange(self.by_key, key, now)
+        (self._uncounted.add if now else self._uncounted.discard)(key)
+        self._device_totals.pop(key, None)
         exchange(self.waiting, key, now if now and now.phase == WAITING else None)
         for one, step in ((before, -1), (now, 1)):
             if one is not None and one.queue and one.phase in {WAITING, RUNNING}:
@@ -151,6 +229,18 @@ class JobSummaries:
 
         is_hidden = not self._snapshot.unseen.isdisjoint((ResourceSlice, Node, DeviceClass))
         return is_hidden or all(any(map(exists, every)) for every in claim_selectors(cluster, pod))
+
+
+def _shortfalls(cluster: Cluster, job: Job) -> Iterator[JobTrouble]:
+    """Yield the first part of a gang that has lost a member, whether or not its grace period runs."""
+    jobs, tally = cluster.jobs, cluster.jobs.tally(job)
+    if tally.victims or all(one.is_satisfied(tally.counts) for one in job.root.walk()):
+        return
+    parts = stale_parts(jobs, job, [pod for pod in jobs.placed(job) if not jobs.is_left_over(pod)])
+    if parts:
+        part, pods = next(iter(parts.items()))
+        subject = f"subgroup {part}" if part else "the gang"
+        yield JobTrouble(f"{progress(jobs, job, part, pods)}, needs repair", f"{subject} runs below its minimum")
 
 
 def _selections_with_devices(_: Snapshot) -> dict[Selectors, bool]:

@@ -19,9 +19,9 @@ def jobs_of_model(snapshot: Snapshot, model: str) -> set[JobKey]:
     """Return the jobs that hold a device of the model, and the waiting ones that select one."""
     cluster, jobs = snapshot.cluster, job_summaries(snapshot)
     nodes = [
-        (node.node, [one for one in node.entries if (one.model or one.driver) == model])
+        (node.node, [one for one in node.entries if model in (one.model or one.driver, one.product)])
         for node in device_report(snapshot).nodes.values()
-        if model in map(str, node.models)
+        if model in map(str, node.models) or any(one.model == model for one in node.partitions)
     ]
     holders = (holder for _, entries in nodes for one in entries for holder in one.holders)
     pods = (ObjectKey(one.namespace, name) for one in holders for name in one.pods)

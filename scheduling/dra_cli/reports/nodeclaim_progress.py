@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from datetime import datetime
 from itertools import takewhile
+from typing import NamedTuple
 
 import msgspec
 
@@ -28,6 +29,8 @@ from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_failed
 
 PHASES = (LAUNCHED, REGISTERED, INITIALIZED)
 PLANNED, FAILED, DELETING = "Planned", "Failed", "Deleting"
+AWAITED = {LAUNCHED: "a provider to launch it", REGISTERED: "its node to join", INITIALIZED: "its node to be set up"}
+FAILURES = {LAUNCHED: "The launch failed", REGISTERED: "Its node did not join", INITIALIZED: "Its node was not set up"}
 UNITS = ((86_400, "d"), (3_600, "h"), (60, "m"))
 NOTHING_MISSING = "nothing is missing, and whoever looks after it has not said so yet"
 ENOUGH = 2
@@ -52,6 +55,17 @@ class NodeClaimProgress(msgspec.Struct, frozen=True, kw_only=True, rename="camel
     missing_drivers: tuple[str, ...]
     disruption: tuple[str, ...]
     pods: tuple[str, ...]
+
+
+class NodeClaimWait(NamedTuple):
+    """What a NodeClaim lacks: the type and reason of a condition, if one is concerned, and its message."""
+
+    step: str
+    reason: str
+    message: str
+
+    def __str__(self) -> str:
+        return ": ".join(filter(None, self))
 
 
 class NodeClaimSurroundings(msgspec.Struct, frozen=True):
@@ -79,7 +93,7 @@ def nodeclaim_progress(claim: NodeClaim, expanded: Expanded | None, around: Node
         node=claim.status.node_name or (node.name if node is not None else ""),
         age=age_text(claim.metadata.creation_timestamp, around.now),
         phase=phase_of(claim),
-        waits_for=(*_waits(claim, node, expanded, around.slices), *_backoffs(claim, around)),
+        waits_for=(*map(str, _waits(claim, node, expanded, around.slices)), *_backoffs(claim, around)),
         missing_drivers=tuple(missing),
         disruption=tuple(_disruption(claim)),
         pods=tuple(str(nominee.key) for nominee in nominees_of(claim)),
@@ -105,25 +119,28 @@ def phase_of(claim: NodeClaim) -> str:
     return [PLANNED, *takewhile(lambda kind: _holds(claim, kind), PHASES)][-1]
 
 
-def _waits(claim: NodeClaim, node: Node | None, expanded: Expanded | None, slices: NodeSlices) -> Iterator[str]:
+def _waits(
+    claim: NodeClaim, node: Node | None, expanded: Expanded | None, slices: NodeSlices
+) -> Iterator[NodeClaimWait]:
     if claim.metadata.is_deleting:
         drained = _holds(claim, life_cycle.DRAINED) or node is None
-        yield "its machine to be taken away" if drained else f"pods to leave node {claim.status.node_name}"
+        awaited = "its machine to be taken away" if drained else f"pods to leave node {claim.status.node_name}"
+        yield NodeClaimWait("", "", awaited)
         return
     phase = next((kind for kind in PHASES if not _holds(claim, kind)), None)
     promised = claim.condition(life_cycle.DEVICES_AS_PROMISED)
     if phase is None:
         if promised is not None and promised.status == "False":
-            yield f"{promised.type}: {promised.reason}: {promised.message}"
+            yield NodeClaimWait(promised.type, promised.reason, promised.message)
         return
     said = claim.condition(phase)
     if phase == INITIALIZED and node is not None and not (said is not None and said.status == "False"):
         unmet = first_unmet(claim, node, gate_drivers(claim, expanded), slices)
-        yield f"{phase}: {NOTHING_MISSING if unmet is None else f'{unmet.reason}: {unmet.message}'}"
+        yield NodeClaimWait(phase, *(("", NOTHING_MISSING) if unmet is None else (unmet.reason, unmet.message)))
     elif said is not None and said.message:
-        yield f"{phase}: {said.reason}: {said.message}"
+        yield NodeClaimWait(phase, said.reason, said.message)
     else:
-        yield f"{phase}: {_usual(phase, claim)}"
+        yield NodeClaimWait(phase, "", _usual(phase, claim))
 
 
 def _backoffs(claim: NodeClaim, around: NodeClaimSurroundings) -> Iterator[str]:
@@ -166,6 +183,20 @@ def progress_of(snapshot: Snapshot, claim: NodeClaim) -> NodeClaimProgress:
     """Return where a NodeClaim stands."""
     around = NodeClaimSurroundings(snapshot.cluster, snapshot.kept(_local_slices), snapshot.now)
     return nodeclaim_progress(claim, _launched_type(snapshot, claim), around)
+
+
+def plain_waits(snapshot: Snapshot, claim: NodeClaim) -> Iterator[tuple[str, str]]:
+    """Yield what `waits_for` has as pairs of a few plain words and their details, without the codes of conditions."""
+    around = NodeClaimSurroundings(snapshot.cluster, snapshot.kept(_local_slices), snapshot.now)
+    state = snapshot.cluster.node_of(claim)
+    for one in _waits(claim, state.node if state else None, _launched_type(snapshot, claim), around.slices):
+        if not one.step:
+            yield f"Waits for {one.message}", ""
+        elif has_failed(claim) or one.step not in AWAITED:
+            yield FAILURES.get(one.step, "Its devices are not as promised"), one.message
+        else:
+            yield f"Waits for {AWAITED[one.step]}", one.message if one.reason or one.step == INITIALIZED else ""
+    yield from (("", text) for text in _backoffs(claim, around))
 
 
 def gate_of(snapshot: Snapshot, claim: NodeClaim) -> dict[str, str]:

@@ -1,17 +1,18 @@
 """Which devices a request selects, and their sums by model."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import DeviceCounts, DeviceHolder, added_counts
-from dra_cli.reports.device_report import DeviceModel, DevicesOfNode, DeviceUser, device_report
+from dra_cli.reports.device_census import CORDONED, DeviceCounts, DeviceEntry, DeviceHolder, added_counts, whole_cards
+from dra_cli.reports.device_racks import natural_order
+from dra_cli.reports.device_report import DeviceModel, DevicesOfNode, DeviceUser, PartitionProfile, device_report
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.map_cells import STRANDED, CellPart
-from dra_cli.ui.page_contract import PageRequest
+from dra_cli.ui.page_contract import ROWS, Paged, PageRequest, SortKeys
 from dra_scheduling.fit.scoring.device_waste import UsualNeed
 
-STATES = ("used", "free", "held", STRANDED, "tainted", "faulty")
+STATES = ("used", "free", "held", STRANDED, "tainted", CORDONED, "faulty")
 
 
 class DeviceFilter:
@@ -21,11 +22,19 @@ class DeviceFilter:
         self._namespace, self._queue, self._model = request.namespace, request.queue, request.model
         self._state = request.query.get("state", "")
         self._above = snapshot.cluster.queues.attached
+        self._profiles = {
+            one for one in device_report(snapshot).partitions if self._model == one.model != str(one.card)
+        }
+        self._divided = {one.card for one in self._profiles}
         self.is_by_holder = bool(self._namespace or self._queue)
 
     def has_model(self, model: DeviceModel) -> bool:
-        """Whether devices of this model pass."""
-        return not self._model or self._model == str(model)
+        """Whether devices of this model pass, or some of their partitions."""
+        return not self._model or self._model == str(model) or model in self._divided
+
+    def has_profile(self, profile: PartitionProfile) -> bool:
+        """Whether these partitions pass."""
+        return profile in self._profiles if self._profiles else self.has_model(profile.card)
 
     def has_holder(self, one: DeviceHolder | DeviceUser) -> bool:
         """Whether the devices of this holder pass."""
@@ -37,9 +46,11 @@ class DeviceFilter:
         if self.is_by_holder and not any(self.has_holder(one) and self.has_model(one.model) for one in node.users):
             return False
         if self._state == "faulty":
-            return any(one.faults and self.has_model(DeviceModel(one.model, one.driver)) for one in node.entries)
+            return any(one.faults and self._is_of_model(one) for one in node.entries)
         field = self._state if self._state in STATES else "total"
-        return any(getattr(counts, field) and self.has_model(model) for model, counts in node.models.items())
+        if any(getattr(counts, field) and self.has_profile(one) for one, counts in node.partitions.items()):
+            return True
+        return any(getattr(counts, field) and self._model in {"", str(one)} for one, counts in node.models.items())
 
     def has_part(self, part: CellPart) -> bool:
         """Whether a part of a cell passes; the others are dimmed."""
@@ -47,8 +58,20 @@ class DeviceFilter:
         if self.is_by_holder and not (part.holder and self.has_holder(part.holder)):
             return False
         is_in_state = state not in STATES or state == part.state or (state, part.state) == ("free", STRANDED)
-        is_of_model = not self._model or self.has_model(DeviceModel(entry.model, entry.driver))
-        return (is_in_state or (state == "faulty" and part.has_fault)) and is_of_model
+        return (is_in_state or (state == "faulty" and part.has_fault)) and self._is_of_model(entry)
+
+    def selected(self, node: DevicesOfNode) -> Iterator[tuple[DeviceModel, int]]:
+        """Yield how many of the node's devices the holders that pass have. One that they share counts once."""
+        users = [(one.model, count) for one, count in node.users.items() if self.has_holder(one)]
+        if len(users) <= 1 or sum(node.users.values()) == node.counts.used:
+            yield from users
+            return
+        for one in whole_cards(node.entries):
+            amounts = [each.amount for each in one.holders if each.amount and self.has_holder(each)]
+            yield DeviceModel(one.model, one.driver), bool(amounts) if one.device else int(sum(amounts))
+
+    def _is_of_model(self, entry: DeviceEntry) -> bool:
+        return self._model in {"", entry.model or entry.driver, entry.product}
 
 
 class ModelRow(NamedTuple):
@@ -57,6 +80,19 @@ class ModelRow(NamedTuple):
     model: DeviceModel
     counts: DeviceCounts
     selected: int
+    partitions: Sequence[tuple[PartitionProfile, DeviceCounts]] = ()
+
+
+def _count_of(field: str) -> Callable[[ModelRow], int]:
+    return lambda row: int(getattr(row.counts, field))
+
+
+MODEL_KEYS: SortKeys[ModelRow] = {
+    "model": lambda one: str(one.model),
+    "use": lambda one: one.counts.used / one.counts.total,
+    "selected": lambda one: one.selected,
+    **{field: _count_of(field) for field in ("total", *STATES)},
+}
 
 
 class ModelFigures(NamedTuple):
@@ -67,21 +103,31 @@ class ModelFigures(NamedTuple):
     models: Sequence[str]
     selection: str
     needs: Sequence[UsualNeed]
+    paged: Paged[ModelRow]
 
 
 def model_figures(snapshot: Snapshot, request: PageRequest) -> ModelFigures:
-    """Return the sums that `dra devices --by model` prints, for the models that the request selects."""
+    """Return the physical devices, with their partitions, of the models that the request selects."""
     report, wanted, selected = device_report(snapshot), DeviceFilter(snapshot, request), Counter[DeviceModel]()
     for node in report.nodes.values() if wanted.is_by_holder else ():
-        for user, count in node.users.items():
-            if wanted.has_holder(user):
-                selected[user.model] += count
-    rows = [ModelRow(one, counts, selected[one]) for one, counts in report.models.items() if wanted.has_model(one)]
+        for model, count in wanted.selected(node):
+            selected[model] += count
+    profiles = sorted(
+        filter(wanted.has_profile, report.partitions), key=lambda one: (one.size, natural_order(one.profile))
+    )
+    rows = [
+        ModelRow(
+            model, counts, selected[model], [(one, report.partitions[one]) for one in profiles if one.card == model]
+        )
+        for model, counts in report.models.items()
+        if wanted.has_model(model)
+    ]
     drivers = {one.model.driver for one in rows if one.counts.stranded}
     return ModelFigures(
         rows,
         added_counts(one.counts for one in rows),
-        sorted(set(map(str, report.models))),
+        report.model_names,
         " in ".join(filter(None, (request.queue, request.namespace))),
         [need for source, need in report.needs.items() if source in drivers],
+        request.paged(rows, ROWS, "models", MODEL_KEYS),
     )

@@ -6,13 +6,13 @@ from itertools import groupby
 from typing import NamedTuple
 
 from dra_cli.reports.claim_report import claim_report
-from dra_cli.reports.device_census import DeviceCounts, added_counts
+from dra_cli.reports.device_census import CORDONED, DeviceCounts, added_counts, closed_state
 from dra_cli.reports.device_racks import NodeRack, natural_order, node_racks
 from dra_cli.reports.device_report import NETWORK, DevicesOfNode, device_report, node_devices
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.device_filters import STATES, DeviceFilter, model_figures
 from dra_cli.ui.map_cells import CellGrid, CellPart, cell_grid, most_parts
-from dra_cli.ui.page_contract import Paged, PageRequest, Rendering
+from dra_cli.ui.page_contract import Paged, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.queues import Queue
@@ -24,6 +24,7 @@ NODE_WEIGHT = 4
 CELLS_A_NODE = 64
 RACKS_A_PAGE = 120
 NO_RACK, NETWORK_RACK = NodeRack("", "No rack"), NodeRack("", "Network-attached")
+CLAIM_KEYS: SortKeys[ResourceClaim] = {"claim": lambda one: str(one.key), "state": lambda one: claim_report(one).state}
 
 
 class NodeTile(NamedTuple):
@@ -67,7 +68,7 @@ def devices_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         for rack, members in groupby(paged.rows, key=lambda one: one[0])
     ]
     has_none = not device_report(snapshot).nodes
-    claims = request.paged(snapshot.of(ResourceClaim) if has_none else (), parameter="claims")
+    claims = request.paged(snapshot.of(ResourceClaim) if has_none else (), parameter="claims", keys=CLAIM_KEYS)
     values = {
         "figures": model_figures(snapshot, request),
         "panels": panels,
@@ -87,7 +88,7 @@ def _passes(wanted: DeviceFilter, request: PageRequest, racks: Mapping[str, Node
         return wanted.has_part(part)
     names = (holder.queue, *(f"{holder.namespace}/{one}" for one in (holder.claim, *holder.pods))) if holder else ()
     rack = racks.get(entry.node, NO_RACK) if entry.node else NETWORK_RACK
-    texts = (rack.name, entry.node or entry.pool, entry.model or entry.driver, *names)
+    texts = (rack.name, entry.node or entry.pool, entry.model or entry.driver, *names, *entry.faults, *entry.notes)
     return wanted.has_part(part) and request.finds(*texts)
 
 
@@ -104,16 +105,19 @@ def map_values(
     return {"colours": {"by": field, "mark": marks, "names": names, "passes": passes}}
 
 
+def why_closed(snapshot: Snapshot, name: str) -> str:
+    """Return why the node of this name takes no new pods; empty if it does, or is not known."""
+    state = snapshot.cluster.nodes.get(name)
+    return "" if state is None else closed_state(state.node)
+
+
 def node_notes(snapshot: Snapshot, name: str) -> Iterator[tuple[str, str]]:
     """Yield what keeps pods from the node's free devices, each with its tone."""
     cluster = snapshot.cluster
-    state = cluster.nodes.get(name)
-    if state is None:
+    if name not in cluster.nodes:
         yield from [] if Node in snapshot.unseen else [("no Node", "bad")]
-    elif any(one.key.endswith(("/not-ready", "/unreachable")) for one in state.node.spec.taints):
-        yield "not ready", "bad"
-    elif state.node.spec.unschedulable:
-        yield "cordoned", "warn"
+    elif closed := why_closed(snapshot, name):
+        yield closed, "warn" if closed == CORDONED else "bad"
     if any(one.reservation or one.is_whole_node for one in cluster.holds.on(name)):
         yield "reserved", "warn"
 
@@ -141,5 +145,6 @@ def _paged(placed: Sequence[Placed], request: PageRequest) -> Paged[Placed]:
 
 def _tile(snapshot: Snapshot, rack: NodeRack, node: DevicesOfNode) -> NodeTile:
     is_pool = rack is NETWORK_RACK
-    grid = cell_grid(node.entries, CELLS_A_NODE, is_partial=snapshot.is_partial)
+    closed = why_closed(snapshot, node.entries[0].node)
+    grid = cell_grid(node.entries, CELLS_A_NODE, is_partial=snapshot.is_partial, closed=closed)
     return NodeTile(node, is_pool, grid, () if is_pool else tuple(node_notes(snapshot, node.node)))

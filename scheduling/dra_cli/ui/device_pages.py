@@ -4,15 +4,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from dra_cli.reports.claim_report import claim_report
-from dra_cli.reports.device_census import DeviceEntry, claim_queue
+from dra_cli.reports.device_census import DeviceEntry, DeviceHolder, claim_queue
 from dra_cli.reports.device_racks import NodeRack, node_racks
 from dra_cli.reports.device_report import claims_in, device_report, entries_in, is_reserved_by, node_devices
 from dra_cli.reports.explain.hold_rows import what_is_held, why_it_is_held
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.ui.device_map import map_values, node_notes
+from dra_cli.ui.device_map import map_values, node_notes, why_closed
 from dra_cli.ui.map_cells import cell_grid, shown_state
-from dra_cli.ui.page_contract import PageError, PageRequest, Rendering
+from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.devices.ledger import held_by
@@ -46,13 +46,34 @@ class PodLine(NamedTuple):
     state: str
 
 
+POD_KEYS: SortKeys[PodLine] = {
+    "pod": lambda one: str(one.key),
+    "state": lambda one: one.state,
+    "job": lambda one: one.job.key.name if one.job else None,
+    "queue": lambda one: one.job.queue if one.job else None,
+}
+HOLDER_KEYS: SortKeys[DeviceHolder] = {
+    "pod": lambda one: f"{one.namespace}/{one.pods[0]}" if one.pods else None,
+    "queue": lambda one: one.queue,
+    "claim": lambda one: one.claim,
+    "share": lambda one: one.amount,
+}
+DEVICE_KEYS: SortKeys[tuple[DeviceEntry, str]] = {
+    "device": lambda one: one[0].device or one[0].driver,
+    "node": lambda one: one[0].node,
+    "model": lambda one: one[0].model or one[0].driver,
+    "state": lambda one: one[1],
+    "used-by": lambda one: next(iter(one[0].pods or one[0].claims), None),
+}
+
+
 def node_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     """Return a node with its devices, holds and pods. Raises `PageError`."""
     name, cluster = request.path["name"], snapshot.cluster
     state, devices = cluster.nodes.get(name), device_report(snapshot).nodes.get(name) if name else None
     if state is None and devices is None:
         raise PageError(f"No node {name}", "It may have been removed, or you may not list nodes.")
-    pods = request.paged(sorted(pod.key for pod in cluster.placements.pods_on(name)), parameter="pods")
+    pods = [_pod_line(snapshot, key) for key in sorted(pod.key for pod in cluster.placements.pods_on(name))]
     room = [(one, state.allocatable.get(one, 0), state.free.get(one, 0)) for one in (CPU, MEMORY)] if state else []
     values = {
         "name": name,
@@ -61,7 +82,7 @@ def node_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         "notes": list(node_notes(snapshot, name)),
         "room": [one for one in room if one[1]],
         "holds": list(_hold_lines(snapshot, cluster.holds.on(name))),
-        "pods": pods.of([_pod_line(snapshot, key) for key in pods.rows]),
+        "pods": request.paged(pods, parameter="pods", keys=POD_KEYS),
     }
     return Rendering("node.html", values | _devices(snapshot, request, devices.entries if devices else ()))
 
@@ -84,7 +105,7 @@ def device_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         claims = [str(one.key) for one in claims_in(snapshot, id_.pool_key) if id_ in claim_report(one).devices]
         kept = f" It is allocated to the claim {', '.join(claims)}." if claims else ""
         raise PageError(f"No device {id_}", f"No ResourceSlice that you may list publishes it.{kept}")
-    holders = request.paged(entry.holders, parameter="holders")
+    holders = request.paged(entry.holders, parameter="holders", keys=HOLDER_KEYS)
     pods = {ObjectKey(one.namespace, pod) for one in holders.rows for pod in one.pods[:MOST_PODS]}
     holds = cluster.holds.on(entry.node) if entry.node else cluster.holds
     own = [one for one in holds if _names(one, id_) or (one.node == entry.node and is_reserved_by(one, entry))]
@@ -112,13 +133,14 @@ def claim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     report, owner = claim_report(claim), claim.metadata.controller
     pods = [name for resource, name in report.consumers if resource == "pods"]
     pods += [owner.name] if owner and owner.kind == "Pod" and owner.name not in pods else []
+    lines = [_pod_line(snapshot, ObjectKey(key.namespace, name)) for name in pods]
     pools = sorted({one.pool_key for one in report.devices})
     entries = [one for pool in pools for one in entries_in(snapshot, pool) if one[:3] in report.devices]
     values = {
         "claim": report,
         "age": age_text(report.created, snapshot.now),
         "queue": claim_queue(claim.key, cluster.charges.book()),
-        "pods": [_pod_line(snapshot, ObjectKey(key.namespace, name)) for name in pods],
+        "pods": request.paged(lines, parameter="pods", keys=POD_KEYS),
         "unpublished": sorted(set(report.devices) - {DeviceID(*one[:3]) for one in entries}),
     }
     return Rendering("claim.html", values | _devices(snapshot, request, entries))
@@ -126,12 +148,13 @@ def claim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
 
 def _devices(snapshot: Snapshot, request: PageRequest, entries: Sequence[DeviceEntry]) -> dict[str, object]:
     """Return the values for a grid and a table of devices."""
-    paged, is_partial, summed = request.paged(entries), snapshot.is_partial, node_devices("", entries)
-    needs = device_report(snapshot).needs
+    is_partial, summed, needs = snapshot.is_partial, node_devices("", entries), device_report(snapshot).needs
+    nodes = {one.node for one in entries}
+    closed = why_closed(snapshot, *nodes) if len(nodes) == 1 else ""
     return map_values(snapshot, [summed], lambda _: True) | {
-        "devices": paged.of([(one, shown_state(one, is_partial=is_partial)) for one in paged.rows]),
+        "devices": request.paged([(one, shown_state(one, is_partial=is_partial)) for one in entries], keys=DEVICE_KEYS),
         "counts": summed.counts,
-        "grid": cell_grid(entries, CELLS, is_partial=is_partial, columns=COLUMNS),
+        "grid": cell_grid(entries, CELLS, is_partial=is_partial, columns=COLUMNS, closed=closed),
         "needs": [needs[driver] for driver in sorted({one.driver for one in entries if one.stranded})],
     }
 

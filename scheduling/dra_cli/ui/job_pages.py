@@ -1,20 +1,25 @@
 """The pages of a job and of a pod."""
 
 from collections import Counter
+from collections.abc import Sequence
+from operator import itemgetter
 from typing import NamedTuple
 
 from dra_cli.reports.eviction_history import Eviction, EvictionHistory, recent_evictions
 from dra_cli.reports.explain.held_devices import HeldDevice, held_by
+from dra_cli.reports.explain.hold_rows import HoldRow
 from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
 from dra_cli.reports.explain.recorded_evictions import recorded_evictions
 from dra_cli.reports.explain.request_counts import count_cells
 from dra_cli.reports.instance_type_tables import SERVES, price_text
-from dra_cli.reports.job_summaries import job_summaries
+from dra_cli.reports.job_summaries import FAULTY_DEVICE, job_summaries
 from dra_cli.reports.volume_claims import volume_rows
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.ui.page_contract import PageError, PageRequest, Rendering
+from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_pages import queue_test
 from dra_scheduling.allocation.refusals import without_subject
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PriorityClass
@@ -23,8 +28,16 @@ from dra_scheduling.model.pods import Pod
 
 MEMBERS, GROUPS, NAMES, OTHER_ROWS = 50, 10, 200, 20
 """Rows on a page."""
+FAULT_COLUMNS = ("pod", "node", "device", "cause")
 GONE = "Finished jobs are deleted after a while, and the API server keeps the Events of evictions for about an hour."
 HIDDEN = " It may also be in a namespace that you may not read."
+EVICTION_KEYS: SortKeys[Eviction] = {
+    "when": lambda one: seconds_of(one.time) or None,
+    "pod": lambda one: str(one.pod),
+    "node": lambda one: one.node,
+    "why": lambda one: one.reason,
+    "for": lambda one: str(one.preemptor or ""),
+}
 
 
 class MemberRow(NamedTuple):
@@ -51,7 +64,8 @@ def pod_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
 
 def evictions_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     """Return the list of all known evictions."""
-    return Rendering("evictions_page.html", {"evictions": request.paged(filtered_evictions(snapshot, request))})
+    evictions = request.paged(filtered_evictions(snapshot, request), keys=EVICTION_KEYS)
+    return Rendering("evictions_page.html", {"evictions": evictions})
 
 
 def filtered_evictions(snapshot: Snapshot, request: PageRequest) -> list[Eviction]:
@@ -71,7 +85,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         raise PageError(f"{name} does not exist", GONE + (HIDDEN if snapshot.is_partial else ""))
     cluster, job = snapshot.cluster, report.job
     pod = report.pods[0] if report.key.kind == LONE_POD and report.pods else None
-    members = request.paged(sorted(report.pods, key=_by_name), MEMBERS, "members")
+    members = request.paged(sorted(report.pods, key=_by_name), MEMBERS, "members", _member_keys(snapshot, report))
     states = Counter(member_state(cluster, one) for one in report.pods)
     last = report.evicted[0] if report.evicted and not report.pods else None
     summaries = job_summaries(snapshot).by_key
@@ -80,6 +94,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "name": summary.name if summary else report.key.name,
         "kind": summary.kind if summary else report.key.kind.partition(".")[0],
         "cause": whole.cause if whole else None,
+        "troubles": _troubles(snapshot, report),
         "report": report,
         "pod": pod,
         "is_pod": report.key.kind == LONE_POD,
@@ -92,11 +107,11 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "claims": snapshot.by_key(ResourceClaim),
         "volumes": list(volume_rows(cluster.volumes, pod)) if pod and not snapshot.is_partial else [],
         "successors": snapshot.kept(EvictionHistory).pods_of(last.pod.namespace, last.owner) if last else [],
-        "faults": request.paged(report.faults, OTHER_ROWS, "faults"),
-        "held": request.paged(report.held, OTHER_ROWS, "held"),
-        "evicted": request.paged(report.evicted, OTHER_ROWS, "evicted"),
+        "faults": request.paged(report.faults, OTHER_ROWS, "faults", {one: itemgetter(one) for one in FAULT_COLUMNS}),
+        "held": request.paged(_by_cause(report.held), OTHER_ROWS, "held"),
+        "evicted": request.paged(report.evicted, OTHER_ROWS, "evicted", EVICTION_KEYS),
+        "evicted_for": request.paged(report.evicted_for, OTHER_ROWS, "victims", EVICTION_KEYS),
         "recorded": [] if report.evicted else recorded_evictions(snapshot, report.record),
-        "evicted_for": request.paged(report.evicted_for, OTHER_ROWS, "victims"),
     }
     return Rendering("job.html", values | _verdicts(request, report))
 
@@ -122,11 +137,34 @@ def _verdicts(request: PageRequest, report: JobReport) -> dict[str, object]:
         "names": request.paged(groups[0].names, NAMES, "names") if node and groups else None,
         "fitting": sum(len(one.names) for one in found.nodes if one.fits),
         "node_count": sum(len(one.names) for one in found.nodes),
-        "others_holds": request.paged([one for one in found.holds if not one.is_for_this_pod], OTHER_ROWS, "holds"),
+        "others_holds": request.paged(
+            _by_cause([one for one in found.holds if not one.is_for_this_pod]), OTHER_ROWS, "holds"
+        ),
         "types": request.paged(types, OTHER_ROWS, "types"),
         "count_cells": count_cells,
         "price_text": price_text,
         "serves": SERVES,
+    }
+
+
+def _by_cause(holds: Sequence[HoldRow]) -> list[list[HoldRow]]:
+    """Return the holds that differ only in their nodes together."""
+    return list(grouped_by(holds, lambda one: (one.what, one.reason, one.until)).values())
+
+
+def _troubles(snapshot: Snapshot, report: JobReport) -> list[str]:
+    """Return the badges of a degraded job. A pod has only its own fault, and not those of its job."""
+    titles = [one.title for one in job_summaries(snapshot).troubles.get(report.key, ())]
+    return titles or ([FAULTY_DEVICE] if report.faults else [])
+
+
+def _member_keys(snapshot: Snapshot, report: JobReport) -> SortKeys[Pod]:
+    return {
+        "pod": lambda one: one.metadata.name,
+        "state": lambda one: member_state(snapshot.cluster, one).value,
+        "subgroup": lambda one: _member(snapshot, report, one).subgroup,
+        "node": lambda one: _member(snapshot, report, one).node,
+        "age": lambda one: -seconds_of(one.metadata.creation_timestamp) or None,
     }
 
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
-from dra_cli.reports.device_census import FREE, HELD, TAINTED, USED, DeviceEntry, DeviceHolder
+from dra_cli.reports.device_census import CORDONED, FREE, HELD, TAINTED, USED, DeviceEntry, DeviceHolder
 from dra_scheduling.basics.mappings import grouped_by
 
 STRANDED, UNUSABLE, UNKNOWN = "stranded", "unusable", "unknown"
@@ -66,10 +66,13 @@ def most_parts(entries: Iterable[DeviceEntry], most_cells: int) -> int:
     return min(count, most_cells * MOST_PARTS)
 
 
-def cell_grid(entries: Sequence[DeviceEntry], most: int, *, is_partial: bool, columns: int = COLUMNS) -> CellGrid:
-    """Return the first cells of these devices, row by row."""
+def cell_grid(
+    entries: Sequence[DeviceEntry], most: int, *, is_partial: bool, columns: int = COLUMNS, closed: str = ""
+) -> CellGrid:
+    """Return the first cells of these devices, row by row. `closed` is why their node takes no new pods."""
+    free = CORDONED if closed == CORDONED else UNUSABLE if closed else UNKNOWN if is_partial else FREE
     units = grouped_by(entries, lambda one: (one.driver, one.pool, one.card, "" if one.card else one.device))
-    drawings = (one for unit in units.values() for one in _drawn(unit, is_partial=is_partial))
+    drawings = (one for unit in units.values() for one in _drawn(unit, free, is_partial=is_partial))
     cells, column, row, widest = [], 0, 0, 0
     for span, parts in islice(drawings, most):
         if column + span > columns:
@@ -81,19 +84,19 @@ def cell_grid(entries: Sequence[DeviceEntry], most: int, *, is_partial: bool, co
     return CellGrid(cells, widest * (SIDE + GAP) - GAP, (row + 1) * (SIDE + GAP) - GAP, hidden)
 
 
-def _drawn(unit: Sequence[DeviceEntry], *, is_partial: bool) -> Iterator[Drawing]:
+def _drawn(unit: Sequence[DeviceEntry], free: str, *, is_partial: bool) -> Iterator[Drawing]:
     def idle(entry: DeviceEntry) -> CellPart:
         state = shown_state(entry, is_partial=is_partial)
-        return CellPart(entry, state if state in {FREE, HELD, TAINTED, STRANDED, UNKNOWN} else UNUSABLE)
+        return CellPart(entry, state if state in {FREE, HELD, TAINTED, CORDONED, STRANDED, UNKNOWN} else UNUSABLE)
 
     first = unit[0]
     if first.published is None:
-        yield from ((1, (part,)) for part in _plugin_parts(first, UNKNOWN if is_partial else FREE))
+        yield from ((1, (part,)) for part in _plugin_parts(first, free))
     elif first.card:
         yield 4 if min(one.size for one in unit) < SMALL_PARTITION else 2, _partitions(unit, idle)
     elif first.published.allow_multiple_allocations and first.published.capacity:
         shares = [CellPart(first, USED, one, size=one.amount) for one in first.holders if one.amount]
-        rest = CellPart(first, TAINTED if first.is_tainted else UNKNOWN if is_partial else FREE)
+        rest = CellPart(first, TAINTED if first.is_tainted else free)
         yield 2, _side_by_side(shares, rest if shares else idle(first))
     else:
         yield 1, (_taken(first) if first.used else idle(first),)
@@ -107,14 +110,15 @@ def _taken(entry: DeviceEntry) -> CellPart:
 def _plugin_parts(entry: DeviceEntry, free: str) -> Iterator[CellPart]:
     used = (CellPart(entry, USED, one) for one in entry.holders for _ in range(int(one.amount)))
     yield from islice(used, entry.used)
-    for state, count in ((HELD, entry.held), (free, entry.free - entry.stranded), (STRANDED, entry.stranded)):
+    idle = entry.total - entry.used - entry.held
+    for state, count in ((HELD, entry.held), (free, idle - entry.stranded), (STRANDED, entry.stranded)):
         yield from (CellPart(entry, state) for _ in range(count))
 
 
 def _partitions(unit: Sequence[DeviceEntry], idle: Callable[[DeviceEntry], CellPart]) -> list[CellPart]:
     """Return the partitions in use, and the rest of the card as the largest one that could still be had."""
     rest = [idle(one) for one in unit if not one.used]
-    order = (FREE, UNKNOWN, STRANDED, HELD, TAINTED, UNUSABLE)
+    order = (FREE, UNKNOWN, STRANDED, HELD, CORDONED, TAINTED, UNUSABLE)
     best = min(rest, key=lambda one: (order.index(one.state), -one.entry.size), default=None)
     taken = [_taken(one) for one in unit if one.used]
     if best is not None and best.state != HELD:

@@ -3,11 +3,22 @@
 from collections import Counter
 
 from dra_cli.reports.instance_type_tables import types_of
-from dra_cli.reports.nodeclaim_progress import DELETING, FAILED, PLANNED, concerns, gate_of, phase_of, progress_of
+from dra_cli.reports.nodeclaim_progress import (
+    DELETING,
+    FAILED,
+    PLANNED,
+    concerns,
+    gate_of,
+    phase_of,
+    plain_waits,
+    progress_of,
+)
 from dra_cli.reports.nominated_pods import fate_of, fate_rows
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.ui.page_contract import PageError, PageRequest, Rendering
+from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_pages import queue_test
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
@@ -17,6 +28,14 @@ STEPS = (PLANNED, LAUNCHED, REGISTERED, INITIALIZED)
 ROWS, POD_ROWS = 50, 10
 """Each waiting pod on the page of a NodeClaim is held against all instance types of the pool."""
 UNSEEN = "You may not list NodeClaims."
+NODECLAIM_KEYS: SortKeys[NodeClaim] = {
+    "nodeclaim": lambda one: one.name,
+    "phase": lambda one: (*STEPS, FAILED, DELETING).index(phase_of(one)),
+    "instance-type": lambda one: one.metadata.labels.get(INSTANCE_TYPE_LABEL) or ", ".join(types_of(one)),
+    "node": lambda one: one.status.node_name,
+    "age": lambda one: -seconds_of(one.metadata.creation_timestamp) or None,
+    "made-for": lambda one: next((str(each.key) for each in nominees_of(one)), None),
+}
 
 
 def nodeclaims_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
@@ -25,12 +44,14 @@ def nodeclaims_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     phases = {claim.name: phase_of(claim) for claim in claims}
     parts = {"coming": STEPS[:-1], "leaving": (FAILED, DELETING), "ready": (INITIALIZED,)}
     pages = {
-        name: request.paged([one for one in claims if phases[one.name] in some], ROWS, name)
+        name: request.paged([one for one in claims if phases[one.name] in some], ROWS, name, NODECLAIM_KEYS)
         for name, some in parts.items()
     }
-    shown = (claim for paged in pages.values() for claim in paged.rows)
+    shown = [claim for paged in pages.values() for claim in paged.rows]
     values = {
         "progress": {claim.name: (progress_of(snapshot, claim), nominees_of(claim)) for claim in shown},
+        "waits": {claim.name: list(plain_waits(snapshot, claim)) for claim in shown},
+        "types_of": types_of,
         "counts": Counter(phases.values()),
         "steps": STEPS,
         "nodes": snapshot.cluster.nodes,
@@ -52,6 +73,7 @@ def nodeclaim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     values = {
         "claim": claim,
         "one": progress_of(snapshot, claim),
+        "waits": list(plain_waits(snapshot, claim)),
         "gate": gate_of(snapshot, claim),
         "types": types_of(claim),
         "steps": STEPS,

@@ -6,16 +6,28 @@ from dra_cli.ui.job_pages import filtered_evictions
 from dra_cli.ui.page_contract import PageRequest, Rendering
 from dra_cli.ui.plots.queue_history import QueueHistory
 from dra_cli.ui.plots.stacked_plots import StackedPlot, stacked_plots
-from dra_cli.ui.queue_pages import queue_test, top_queues, waiting_reasons
+from dra_cli.ui.queue_pages import (
+    REASON_KEYS,
+    SHORT_ROWS,
+    degraded_jobs,
+    queue_test,
+    top_queues,
+    tree_page,
+    waiting_reasons,
+)
 
 
 def overview_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     """Return the devices by model, the queues, the waiting jobs by reason, and the latest evictions."""
+    queues, waiting = top_queues(snapshot, request), waiting_reasons(snapshot, request)
     values = {
         "figures": model_figures(snapshot, request),
         "plots": _plots(snapshot, request),
-        "queues": top_queues(snapshot, request),
-        "waiting": waiting_reasons(snapshot, request),
+        "queues": queues,
+        "tree": tree_page(request, queues),
+        "waiting": waiting,
+        "reasons": request.paged(waiting, SHORT_ROWS, "reasons", REASON_KEYS),
+        "degraded": degraded_jobs(snapshot, request),
         "evictions": filtered_evictions(snapshot, request),
     }
     return Rendering("overview.html", values)

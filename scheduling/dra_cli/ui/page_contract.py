@@ -1,10 +1,11 @@
 """What a page is: a function from the snapshot and a request to a template and its values."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from http import HTTPStatus
-from typing import Generic, NamedTuple, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 
+from dra_cli.reports.device_racks import natural_order
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.sharing.read_rights import Visitor
 
@@ -12,6 +13,30 @@ T = TypeVar("T")
 U = TypeVar("U")
 ROWS = 100
 MOST_DIGITS = 9
+SORT = "sort"
+SortKeys = Mapping[str, Callable[[T], str | float | None]]
+"""The value of a row in each column that sorts, by the column's title in lower case and with hyphens."""
+
+
+class ListOrder(NamedTuple):
+    """How a list is sorted: by one of its `columns`, or in its own order. `parameter` is its part of the query."""
+
+    columns: tuple[str, ...] = ()
+    column: str = ""
+    is_descending: bool = False
+    parameter: str = SORT
+
+    def applied(self, rows: Sequence[T], keys: SortKeys[T]) -> Sequence[T]:
+        """Return the rows in this order. Equal ones keep theirs, and those without a value come last."""
+        if not self.column:
+            return rows
+        # By number: a pair for each of many rows would set off the garbage collector.
+        values = map(keys[self.column], rows)
+        ranks: list[Any] = [(natural_order(one)[0] or None) if isinstance(one, str) else one for one in values]
+        known = [number for number, one in enumerate(ranks) if one is not None]
+        known.sort(key=ranks.__getitem__, reverse=self.is_descending)
+        known += [number for number, one in enumerate(ranks) if one is None]
+        return list(map(rows.__getitem__, known))
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +49,7 @@ class Paged(Generic[T]):
     total: int
     first: int
     parameter: str
+    order: ListOrder = field(default_factory=ListOrder)
 
     @property
     def last(self) -> int:
@@ -32,7 +58,7 @@ class Paged(Generic[T]):
 
     def of(self, rows: Sequence[U]) -> "Paged[U]":
         """Return the same page with what was made of its rows."""
-        return Paged(rows, self.number, self.pages, self.total, self.first, self.parameter)
+        return Paged(rows, self.number, self.pages, self.total, self.first, self.parameter, self.order)
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,13 +98,28 @@ class PageRequest:
         whole = " ".join(texts).casefold() if words else ""
         return all(word in whole for word in words)
 
-    def paged(self, rows: Sequence[T], size: int = ROWS, parameter: str = "page") -> Paged[T]:
-        """Return the page of the rows that is asked for, or the nearest one that there is."""
-        asked = self.query.get(parameter, "")
+    @property
+    def orders(self) -> dict[str, str]:
+        """The parts of the query that sort lists."""
+        return {name: value for name, value in self.query.items() if name.rpartition("-")[2] == SORT}
+
+    def order(self, columns: Iterable[str], parameter: str = "page") -> ListOrder:
+        """Return the order that is asked of the list that `parameter` pages: `sort=age`, or `tree-sort=-quota`."""
+        name, known = SORT if parameter == "page" else f"{parameter}-{SORT}", tuple(columns)
+        asked = self.query.get(name, "")
+        column = asked.removeprefix("-")
+        return ListOrder(known, column if column in known else "", asked != column, name)
+
+    def paged(
+        self, rows: Sequence[T], size: int = ROWS, parameter: str = "page", keys: SortKeys[T] | None = None
+    ) -> Paged[T]:
+        """Return the page that is asked for, or the nearest one that there is, of the rows in the order asked for."""
+        order, asked = self.order(keys or (), parameter), self.query.get(parameter, "")
+        rows = order.applied(rows, keys or {})
         pages = max(1, -(-len(rows) // size))
         number = min(max(1, int(asked[:MOST_DIGITS])), pages) if asked.isdecimal() else 1
         start = (number - 1) * size
-        return Paged(rows[start : start + size], number, pages, len(rows), start + 1, parameter)
+        return Paged(rows[start : start + size], number, pages, len(rows), start + 1, parameter, order)
 
 
 class Rendering(NamedTuple):

@@ -1,28 +1,41 @@
 """The pages of the queue tree, of one queue, and of the list of jobs."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from operator import attrgetter
 from typing import NamedTuple
 
 from dra_cli.reports import queue_states
 from dra_cli.reports.device_report import device_report
-from dra_cli.reports.device_usage import recorded_usage, summed_hours
-from dra_cli.reports.job_summaries import PHASES, CauseTotal, JobSummaries, JobSummary, cause_totals, job_summaries
+from dra_cli.reports.device_usage import DeviceHours, recorded_usage, summed_hours
+from dra_cli.reports.job_summaries import (
+    PHASES,
+    WAITING,
+    CauseTotal,
+    JobSummaries,
+    JobSummary,
+    JobTrouble,
+    cause_totals,
+    job_summaries,
+)
 from dra_cli.reports.jobs_of_model import jobs_of_model
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import bounded_positions
 from dra_cli.reports.queue_states import AS_WRITTEN, UNSEEN_QUEUES, QueueAmounts, QueueSummary
 from dra_cli.sources.snapshots import Snapshot
-from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering
+from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering, SortKeys
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
 
 LINE_ROWS, SHORT_ROWS = 50, 20
 DEEPEST_INDENT = 6
+DEGRADED = "degraded"
+"""Stands in a filter for the jobs that need repair or have a faulty device, in any phase."""
 
 
 class QueueBar(NamedTuple):
@@ -53,6 +66,31 @@ class JobLine(NamedTuple):
     devices: str
     place: QueuePosition = QueuePosition()
     wait: str = ""
+    troubles: Sequence[JobTrouble] = ()
+
+
+def _amount_of(field: str) -> Callable[[TreeRow], float | None]:
+    return lambda row: getattr(row.bars[0].amounts, field) if row.bars else None
+
+
+TREE_KEYS: SortKeys[TreeRow] = {
+    "queue": lambda one: one.queue.name,
+    "waiting": lambda one: one.waiting,
+    **{one.replace("_", "-"): _amount_of(one) for one in ("allocated", "quota", "fair_share", "limit", "requested")},
+}
+REASON_KEYS: SortKeys[CauseTotal] = {
+    "reason": lambda one: one.cause.title,
+    "jobs": lambda one: one.jobs,
+    "pods": lambda one: one.pods,
+    "longest-wait": lambda one: seconds_of(one.oldest.since) or None,
+}
+HOURS_KEYS: SortKeys[DeviceHours] = {
+    "queue": lambda one: one.names[0],
+    "namespace": lambda one: one.names[1],
+    "resource": lambda one: one.names[2],
+    "hours": lambda one: one.hours,
+    "in-use": lambda one: one.devices,
+}
 
 
 def queues_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
@@ -73,16 +111,30 @@ def queue_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
 
 
 def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
-    """Return the jobs, the waiting ones first."""
+    """Return the jobs: the degraded ones first, then the waiting ones."""
     summaries, words = job_summaries(snapshot), request.search.casefold().split()
     jobs = _filtered(snapshot, request, summaries.in_order())
     for word in words:
         jobs = [one for one in jobs if word in job_text(one)]
-    causes, counts = cause_totals(jobs), Counter(map(attrgetter("phase"), jobs))
-    phase, reason = request.query.get("state", ""), request.query.get("reason", "")
+    troubles, phase, reason = summaries.troubles, request.query.get("state", ""), request.query.get("reason", "")
+    groups = grouped_by(jobs, lambda one: DEGRADED if one.key in troubles else one.phase)
+    degraded = groups.pop(DEGRADED, [])
+    counts = Counter({DEGRADED: len(degraded), **{each: len(some) for each, some in groups.items()}})
+    counts.update(one.phase for one in degraded)
+    causes = cause_totals((*degraded, *groups.get(WAITING, ())))
+    jobs = [one for one in degraded if phase in {"", DEGRADED, one.phase}]
+    jobs += chain.from_iterable(groups.get(each, ()) for each in PHASES if phase in {"", each})
     if reason:
         jobs = [one for one in jobs if one.cause and one.cause.reason == reason]
-    paged = request.paged([one for each in PHASES if phase in {"", each} for one in jobs if one.phase == each])
+    keys: SortKeys[JobSummary] = {
+        **_job_keys(snapshot),
+        "pods-placed": lambda one: one.placed,
+        "age": _age,
+        "state": lambda one: (
+            troubles[one.key][0].title if one.key in troubles else _cause(one) or one.phase.capitalize()
+        ),
+    }
+    paged = request.paged(jobs, keys=keys)
     values = {
         "jobs": paged.of([_job_line(snapshot, one) for one in paged.rows]),
         "counts": counts,
@@ -104,11 +156,22 @@ def waiting_reasons(snapshot: Snapshot, request: PageRequest) -> list[CauseTotal
     return cause_totals(_filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
 
 
+def degraded_jobs(snapshot: Snapshot, request: PageRequest) -> list[JobSummary]:
+    """Return the jobs that pass the filters and need repair or have a faulty device."""
+    summaries = job_summaries(snapshot)
+    return _filtered(snapshot, request, map(summaries.by_key.__getitem__, sorted(summaries.troubles)))
+
+
 def top_queues(snapshot: Snapshot, request: PageRequest, most: int = 12) -> Sequence[TreeRow]:
     """Return as many levels of the tree as fit into so many rows, or the beginning of the first one."""
     rows = _tree(snapshot, request, _filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
     depths = sorted(one.depth for one in rows)
     return [one for one in rows if one.depth < max(depths[most], 1)][:most] if len(rows) > most else rows
+
+
+def tree_page(request: PageRequest, rows: Sequence[TreeRow]) -> Paged[TreeRow]:
+    """Return a page of a tree, with the order that it has."""
+    return replace(request.paged(rows, parameter="tree"), order=request.order(TREE_KEYS, "tree"))
 
 
 def queue_test(snapshot: Snapshot, top: str) -> Callable[[str], bool]:
@@ -121,7 +184,7 @@ def _has_queues(snapshot: Snapshot) -> bool:
 
 
 def _models(snapshot: Snapshot) -> list[str]:
-    return list(dict.fromkeys(map(str, device_report(snapshot).models)))
+    return device_report(snapshot).model_names
 
 
 def _states(snapshot: Snapshot) -> dict[str, QueueSummary]:
@@ -156,11 +219,11 @@ def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]
     wanted = (one for one in entries if not top or is_wanted(one.queue))
     hours = sorted(summed_hours(wanted, ("queue", "namespace", "resource")), key=lambda one: -one.hours)
     return {
-        "tree": request.paged(_tree(snapshot, request, waiting), parameter="tree"),
+        "tree": tree_page(request, _tree(snapshot, request, waiting)),
         "loans": request.paged(loans, SHORT_ROWS, "loans"),
         "line": _waiting_jobs(snapshot, request, waiting),
         "is_cut": bool(waiting) and bounded_positions(snapshot).forecast.is_cut,
-        "hours": request.paged(hours, SHORT_ROWS, "hours"),
+        "hours": request.paged(hours, SHORT_ROWS, "hours", HOURS_KEYS),
         "most_hours": hours[0].hours if hours else 0,
         "usage": usage,
         "has_queues": _has_queues(snapshot),
@@ -180,7 +243,7 @@ def _tree(snapshot: Snapshot, request: PageRequest, waiting: Iterable[JobSummary
     by_resource = grouped_by((each for some in shown.values() for each in some), attrgetter("name"))
     scales = {name: _scale(some, snapshot) for name, some in by_resource.items()}
     first = len(tree.path(top)) if top else 1
-    return [
+    rows = [
         TreeRow(
             state,
             min(max(len(state.path) - first, 0), DEEPEST_INDENT),
@@ -189,6 +252,18 @@ def _tree(snapshot: Snapshot, request: PageRequest, waiting: Iterable[JobSummary
         )
         for state in states
     ]
+    order = request.order(TREE_KEYS, "tree")
+    return list(_as_tree(order.applied(rows, TREE_KEYS))) if order.column else rows
+
+
+def _as_tree(rows: Sequence[TreeRow]) -> Iterator[TreeRow]:
+    """Yield each queue before those below it. Siblings keep their order."""
+    names = {one.queue.name for one in rows}
+    below = grouped_by(rows, lambda one: one.queue.parent if one.queue.path and one.queue.parent in names else None)
+    left = list(reversed(below.get(None, ())))
+    while left:
+        yield (row := left.pop())
+        left += reversed(below.get(row.queue.name, ()))
 
 
 def _in_the_tree(state: QueueSummary) -> Sequence[QueueAmounts]:
@@ -211,18 +286,46 @@ def _scale(some: Sequence[QueueAmounts], snapshot: Snapshot) -> int:
 def _waiting_jobs(snapshot: Snapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
     """Return the fronts of all queues first. Where jobs are hidden, only groups know their position."""
     places = bounded_positions(snapshot).places if waiting else {}
-    placed = ((places.get(one.key, QueuePosition()), one) for one in waiting)
-    order = sorted(placed, key=lambda one: (one[0].position or INFINITE, one[1].queue, one[1].since, one[1].key))
-    paged = request.paged(order, LINE_ROWS)
+    place = {one.key: places.get(one.key, QueuePosition()) for one in waiting}
+    order = sorted(waiting, key=lambda one: (place[one.key].position or INFINITE, one.queue, one.since, one.key))
+    keys: SortKeys[JobSummary] = {
+        **_job_keys(snapshot),
+        "place": lambda one: place[one.key].position or None,
+        "pods": lambda one: one.pending,
+        "waited": _age,
+        "expected-start": lambda one: seconds_of(place[one.key].expected_start) or None,
+        "why-it-waits": _cause,
+    }
+    paged = request.paged(order, LINE_ROWS, keys=keys)
     rows = [
-        _job_line(snapshot, job)._replace(place=place, wait=age_text(snapshot.now, place.expected_start))
-        for place, job in paged.rows
+        _job_line(snapshot, job)._replace(
+            place=place[job.key], wait=age_text(snapshot.now, place[job.key].expected_start)
+        )
+        for job in paged.rows
     ]
     return paged.of(rows)
 
 
+def _job_keys(snapshot: Snapshot) -> SortKeys[JobSummary]:
+    devices = snapshot.kept(JobSummaries).device_totals()
+    return {
+        "job": lambda one: one.name,
+        "queue": lambda one: one.queue,
+        "priority": lambda one: one.priority,
+        "devices": lambda one: devices.get(one.key),
+    }
+
+
+def _age(job: JobSummary) -> float | None:
+    return -seconds_of(job.since) or None
+
+
+def _cause(job: JobSummary) -> str:
+    return job.cause.title if job.cause else ""
+
+
 def _job_line(snapshot: Snapshot, job: JobSummary) -> JobLine:
-    charges, pods = snapshot.cluster.charges, snapshot.kept(JobSummaries).pods_of(job.key)
-    amounts = Counter(charges.held_by(pods)) + Counter(charges.demand(pods))
-    devices = (f"{figure(name, amount)} {name}" for name, amount in amounts.items() if name not in NODE_RESOURCES)
-    return JobLine(job, age_text(job.since, snapshot.now), ", ".join(sorted(devices)))
+    amounts = snapshot.kept(JobSummaries).devices_of(job.key)
+    devices = sorted(f"{figure(name, amount)} {name}" for name, amount in amounts.items())
+    troubles = snapshot.kept(JobSummaries).troubles.get(job.key, ())
+    return JobLine(job, age_text(job.since, snapshot.now), ", ".join(devices), troubles=troubles)

@@ -1,13 +1,17 @@
-"""Finds objects of every kind that has a page, by name."""
+"""Finds objects of every kind that has a page by name, and nodes and devices also by their taints."""
 
+from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeVar
 
 from dra_cli.reports.device_census import DeviceEntry
+from dra_cli.reports.device_racks import node_racks
 from dra_cli.reports.device_report import device_report
 from dra_cli.reports.job_summaries import JobSummary, job_summaries
 from dra_cli.reports.nodeclaim_progress import phase_of
 from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.output import counted
+from dra_cli.ui.node_list import taints_of
 from dra_cli.ui.page_contract import ROWS, Paged, PageRequest, Rendering
 from dra_cli.ui.queue_pages import job_text
 from dra_scheduling.model.claims import ResourceClaim
@@ -32,7 +36,7 @@ class SearchHit(NamedTuple):
 
 
 class SearchSection(NamedTuple):
-    """What is found of one kind, which is named by its route."""
+    """What is found of one kind, which is named by its route. A rack has none, and leads to the map."""
 
     route: str
     title: str
@@ -45,15 +49,21 @@ def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     results: list[SearchSection] = []
 
     def search(
-        route: str, title: str, every: Iterable[T], text: Callable[[T], str], hit: Callable[[T], SearchHit]
+        route: str,
+        title: str,
+        every: Iterable[T],
+        text: Callable[[T], str],
+        hit: Callable[[T], SearchHit],
+        more: Callable[[T], str] | None = None,
     ) -> None:
         if not words or only not in {"", route}:
             return
         # By number: a pair for each of 100,000 matches would set off the garbage collector.
         objects = list(every)
         texts, found = list(map(text, objects)), list(range(len(objects)))
+        whole = [f"{own} {more(one).casefold()}" for own, one in zip(texts, objects, strict=True)] if more else texts
         for word in words:
-            found = [number for number in found if word in texts[number]]
+            found = [number for number in found if word in whole[number]]
         if len(found) <= MOST_SORTED:
             found.sort(key=texts.__getitem__)
         # The shortest name is the nearest to what was typed.
@@ -68,9 +78,24 @@ def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
     search("queue", "Queues", snapshot.by_key(Queue), _name, lambda key: SearchHit((key.name,), key.name))
     search("job", "Jobs", job_summaries(snapshot).by_key.values(), job_text, _job)
     search("pod", "Pods", pods, _whole_name, lambda key: _pod(pods[key]))
-    search("node", "Nodes", snapshot.by_key(Node), _name, lambda key: SearchHit((key.name,), key.name))
+    racks = node_racks(snapshot)
+    sizes = Counter(one.name for one in racks.values() if one.name)
+    search(
+        "rack", "Racks", sizes, str.casefold, lambda name: SearchHit((name,), name, "", counted(sizes[name], "node"))
+    )
+    nodes = (
+        SearchHit((one.name,), one.name, racks[one.name].name, taints_of(one)) for one in snapshot.by_key(Node).values()
+    )
+    search(
+        "node",
+        "Nodes",
+        nodes,
+        lambda one: one.name.casefold(),
+        lambda one: one,
+        lambda one: f"{one.where} {one.detail}",
+    )
     devices = (one for node in device_report(snapshot).nodes.values() for one in node.entries if one.device)
-    search("device", "Devices", devices, _device_text, _device)
+    search("device", "Devices", devices, _device_text, _device, lambda one: " ".join(one.faults + one.notes))
     search("claim", "ResourceClaims", claims, _whole_name, lambda key: _claim(claims[key]))
     search("nodeclaim", "NodeClaims", cluster.inventory.claims.values(), lambda one: one.name.casefold(), _nodeclaim)
     return Rendering("search.html", {"results": results, "only": only})
@@ -98,7 +123,7 @@ def _pod(pod: Pod) -> SearchHit:
 
 
 def _device(one: DeviceEntry) -> SearchHit:
-    detail = f"{one.model or one.driver}, {one.state}"
+    detail = ", ".join((one.model or one.driver, one.state, *one.faults, *one.notes))
     return SearchHit((one.driver, one.pool, one.device), one.device, one.node or one.pool, detail)
 
 

@@ -159,6 +159,7 @@ class SiteThread:
     def _first_pages(self) -> Iterator[PageRequest]:
         """Yield the pages whose indexes take long at first use, and follow the changes from then on."""
         yield from (PageRequest(name) for name, route in ROUTES.items() if "{" not in route.path)
+        yield PageRequest("jobs", query={"sort": "job"})
         waiting = (key for key, pod in self.site.snapshot.by_key(Pod).items() if not pod.spec.node_name)
         if (key := next(waiting, None)) is not None:
             yield PageRequest("pod", key._asdict())

@@ -24,7 +24,7 @@ from dra_scheduling.model.crds.queues import Queue, QueueSpec
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintRuleSpec, DeviceTaintSelector
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import ContainerStatus, PodStatus, ResourceHealth, ResourceStatus
+from dra_scheduling.model.pods import NOT_READY_TAINT, ContainerStatus, PodStatus, ResourceHealth, ResourceStatus
 from dra_scheduling.wire import key_of
 from dra_simulator.testing import builders as make
 
@@ -73,6 +73,17 @@ def tainting(node, number, effect="NoSchedule"):
     )
 
 
+def cordoned(node):
+    return replace(node, spec=replace(node.spec, unschedulable=True))
+
+
+def static_mig(node, count):
+    """Partitions that were made in advance, two to a card."""
+    attributes = ({"model": "A100", "profile": "3g", "parentUUID": f"GPU-{one // 2}"} for one in range(count))
+    devices = [make.device(f"gpu-{number}", attributes=one) for number, one in enumerate(attributes)]
+    return make.resource_slice(node, devices, node=node)
+
+
 def queue(name, parent=""):
     return Queue(ObjectMeta(name=name), QueueSpec(parent_queue=parent))
 
@@ -108,6 +119,8 @@ def totals(site):
         ([holding("n", allocations={"c": allocation("n", 1)})], ["free", "held", "free", "free"], "for a move"),
         ([holding("n", reservation=ReservedRoom(pools=(f"{DRIVER}/n",)))], ["held"] * 4, "a reservation"),
         ([holding("n", reservation=ReservedRoom(amounts={"cpu": 1}))], ["free"] * 4, "gpu-1 of n free"),
+        ([cordoned(gpu_node("n")[0])], ["cordoned"] * 4, "Its node is cordoned"),
+        ([make.node("n", taints=[Taint(key=NOT_READY_TAINT, effect="NoSchedule")])], ["unusable"] * 4, "is not ready"),
         (binding("p", "n", 1), ["free", "held", "free", "free"], "for a pod being bound default/p"),
         ([queue("a"), *running("p", "n", 1)], ["free", "q0", "free", "free"], "default/p Starting p a p all"),
     ],
@@ -155,13 +168,69 @@ def test_the_example_has_the_same_figures_on_the_page_and_in_the_terminal():
     records = json.loads(dra("devices", "--by", "model", "-f", str(WEB_VIEW_EXAMPLE)).out)
     shown = text(site, "/devices")
 
-    for one in records:
+    for one in (one for one in records if "A100" not in one["model"]):
         figures = " ".join(
             str(one[name]) for name in ("total", "used", "free", "stranded", "held", "tainted", "faulty")
         )
         assert re.search(rf"{one['model']} {one['driver']} \d+ of \d+ in use, \d+ free {figures} ", shown), one
     assert all(any(one[name] for one in records) for name in ("stranded", "held", "tainted", "faulty"))
     assert re.search(r"<title>gpu-\d, NVIDIA L40S: 25% for ", site.get("/devices").html)
+
+
+def test_cards_are_counted_as_cards_with_their_partitions_below_them():
+    site = site_of_files("--example")
+    records = {
+        one["model"]: one for one in json.loads(dra("devices", "--by", "model", "-f", str(WEB_VIEW_EXAMPLE)).out)
+    }
+    shown = text(site, "/devices?model=NVIDIA+A100")
+
+    assert "NVIDIA A100 gpu.nvidia.com 8 of 8 in use, 0 free 8 8 0 " in shown
+    for name, model in (("1g.20gb", "A100 1g.20gb"), ("3g.40gb", "A100 3g.40gb"), ("whole card", "A100")):
+        assert "NVIDIA A100: {} {used} {free} ".format(name, **records[f"NVIDIA {model}"]) in shown
+    assert not any(one.startswith("(") for one in cells(site, "/devices?model=NVIDIA+A100"))
+    assert [one for one in cells(site, "/devices?model=NVIDIA+A100+3g.40gb&state=free") if "(" not in one] == ["free"]
+
+
+def test_a_card_that_two_queues_share_is_in_use_once():
+    pods = [*running("p", "n", 0), *running("q", "n", 1, queue="b")]
+    site = site_of(queue("top"), queue("a", "top"), queue("b", "top"), gpu_node("n")[0], static_mig("n", 4), *pods)
+
+    assert f"A100 {DRIVER} 1 of 2 in use, 1 free 2 1 1 1 0 0 0 A100: 3g 2 2" in text(site, "/devices?queue=top")
+
+
+def test_the_idle_gpus_of_a_cordoned_node_are_not_free():
+    plugin = make.node("plugin", allocatable={"nvidia.com/gpu": "2"})
+    site = site_of(*gpu_node("n", 2), *running("p", "n", 0), cordoned(plugin), on_plugin("q", "plugin", 1))
+    assert (totals(site).free, totals(site).cordoned) == (1, 1)
+    assert cells(site, "/devices?state=cordoned") == ["(q0)", "cordoned"]
+
+    site.snapshot.add([plugin])
+
+    assert (totals(site).free, totals(site).cordoned) == (2, 0)
+
+
+@pytest.mark.parametrize(
+    ("query", "listed"),
+    [
+        ("", ["n2", "n10", "cpu"]),
+        ("sort=-free", ["n10", "n2", "cpu"]),
+        ("sort=-rack", ["n10", "n2", "cpu"]),
+        ("state=cordoned", ["n2"]),
+        ("state=faulty+devices", ["n10"]),
+        ("model=H100", ["n2", "n10"]),
+        ("q=xid", ["n10"]),
+        ("q=spot", ["cpu"]),
+    ],
+)
+def test_the_list_of_nodes_follows_its_filters_and_order(query, listed):
+    (node, devices), other = (
+        gpu_node("n2", rack="r2"),
+        make.node("cpu", taints=[Taint(key="spot", effect="NoSchedule")]),
+    )
+    site = site_of(cordoned(node), devices, *gpu_node("n10", rack="r10"), tainting("n10", 0), other)
+
+    assert re.findall(r'<tr data-key="(\w+)"', site.get(f"/nodes?{query}").html) == listed
+    assert 'href="/nodes/cpu"' in site.get("/search?q=spot").html
 
 
 def test_devices_of_no_node_are_shown_by_pool():
@@ -291,6 +360,8 @@ def test_a_report_that_follows_changes_equals_a_fresh_one(seed):
                 [holding("plugin", pod=on_plugin("next", "", 1))],
                 [tainting(node, number, chance.choice(["None", "NoSchedule"]))],
                 [queue(chance.choice("ab"))],
+                [cordoned(gpu_node(node)[0])],
+                [static_mig(node, number)],
             ]
         )
 
@@ -308,8 +379,13 @@ def test_a_report_that_follows_changes_equals_a_fresh_one(seed):
                 else entry._replace(holders=tuple(entry.claims))
             )
 
-        nodes, models, _ = device_report(snapshot)
-        return models, node_racks(snapshot), {name: list(map(own, one.entries)) for name, one in nodes.items()}
+        nodes, models, _, partitions = device_report(snapshot)
+        return (
+            models,
+            partitions,
+            node_racks(snapshot),
+            {name: list(map(own, one.entries)) for name, one in nodes.items()},
+        )
 
     for _ in range(60):
         if chance.random() < 0.25:

@@ -64,7 +64,8 @@ def test_a_waiting_gang_shows_members_place_start_and_reservation():
     path = "/jobs/language/llm-long-context/PodGroup"
 
     assert re.search(r"Pods placed 0 of 4 .* Place in line \d.* Expected start in \d", part(example(), path, "figures"))
-    assert "a reservation" in part(example(), path, "held")
+    assert "h100-b1 , h100-b2" in part(example(), path, "held")
+    assert part(example(), path, "held").count("a reservation, lent until") == 1
     assert part(example(), path, "members").count("Waiting") == 4
 
 

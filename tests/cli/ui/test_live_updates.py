@@ -42,8 +42,7 @@ def row(page, name):
 def test_focus_typed_text_open_details_and_scrolling_stay(server, view, open_tab) -> None:
     page = jobs_of("typing", 40, server, view, open_tab)
     page.locator("#notice-unreadable summary").press("Enter")
-    page.select_option("#filters select[name=namespace]", "")
-    field = page.locator("#filters input[name=q]")
+    field = page.get_by_role("searchbox", name="Search")
     field.press_sequentially("half a wo")
     page.evaluate("scrollTo(0, 60)")
 
@@ -55,8 +54,32 @@ def test_focus_typed_text_open_details_and_scrolling_stay(server, view, open_tab
     assert page.evaluate("scrollY") == 60
     expect(field).to_be_focused()
     expect(field).to_have_value("half a wo")
-    expect(page.locator("#filters select[name=namespace]")).to_have_value("")
+    expect(page.locator("#filters select[name=namespace]")).to_have_value("typing")
     expect(page.locator("#notice-unreadable details")).to_have_attribute("open", "")
+
+
+def test_filters_and_order_act_at_once_and_outlast_updates(server, view, open_tab) -> None:
+    page = jobs_of("sorting", 3, server, view, open_tab)
+    names, field = page.locator("main tbody th a"), page.locator("#filters input[name=q]")
+    page.evaluate("window.wasNotReloaded = true")
+    head = page.get_by_role("link", name="Job", exact=True)
+    for order in ("ascending", "descending"):
+        head.press("Enter")
+        expect(page.locator("th[aria-sort]")).to_have_attribute("aria-sort", order)
+    server.put(waiting_pod("job-10", "sorting"))
+    expect(names).to_have_text(["job-10", "job-02", "job-01", "job-00"])
+
+    field.press_sequentially("job-0")
+    expect(names).to_have_text(["job-02", "job-01", "job-00"])
+    server.put(waiting_pod("job-11", "sorting"))
+    server.put(waiting_pod("job-03", "sorting"))
+
+    expect(names).to_have_text(["job-03", "job-02", "job-01", "job-00"])
+    expect(field).to_be_focused()
+    expect(page).to_have_url(f"{view.url}jobs?q=job-0&namespace=sorting&sort=-job")
+    page.select_option("#filters select[name=state]", "running")
+    expect(names).to_have_count(0)
+    assert page.evaluate("window.wasNotReloaded")
 
 
 def test_the_row_under_the_pointer_stays_until_the_pointer_leaves(server, view, open_tab) -> None:

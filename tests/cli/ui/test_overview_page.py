@@ -22,12 +22,13 @@ def figures(site, target="/"):
     return {label: int(re.sub("<.*?>", "", value)) for label, value in tiles}
 
 
-def test_the_devices_are_those_of_the_command(example) -> None:
+def test_the_devices_are_those_of_the_command_with_cards_in_place_of_partitions(example) -> None:
     models = json.loads(dra("devices", "--by", "model", "-o", "json", "-f", str(WEB_VIEW_EXAMPLE)).out)
 
     shown = figures(example)
 
-    assert (shown["In use"], shown["Free"]) == tuple(sum(one[key] for one in models) for key in ("used", "free"))
+    used, free = (sum(one[key] for one in models if "A100" not in one["model"]) for key in ("used", "free"))
+    assert (shown["In use"], shown["Free"]) == (used + 8, free)
 
 
 def test_the_example_has_something_of_everything(example) -> None:
@@ -45,6 +46,13 @@ def test_the_example_has_something_of_everything(example) -> None:
 def test_filters_narrow_the_jobs_and_the_evictions(example, query, waiting, has_evictions) -> None:
     assert figures(example, f"/?{query}")["Waiting jobs"] == waiting
     assert ("No recent evictions" not in example.get(f"/?{query}").html) == has_evictions
+
+
+def test_the_header_names_a_time_only_if_the_files_have_one(example, tmp_path) -> None:
+    (tmp_path / "node.json").write_text(json.dumps({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n"}}))
+
+    assert f"<span>at {example.snapshot.now}" in example.get("/").html
+    assert "<span>at" not in site_of_files("-f", tmp_path).get("/").html
 
 
 def test_an_empty_cluster_says_so() -> None:

@@ -22,8 +22,8 @@ from dra_controlplane.waiting import wait_until
 
 EXAMPLE = Path(dra_cli.ui.__file__).with_name("example.json.gz")
 NOW = "2026-05-04T12:00:00Z"
-MENU = {"Overview": "", "Devices": "devices", "Queues": "queues", "Jobs": "jobs"}
-MENU |= {"Nodes to come": "nodeclaims", "What if": "what-if"}
+MENU = {"Overview": "", "Devices": "devices", "Nodes": "nodes", "Queues": "queues", "Jobs": "jobs"}
+MENU |= {"Evictions": "evictions", "Nodes to come": "nodeclaims", "What if": "what-if"}
 TAG = "<img src=x data-injected onerror=alert(1)>"
 ENDS = "</title></textarea></option></svg>"
 PLACES = {
@@ -89,7 +89,7 @@ def crawled(view) -> dict[str, str]:
     """The HTML of the pages that links lead to. Of devices and claims, which are many, only some."""
     root = "/" + view.url.split("/", 3)[3]
     asked = markup("query") + ENDS
-    filters = urlencode(dict.fromkeys(("q", "namespace", "queue", "model"), asked))
+    filters = urlencode(dict.fromkeys(("q", "namespace", "queue", "model", "sort", f"{asked}-sort"), asked))
     left = ["", "search?q=llm", "search?q=img", *(f"{path}?{filters}" for path in (*MENU.values(), "search"))]
     pages: dict[str, str] = {}
     while left:
@@ -145,7 +145,9 @@ def test_every_kind_of_page_keeps_markup_as_text_and_fits_a_narrow_window(view, 
     assert shown >= {*PLACES, "annotation", "model", "cel", "message", "query"}
     assert {path: width for path, width in widths.items() if width > NARROW} == {}
     for name in MENU:
-        expect(tab.page.get_by_role("navigation", name="Pages").get_by_role("link", name=name)).to_be_visible()
+        expect(
+            tab.page.get_by_role("navigation", name="Pages").get_by_role("link", name=name, exact=True)
+        ).to_be_visible()
 
 
 def test_markup_stays_text_in_a_live_update(cluster, view, open_tab) -> None:
@@ -232,9 +234,21 @@ def test_the_keyboard_leads_from_the_map_to_a_device_and_from_a_search_to_a_job(
     expect(page.get_by_role("heading", level=1)).to_contain_text("world-model")
 
 
-def test_filters_work_without_javascript(view, open_tab) -> None:
-    tab = open_tab(view.url, scripts=False)
+def test_times_are_local_also_in_messages(view, open_tab) -> None:
+    tab = open_tab(view.url, zone="Asia/Kolkata")
+    tab.open("jobs/vision/depth/PodGroup")
+
+    expect(tab.page.locator("#figures time").last).to_have_text(re.compile(r"May 4.* 5:04\sPM"))
+    expect(tab.page.locator("#held time").first).to_be_visible()
+    expect(tab.page.locator("main")).not_to_contain_text("2026-05-04T")
+
+
+def test_filters_and_order_work_without_javascript_in_a_narrow_window(view, open_tab) -> None:
+    tab = open_tab(view.url, scripts=False, width=NARROW)
     tab.open("jobs")
+    tab.page.get_by_role("link", name="Priority").click()
+    expect(tab.page.locator("#filters")).to_be_hidden()
+    tab.page.locator("#fold-filters").click()
     expect(tab.page.locator("tbody").last).to_contain_text("tts-finetune")
 
     tab.page.locator("select[name=namespace]").select_option("vision")
@@ -242,6 +256,7 @@ def test_filters_work_without_javascript(view, open_tab) -> None:
 
     expect(tab.page.locator("main")).not_to_contain_text("tts-finetune")
     expect(tab.page.locator("main")).to_contain_text("world-model")
+    expect(tab.page.locator("th[aria-sort=descending]")).to_have_text("Priority")
 
 
 def test_a_tab_notes_console_errors_exceptions_and_other_origins(view, open_tab) -> None:

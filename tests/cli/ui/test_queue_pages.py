@@ -15,9 +15,12 @@ from dra_cli.reports import queue_positions as line_columns
 from dra_cli.reports.job_summaries import job_summaries
 from dra_cli.reports.wait_causes import cause_of
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import key_of, read
@@ -151,6 +154,80 @@ def test_the_list_of_jobs_follows_its_filters(example, query, expected):
     assert names(rows(example, f"/jobs?{query}", "jobs")) == expected
 
 
+def test_a_gang_that_needs_repair_or_has_a_faulty_device_comes_first(example):
+    site = copy_of(example)
+    member = next(one for one in site.snapshot.of(Pod) if one.key.name == "diffusion-1")
+    assert names(rows(site, "/jobs?state=degraded", "jobs")) == {"llm-pretrain"}
+
+    site.snapshot.change(Pod, member.key, None)
+
+    first, second, third, *_ = rows(site, "/jobs", "jobs").values()
+    assert first[-1].startswith("Faulty device pod llm-pretrain-2")
+    assert second[-1].startswith("1 of 2 pods, needs repair")
+    assert "repair" not in third[-1]
+    assert "1 of 2 pods, needs repair" in site.get("/jobs/vision/diffusion/PodGroup").html
+    assert "2 jobs need repair or have a faulty device" in site.get("/").html
+
+    site.snapshot.add([member])
+    for one in site.snapshot.objects:
+        if isinstance(one, DeviceTaintRule):
+            site.snapshot.change(DeviceTaintRule, key_of(one), None)
+        elif isinstance(one, ResourceSlice):
+            devices = tuple(replace(each, taints=()) for each in one.spec.devices)
+            site.snapshot.add([replace(one, spec=replace(one.spec, devices=devices))])
+
+    assert not rows(site, "/jobs?state=degraded", "jobs")
+
+
+def test_a_user_who_may_not_read_taints_sees_the_fault_that_the_scheduler_wrote(example):
+    site = copy_of(example, lambda one: isinstance(one, Pod | PodGroup) and one.key.namespace == "language")
+    site.snapshot.is_partial = True
+    group = next(one for one in site.snapshot.of(PodGroup) if one.key.name == "llm-pretrain")
+
+    for conditions, degraded in (
+        ((), set()),
+        ((Condition(DEVICE_FAULT, "True", "DeviceTainted", "x"),), {"llm-pretrain"}),
+    ):
+        site.snapshot.add([replace(group, status=replace(group.status, conditions=conditions))])
+        assert names(rows(site, "/jobs?state=degraded", "jobs")) == degraded
+
+
+@pytest.mark.parametrize(
+    ("target", "card", "plain"),
+    [
+        ("/jobs?namespace=vision", "jobs", []),
+        ("/queues", "line", []),
+        ("/queues", "tree", ["Use"]),
+        ("/nodes", "nodes", []),
+        ("/evictions", "evictions", []),
+        ("/nodeclaims", "coming", ["State"]),
+        ("/", "models", []),
+        ("/", "waiting", []),
+        ("/nodes/h100-a6", "devices", []),
+        ("/nodes/a100-d2", "pods", []),
+        ("/jobs/language/llm-pretrain/PodGroup?members-sort=pod", "members", ["Devices"]),
+    ],
+)
+def test_the_columns_of_a_list_sort_and_lose_no_row(example, target, card, plain):
+    head = example.get(target).html.partition(f'id="{card}"')[2].partition("</thead>")[0]
+    links = [html.unescape(one) for one in re.findall(r'class="sort" href="([^"]*)"', head)]
+    own = list(rows(example, target, card))
+
+    orders = [list(rows(example, link, card)) for link in links]
+
+    assert re.findall(r'<th scope="col"[^>]*>([^<]+)</th>', head) == plain
+    assert all(sorted(one) == sorted(own) for one in orders)
+    assert any(one != own for one in orders)
+
+
+def test_jobs_sort_by_amounts_and_queues_among_their_siblings(example):
+    devices = [cells[4] for cells in rows(example, "/jobs?sort=-devices", "jobs").values()]
+    tree = [key.removesuffix("/gpu") for key in rows(example, "/queues?tree-sort=-quota", "tree")]
+
+    assert devices == sorted(devices, key=lambda one: -float(one.removesuffix(" gpu") or 0))
+    assert tree == ["research", "language", "speech", "vision", "product", "serving", "notebooks"]
+
+
 def test_the_filter_by_model_keeps_its_holders_and_the_jobs_that_select_it(example):
     found = names(rows(example, "/jobs?model=NVIDIA+H200", "jobs"))
 
@@ -193,14 +270,19 @@ def test_the_cause_is_the_shortage_on_nodes_that_could_serve(reason, clauses, ha
 @pytest.mark.parametrize("seed", range(2))
 def test_the_jobs_after_any_changes_are_those_of_a_fresh_look(example, seed):
     site, draw = copy_of(example), random.Random(seed)
-    pool = [one for one in example.snapshot.objects if isinstance(one, Pod | PodGroup | Queue)]
+    pool = [one for one in example.snapshot.objects if isinstance(one, Pod | PodGroup | Queue | ResourceClaim)]
     for _ in range(4):
         assert site.get("/jobs").status == 200
-        for value in draw.sample(pool, 25):
+        for value in draw.sample(pool, 40):
             site.snapshot.change(type(value), key_of(value), draw.choice([value, None]))
         fresh = copy_of(site)
 
         assert job_summaries(site.snapshot).in_order() == job_summaries(fresh.snapshot).in_order()
+        assert job_summaries(site.snapshot).troubles == job_summaries(fresh.snapshot).troubles
+        totals = {
+            key: job_summaries(site.snapshot).devices_of(key).total() for key in job_summaries(site.snapshot).by_key
+        }
+        assert job_summaries(site.snapshot).device_totals() == {key: one for key, one in totals.items() if one}
         assert set(job_summaries(site.snapshot).queues) == set(job_summaries(fresh.snapshot).queues)
 
 
@@ -211,6 +293,8 @@ def test_nodes_to_come_are_those_of_dra_nodeclaims_and_the_gate_opens_with_the_d
     assert {name: (cells[1], cells[5]) for name, cells in shown.items()} == {
         one["nodeClaim"]: (one["phase"], " ".join(one["pods"])) for one in coming
     }
+    (planned,) = (cells for cells in shown.values() if cells[1] == "Planned")
+    assert (planned[2], planned[-1].partition(" and then")[0]) == ("b200-8x", "Waits for a provider to launch it")
     assert len(rows(site, "/nodeclaims?queue=product", "coming")) == 1
     claim = next(one for one in coming if one["phase"] == "Registered")
     target = f"/nodeclaims/{claim['nodeClaim']}"
@@ -236,6 +320,9 @@ def test_nodes_to_come_are_those_of_dra_nodeclaims_and_the_gate_opens_with_the_d
         ("speech/legacy", "pod", "legacy-asr"),
         ("h100-a1", "node", "h100-a1"),
         ("h200-c5 gpu-3", "device", "gpu-3"),
+        ("rack-a", "rack", "rack-a"),
+        ("rack-b", "node", "h100-b1"),
+        ("xid h100", "device", "gpu-5"),
         ("llm-eval", "claim", "llm-eval-0-gpu"),
         ("b200-2045", "nodeclaim", "b200-20452055"),
     ],

@@ -34,6 +34,23 @@ def test_a_page_that_does_not_exist_is_the_nearest_one(asked, first) -> None:
     assert (paged.rows[0], paged.first, paged.pages, paged.total) == (first, first, 3, 25)
 
 
+@pytest.mark.parametrize(
+    ("query", "shown"),
+    [
+        ("sort=name", ["n1", "n2"]),
+        ("sort=-name", ["n10", "n2"]),
+        ("sort=-name&page=2", ["n1", ""]),
+        ("sort=-length", ["n10", "n2"]),
+        ("sort=nonsense", ["n2", ""]),
+        ("other-sort=name", ["n2", ""]),
+    ],
+)
+def test_the_whole_list_is_sorted_before_it_is_cut_into_pages(query, shown) -> None:
+    paged = request_for(f"jobs?{query}").paged(["n2", "", "n10", "n1"], 2, keys={"name": str, "length": len})
+
+    assert paged.rows == shown
+
+
 def test_the_menu_keeps_the_filters_and_not_the_page() -> None:
     urls = PageUrls("/", request_for("jobs?queue=a&page=3&q=x"))
 

@@ -49,11 +49,16 @@ class BrowserTab:
         width: int = WIDE,
         scheme: Literal["light", "dark"] = "light",
         scripts: bool = True,
+        zone: str = "UTC",
     ) -> None:
         self.root = root
         self.problems: list[str] = []
         self._context = browser.new_context(
-            viewport={"width": width, "height": HEIGHT}, color_scheme=scheme, java_script_enabled=scripts
+            viewport={"width": width, "height": HEIGHT},
+            color_scheme=scheme,
+            java_script_enabled=scripts,
+            timezone_id=zone,
+            locale="en-US",
         )
         self._context.set_default_timeout(PATIENCE * 1000)
         self.page: Page = self._context.new_page()

@@ -23,7 +23,7 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 
 GROUPS = {"model": ("model", "driver"), "node": ("node", "model", "driver")}
 COUNTS = ("total", "used", "free")
-RARE_COUNTS = ("unavailable", "held", "tainted", "stranded")
+RARE_COUNTS = ("unavailable", "held", "tainted", "cordoned", "stranded")
 """These have a column only if there are any."""
 FIELDS = ("driver", "pool", "device", "node", "claims", "pods", "source", "model", "state", *COUNTS, "attributes")
 HEADERS = ("DRIVER", "POOL", "DEVICE", "NODE", "CLAIMS", "STATE")

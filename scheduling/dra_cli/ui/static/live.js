@@ -1,5 +1,6 @@
 // Keeps a page up to date. The server sends the whole page anew, and only what differs is changed, so that focus,
 // scrolling, open details and typed text stay. The list under the pointer keeps its order.
+// Filters and sorting change the page in the same way, and times are shown in the reader's time zone.
 "use strict";
 
 (() => {
@@ -9,7 +10,10 @@
   const LONGEST_RETRY_MS = 30000;
   const SILENCE_MS = 20000; // The server sends a page every ten seconds at least.
   const PARKED_MS = 60000; // A pointer that rests for so long holds nothing, as on a screen on the wall.
+  const TYPING_MS = 200;
   const ROWS = "tbody > tr, li";
+  const TIME = /\b(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))/;
+  const VERBATIM = "code, pre, textarea, select, svg, h1, a, time, .mono";
 
   let socket = null;
   let retry = FIRST_RETRY_MS;
@@ -21,8 +25,31 @@
   let heldList = null;
   let isHeldBack = false;
   let shift = 0;
+  let typing = 0;
+  let visiting = null; // Aborts the request for another filter or order.
 
   const notices = () => document.getElementById("notices");
+
+  function localTime(text) {
+    const date = new Date(text);
+    if (Number.isNaN(date.getTime())) return text;
+    const year = date.getFullYear() === new Date().getFullYear() ? undefined : "numeric";
+    return date.toLocaleString([], { year, month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
+  }
+
+  // Times also stand inside of the scheduler's messages, so they are looked for in all text. The tooltip keeps the exact one.
+  function withLocalTimes(body) {
+    for (const one of body.querySelectorAll("time[title]")) one.title = localTime(one.dateTime);
+    const walker = document.createTreeWalker(body, NodeFilter.SHOW_TEXT);
+    const texts = [];
+    while (walker.nextNode()) texts.push(walker.currentNode);
+    for (const node of texts.filter((one) => TIME.test(one.data) && !one.parentElement.closest(VERBATIM))) {
+      const shown = (text) =>
+        Object.assign(document.createElement("time"), { dateTime: text, title: text, textContent: localTime(text) });
+      node.replaceWith(...node.data.split(TIME).map((text, index) => (index % 2 ? shown(text) : text)));
+    }
+    return body;
+  }
 
   function keyOf(node) {
     if (node.nodeType !== Node.ELEMENT_NODE) return null;
@@ -116,6 +143,12 @@
     });
   }
 
+  function take(html) {
+    const page = new DOMParser().parseFromString(html, "text/html");
+    latest = withLocalTimes(page.body);
+    document.title = page.title;
+  }
+
   function release() {
     const aim = aimedAt();
     if (isHeldBack && aim?.parentNode !== heldList) show();
@@ -149,15 +182,15 @@
     const own = new WebSocket(`${location.protocol.replace("http", "ws")}//${location.host}${location.pathname}${location.search}`);
     socket = own;
     own.onopen = () => {
+      if (socket !== own) return own.close();
       retry = FIRST_RETRY_MS;
       hasAsked = false;
       tell(null);
       ask();
     };
     own.onmessage = ({ data }) => {
-      const page = new DOMParser().parseFromString(data, "text/html");
-      latest = page.body;
-      document.title = page.title;
+      if (socket !== own) return;
+      take(data);
       clearTimeout(silence);
       if (document.body.classList.contains("stale")) tell(null);
       show();
@@ -176,16 +209,63 @@
     };
   }
 
+  function disconnect() {
+    const own = socket;
+    socket = null;
+    clearTimeout(silence);
+    if (own?.readyState === WebSocket.OPEN) own.close();
+  }
+
+  // Shows this page with another query. Whatever goes wrong is left to the browser, as without this script.
+  async function visit(url) {
+    visiting?.abort();
+    const { signal } = (visiting = new AbortController());
+    disconnect();
+    history.replaceState(null, "", url);
+    try {
+      const answer = await fetch(url, { signal, redirect: "error" });
+      if (!answer.ok) throw new Error(answer.statusText);
+      take(await answer.text());
+    } catch {
+      if (!signal.aborted) location.reload();
+      return;
+    }
+    // The user has asked for other rows, so none is held in its place.
+    heldList = null;
+    isHeldBack = false;
+    morphChildren(document.body, latest);
+    connect();
+  }
+
+  function filter(form) {
+    clearTimeout(typing);
+    const url = new URL(form.action);
+    url.search = new URLSearchParams([...new FormData(form)].filter(([, value]) => value));
+    visit(url);
+  }
+
+  document.addEventListener("input", ({ target }) => {
+    if (target.form?.id !== "filters") return;
+    clearTimeout(typing);
+    typing = setTimeout(filter, target.nodeName === "SELECT" ? 0 : TYPING_MS, target.form);
+  });
+  document.addEventListener("submit", (event) => {
+    if (event.target.id !== "filters") return;
+    event.preventDefault();
+    filter(event.target);
+  });
+  document.addEventListener("click", (event) => {
+    const link = event.target.closest("a.sort");
+    if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    visit(link.href);
+  });
   document.addEventListener("pointermove", (event) => {
     point(event.pointerType === "touch" ? null : { x: event.clientX, y: event.clientY });
   });
   document.documentElement.addEventListener("pointerleave", () => point(null));
   document.addEventListener("visibilitychange", ask);
   window.addEventListener("pageshow", connect);
-  window.addEventListener("pagehide", () => {
-    const own = socket;
-    socket = null;
-    clearTimeout(silence);
-    if (own?.readyState === WebSocket.OPEN) own.close();
-  });
+  window.addEventListener("pagehide", disconnect);
+  withLocalTimes(document.body);
 })();
