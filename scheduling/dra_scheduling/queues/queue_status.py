@@ -7,13 +7,13 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.conditions import Condition, with_condition
-from dra_scheduling.model.crds.queues import QueueStatus
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, MEMORY, Amounts, figure
+from dra_scheduling.model.crds.queues import QueueStatus, ShownGPUs
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, Amounts, figure
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_spec import QueueProblem
 from dra_scheduling.queues.queue_tree import PARENT_PATH, QueueTree
 from dra_scheduling.queues.queue_warnings import queue_warnings, unlisted_warnings
-from kube_cel.quantity import Family, Quantity
+from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
 
 VALID, ORPHAN, OVER_QUOTA = "Valid", "Orphan", "OverQuota"
 SHOWN_PROBLEMS = 3
@@ -88,7 +88,16 @@ def queue_status(figures: QueueFigures, before: QueueStatus, now: str) -> QueueS
         requested=quantities(figures.requested),
         fair_share=quantities(figures.fair_share),
         conditions=conditions,
+        gpus=ShownGPUs(
+            *(_rounded(one.get(GPU, 0)) for one in (figures.fair_share, figures.allocated, figures.requested))
+        ),
     )
+
+
+def _rounded(gpus: int) -> str:
+    """Return GPUs with two decimals at most, and the smallest share as more than none."""
+    hundredth = NANO_PER_UNIT // 100
+    return figure(GPU, max((gpus + hundredth // 2) // hundredth, bool(gpus)) * hundredth)
 
 
 def _inherited_errors(tree: QueueTree, queue: str) -> tuple[QueueProblem, ...]:

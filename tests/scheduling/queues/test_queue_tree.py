@@ -1,13 +1,19 @@
 """Bad queues get a condition that says why, and other queues do not suffer."""
 
+from functools import reduce
+from pathlib import Path
+
 import pytest
+import yaml
 from msgspec.structs import replace
 
 from dra_cases.queue_tables import nano, queue, table_of, tree_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, DeviceQuota, Queue, QueueStatus
 from dra_scheduling.queues.queue_status import figures_of, queue_status
+from dra_scheduling.wire import write_value
 
+QUEUE_CRD = Path(__file__).parents[3] / "crds/scheduling.run.ai_queues.yaml"
 FPGA = DeviceQuota("fpga", ("fpga",), quota=2)
 
 
@@ -86,3 +92,16 @@ def test_the_minimum_runtime_is_looked_up_where_the_paths_part(preemptor: str, v
     )
 
     assert tree.min_runtime(preemptor, victim) == seconds
+
+
+def test_the_columns_of_kubectl_show_decimals_beside_exact_quantities() -> None:
+    figures = figures_of(table_of(tree_of(queue("q")), 8, {}, {}), "q", [], {})
+    figures = replace(figures, fair_share={"gpu": 13_494_140_625}, allocated={"gpu": 250_000_000}, requested={"gpu": 1})
+    (version,) = yaml.safe_load(QUEUE_CRD.read_text())["spec"]["versions"]
+    paths = {one["name"]: one["jsonPath"].split(".")[2:] for one in version["additionalPrinterColumns"]}
+
+    status = write_value(queue_status(figures, QueueStatus(), ""))
+
+    shown = [reduce(dict.get, paths[name], status) for name in ("Fair-Share", "Allocated", "Requested")]
+    assert shown == ["13.49", "0.25", "0.01"]
+    assert status["fairShare"] == {"gpu": "13494140625n"}

@@ -51,6 +51,14 @@ class QueueSpec(Value, frozen=True):
     device_resources: tuple[DeviceQuota, ...] = ()
 
 
+class ShownGPUs(Value, frozen=True):
+    """A queue's GPUs as rounded decimals, for the columns of kubectl: a quantity would read `13494140625n`."""
+
+    fair_share: str = ""
+    allocated: str = ""
+    requested: str = ""
+
+
 class QueueStatus(Value, frozen=True):
     """The figures of a queue together with its descendants, by resource."""
 
@@ -60,6 +68,7 @@ class QueueStatus(Value, frozen=True):
     requested: dict[str, Quantity] = {}
     fair_share: dict[str, Quantity] = {}
     conditions: tuple[Condition, ...] = ()
+    gpus: ShownGPUs | None = None
 
 
 class Queue(ClusterScopedObject, frozen=True):
