@@ -44,7 +44,7 @@ assignments:
               results:
               - {request: gpu, tolerations: [{operator: Exists, effect: NoSchedule}, {operator: Exists, effect: NoExecute}]}
 pending:
-  e-none: {message: ['claim "e-none" request "gpu" (class gpu.example.com)', taints]}
+  e-none: {message: ['claim "e-none" request "gpu" (class gpu.example.com)', taints], condition: ['gpu.example.com: needs 1', taints]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -6,6 +6,7 @@ assignments:
 pending:
   second:
     message: ["0/3 nodes fit", 'request "gpu" (class gpu.example.com)', 'request "nic" (class nic.example.com)']
+    condition: ["0/3 nodes fit", no device matches, 'needs 1 matching free device (at most 0 free)']
     reasons: {NoMatchingDevice: 2, NotEnoughDevices: 1}
 ---
 apiVersion: resource.k8s.io/v1

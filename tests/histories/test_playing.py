@@ -10,6 +10,7 @@ from dra_histories.checker import events as ev
 from dra_histories.failures import judged, shrunk, story
 from dra_histories.plans import Plan, Step, Wish
 from dra_histories.play import play
+from dra_histories.wording import LONGEST, check_text
 
 NODES = (ev.NodeSet("n0", 2), ev.NodeSet("n1", 2, has_dra=True))
 
@@ -75,3 +76,9 @@ def test_a_planted_fault_is_found_and_told_without_what_has_no_part_in_it():
     small = shrunk(plan, "right")
     assert (small.wishes, small.steps) == ((Wish("w", "MPI", size=3),), (steps[0], steps[3]))
     assert story(small, "right").endswith("is evicted (Stale) within the grace period of its gang")
+
+
+@pytest.mark.parametrize("text", ["x" * 251, "PodGroup a/pg-big-1 does not fit", "no victims found in 12400 steps"])
+def test_a_long_or_private_message_fails_a_history(text):
+    with pytest.raises(AssertionError):
+        check_text(text, LONGEST)

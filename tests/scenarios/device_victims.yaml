@@ -79,6 +79,7 @@ S7b two devices could be freed, but not on one NUMA node:
   world: {pods: {fixed: {runs: n1, gpus: 2, holds: [g0, g3], is: non-preemptible}}}
   steps:
     asks: {pods: *pair, waits: {high: every allowed victim gone*a/numa}}
+  onServer: {steps: {asks: {waits: {high: every allowed victim gone*not preemptible}}}}
 
 S25a of a plugin node and a DRA node, the one with younger pods gives a victim:
   world:

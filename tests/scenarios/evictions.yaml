@@ -12,6 +12,7 @@ S5b so does one that fails after its trials:
   world: {nodes: {n1: {gpus: 5}}}
   steps:
     as much as is idle: {pods: {two: {gpus: 2}}, waits: {two: consolidation}, charged: {default-queue: 6}}
+  onServer: {steps: {as much as is idle: {waits: {two: needs 2 matching free devices (at most 1 free)}}}}
 
 S24 a promise outlasts a long termination and a restart:
   world:
@@ -59,6 +60,7 @@ S30b pods with a named claim are not moved:
     pods: {a: {claims: [ad]}, d: {runs: n1, claims: [ad], moves: true}}
   steps:
     asks: {pods: {two: {gpus: 2}}, waits: {two: tied to a named ResourceClaim}}
+  onServer: {steps: {asks: {waits: {two: needs 2 matching free devices (at most 1 free)}}}}
 
 S31 victims on several nodes are not added up for one pod:
   world:
@@ -66,6 +68,7 @@ S31 victims on several nodes are not added up for one pod:
     pods: {high: {runs: {n-*: 6}, priority: 75}, low: {runs: {n-*: 2}}}
   steps:
     a whole node: {pods: {eight: {priority: 75, gpus: 8}}, waits: {eight: every allowed victim gone*2 of*8}}
+  onServer: {steps: {a whole node: {waits: {eight: every allowed victim gone*higher priority}}}}
     one device: {pods: {one: *high}, evicts: low-*, binds: one@*}
 
 S36 a pod of another scheduler is never a victim:

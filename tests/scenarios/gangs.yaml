@@ -131,7 +131,7 @@ S27 an impossible gang gets a proof, and the jobs behind it get victims:
   onServer:
     world: {nodes: {clear: {count: 1}, held: {count: 1}}, groups: {g: {min: 2}}}
     steps:
-      ask: {pods: {g: {count: 2}, job: {count: 3}}, evicts: 3 low-*, waits: {g-*: every allowed victim gone*1 of*2}}
+      ask: {pods: {g: {count: 2}, job: {count: 3}}, evicts: 3 low-*, waits: {g-*: every allowed victim gone*not preemptible}}
       victims are gone: {binds: 3 job-*}
 
 S29 nobody is evicted while a node is on its way:

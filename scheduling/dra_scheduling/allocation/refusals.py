@@ -37,6 +37,9 @@ NOTHING_PUBLISHED = "the node has published no ResourceSlices"
 _SHORTAGE = re.compile(r": needs? \d+ (matching )?free |: wants all matching|shared counter")
 SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
 REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
+_NAMED_REQUEST = re.compile(
+    r'(?:claim "[^"]*" request|extended resource (\S+) of [a-z ]*container) "[^"]*" \(class ([^ ,)]+)\): '
+)
 
 
 def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
@@ -165,6 +168,13 @@ def without_subject(message: str, *, has_one_request: bool = False) -> str:
     """Return a message without the classes and selectors of `subject_of`, for a page that shows them once."""
     text = SELECTION.sub("", message)
     return REQUEST.sub("", text) if has_one_request else text
+
+
+def shorter_texts(message: str, asides: Iterable[str]) -> tuple[str, str]:
+    """Return a message with only the class or resource of its request, and one that only lacks the selector."""
+    for aside in asides:
+        message = message.replace(f"{aside})", ")")
+    return _NAMED_REQUEST.sub(lambda one: f"{one[1] or one[2]}: ", message), message
 
 
 def stored_device_reason(message: str) -> str:

@@ -12,6 +12,8 @@ from dra_scheduling.basics.resources import Resources
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 
+NOT_SERVED = "ResourceNotServed"
+
 
 class Split(msgspec.Struct, frozen=True, kw_only=True):
     """What DRA has to serve, as DeviceClass name by resource name, and what is left for the node itself to serve."""
@@ -39,6 +41,6 @@ def split(requests: Resources, offered: AbstractSet[str], index: ClassIndex) -> 
         item = index.serving(name)
         if item is None:
             message = f"Insufficient {name}: no node resource and no DeviceClass serves it"
-            return Refusal(reason="ResourceNotServed", message=message, wake=ClusterEvent.NODE | ClusterEvent.CLASSES)
+            return Refusal(reason=NOT_SERVED, message=message, wake=ClusterEvent.NODE | ClusterEvent.CLASSES)
         dra[name] = item.metadata.name
     return Split(dra=dra, node=requests.without(dra))

@@ -17,6 +17,7 @@ from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
 from dra_scheduling.jobs.members.leftover_names import LeftoverNames
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.members.membership import (
+    NOT_CREATED,
     Grouping,
     GroupSource,
     Membership,
@@ -36,6 +37,7 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owners.owner_kinds import is_vital, lifetime_by_kind, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
+    batch_job_of,
     evictions_survived,
     lacks_pods,
     may_back_off,
@@ -45,7 +47,7 @@ from dra_scheduling.jobs.pod_replacements import (
 from dra_scheduling.jobs.priority_classes import with_priority
 from dra_scheduling.jobs.relatives import Relatives
 from dra_scheduling.jobs.run_time_annotations import TimeTerms, deadline_terms, time_terms
-from dra_scheduling.jobs.sources.kai_podgroups import job_of_group
+from dra_scheduling.jobs.sources.kai_podgroups import INVALID_GROUP, job_of_group
 from dra_scheduling.jobs.sources.kubernetes_podgroups import KubernetesTrees
 from dra_scheduling.jobs.sources.kueue_workloads import KUEUE, KueueWorkloads, managed
 from dra_scheduling.jobs.sources.other_podgroups import job_of_other_group
@@ -172,9 +174,14 @@ class JobIndex:
         member = next(iter(self._members.get(key, ())), None)
         return job_name(key, None if member is None else self._memberships[member].owner)
 
-    def named(self, text: str, namespace: str = "") -> str:
+    def named(self, text: str, namespace: str = "", reason: str = "") -> str:
         """Return a text of the loop with workloads in place of derived PodGroups, for a reader in this namespace."""
-        return with_job_names(text, self.name_of, namespace)
+        is_about_group = reason in {NOT_CREATED, INVALID_GROUP}
+        return with_job_names(text, self.name_of, namespace, "the PodGroup of " if is_about_group else "")
+
+    def batch_job_of(self, pod: Pod) -> BatchJob | None:
+        """Return the Job that controls the pod, if there is one."""
+        return batch_job_of(pod, self._lifecycles.batch_jobs)
 
     def labelled_for(self, pod: Pod) -> str:
         """Return the object whose shard label wins: the group that the pod names, else its top owner, else the pod."""

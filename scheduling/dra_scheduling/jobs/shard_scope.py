@@ -101,7 +101,10 @@ class ShardScope:
         return None if mistake is None else str(mistake)
 
     def with_shard_of_queue(self, message: str) -> str:
-        """Return a message of the scheduling loop, corrected if it misses a queue that another shard has."""
+        """Return a message of the scheduling loop, corrected if it misses a queue that another shard has.
+
+        For code written against earlier releases. Conditions take `other_shard_of`.
+        """
         # A copy, since the scheduling thread asks while the watch changes them.
         for queue in tuple(self._other_queues):
             missing = missing_queue_text(queue)

@@ -13,6 +13,7 @@ from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 
 MOST_REPORTED = 3
+NO_NEW_NODE_LEAD = "no new node: "
 
 
 class Nomination(msgspec.Struct, frozen=True, kw_only=True):
@@ -49,7 +50,7 @@ def unplaced(pod: Pod, refusals: tuple[Refusal, ...]) -> Unschedulable | OutOfBu
     shown = [one.message for one in folded[:SHOWN_REASONS]]
     if len(folded) > SHOWN_REASONS:
         shown.append(f"{len(folded) - SHOWN_REASONS} other reasons")
-    message = without_repeated_hints("no new node: " + "; ".join(shown), folded)
+    message = without_repeated_hints(NO_NEW_NODE_LEAD + "; ".join(shown), folded)
     is_unknown = any(one.reason == OUT_OF_BUDGET for one in refusals)
     return (OutOfBudget if is_unknown else Unschedulable)(pod=pod, message=message, reasons=folded, wake=wake)
 

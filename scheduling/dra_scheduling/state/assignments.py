@@ -1,6 +1,8 @@
 """What a scheduling cycle decides. Different ends have different types, and nothing here was written anywhere yet."""
 
 from collections.abc import Mapping
+from enum import StrEnum
+from typing import TypeVar
 
 import msgspec
 
@@ -83,6 +85,26 @@ class PreemptionDelay(Value, frozen=True):
         return f"preemption: delayed until {time_of(self.until)}{cause}"
 
 
+class RemarkKind(StrEnum):
+    """What a remark on a refusal is about."""
+
+    HELD = "held"
+    """Room that looks free is held for somebody else, or in cool-down."""
+    RESERVED = "reserved"
+    """The job's own reservation."""
+    VICTIMS = "victims"
+    NEW_NODE = "newNode"
+    HINT = "hint"
+
+
+class Remark(Value, frozen=True):
+    """A text that was added to the message of a refusal, together with so many `reasons`."""
+
+    kind: RemarkKind
+    text: str
+    reasons: int = 0
+
+
 class _NotPlaced(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     """An outcome without a place: a line for people, folded reasons, and what change could help."""
 
@@ -90,6 +112,8 @@ class _NotPlaced(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     message: str
     reasons: tuple[FoldedReason, ...]
     wake: ClusterEvent
+    remarks: tuple[Remark, ...] = ()
+    """What the message ends with."""
 
 
 class Unschedulable(_NotPlaced, frozen=True, kw_only=True):
@@ -127,6 +151,17 @@ class Nominated(_NotPlaced, frozen=True, kw_only=True):
 
 Refused = Unschedulable | OutOfBudget
 Outcome = Assignment | Unschedulable | Waiting | OutOfBudget
+_Remarked = TypeVar("_Remarked", bound=_NotPlaced)
+
+
+def remarked(outcome: _Remarked, kind: RemarkKind, text: str, reasons: tuple[FoldedReason, ...] = ()) -> _Remarked:
+    """Return the outcome with a remark behind its message, and the remark's reasons behind its own."""
+    return msgspec.structs.replace(
+        outcome,
+        message=f"{outcome.message}; {text}",
+        reasons=(*outcome.reasons, *reasons),
+        remarks=(*outcome.remarks, Remark(kind, text, len(reasons))),
+    )
 
 
 class CycleResult(msgspec.Struct, frozen=True, kw_only=True):

@@ -1,5 +1,6 @@
 """Tries consolidation, reclaim and preemption for a job, in KAI's order."""
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 from math import inf
 
@@ -19,7 +20,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.trials import Trials
-from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
+from dra_scheduling.victims.search.victim_search import ALL_GONE, STAYING, NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
 
 SPARING_STEPS = 2_000
@@ -28,6 +29,8 @@ MEMBER_STEPS = 2_000
 """What a search may spend for each pod to be placed, on top of the steps in the settings."""
 SMALLEST_PART = 10
 """Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
+_TITLES = "|".join(one.title for one in (Consolidate, Reclaim, Preempt, ReclaimAndPreempt))
+_NEXT_FAILURE = re.compile(rf"; (?=(?:{_TITLES}): |ResourceClaim )")
 
 
 class SearchAttempt(msgspec.Struct, frozen=True, kw_only=True):
@@ -82,6 +85,19 @@ def find_victims(
         results.append(search(msgspec.structs.replace(preemptor, takes_over=False)))
     steps, placements = sum(one.steps for one in results), sum(one.placements for one in results)
     return msgspec.structs.replace(results[-1], steps=steps, placements=placements)
+
+
+def read_failures(message: str) -> Iterator[tuple[str, ...]]:
+    """Yield what the message of a result says for each kind of rights: in forms that say more and more, the last whole.
+
+    Moving other pods is left out. Nobody asked for that, and it fails wherever the cluster is full.
+    """
+    for failure in _NEXT_FAILURE.split(message):
+        verdict, mark, staying = failure.partition(f"; {STAYING}")
+        short = verdict.partition(f"{ALL_GONE}: ")[0] + ALL_GONE if f"{ALL_GONE}: " in verdict else verdict
+        pods = (f"{failure.partition(': ')[0]}: {STAYING}{staying}", short + mark + staying) if mark else ()
+        if not failure.startswith(Consolidate.title):
+            yield short, *pods, failure
 
 
 def _displaced(cluster: Cluster, result: SearchResult) -> frozenset[str]:

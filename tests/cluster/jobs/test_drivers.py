@@ -58,7 +58,7 @@ def test_a_reservation_that_awaits_a_driver_lets_its_executors_run(apart, site, 
         add_job(site, "gang", 2, minimum=2, resourceClaims=two)
         wait_for(site, "gang", 2, "is reserved for it")
         add_job(site, "later", 1, resourceClaims=one)
-        wait_for(site, "later", 1, "reserved for PodGroup")
+        wait_for(site, "later", 1, "reserved for Job gang")
         if restarts:
             operator.terminate()
             operator.run()

@@ -42,9 +42,10 @@ class ExpectedAssignment(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
 
 
 class ExpectedPending(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True, rename="camel"):
-    """Why a pod must stay pending."""
+    """Why a pod must stay pending. `condition` is for the operator's shorter message, if that lacks some of it."""
 
     message: str | tuple[str, ...]
+    condition: tuple[str, ...] = ()
     reasons: dict[str, int] = {}
 
 

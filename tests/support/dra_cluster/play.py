@@ -3,6 +3,8 @@
 import copy
 from collections.abc import Iterator, Mapping
 
+from msgspec.structs import replace
+
 from dra_builders.manifests import HOSTNAME, consumer
 from dra_cases import Case, Decisions, differences
 from dra_cases.decisions import Pending
@@ -33,7 +35,9 @@ class Play:
     def __init__(self, world: World, case: Case) -> None:
         self._world = world
         self._uids: dict[tuple[str, str], str] = {}
-        self._expectation = case.expectation
+        pending = case.expectation.pending.items()
+        shorter = {pod: replace(one, message=one.condition or one.message) for pod, one in pending}
+        self._expectation = replace(case.expectation, pending=shorter)
         bodies: list[Json] = [dict(body) for body in case.objects]
         self._things = [body for body in bodies if body["kind"] != "Pod"]
         classes = {

@@ -1,6 +1,7 @@
 """One life of the operator: the simulator's loop, API and binder, the role `podgroups`, and the status of groups."""
 
 from collections.abc import Iterable
+from importlib.util import find_spec
 from math import inf
 
 from msgspec.structs import replace
@@ -22,6 +23,11 @@ from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.settings import EvictionSettings
+
+# Older commits have no rule for their texts.
+HAS_WORDING = find_spec("dra_scheduling.cycle.status.wait_messages") is not None
+if HAS_WORDING:
+    from dra_histories.wording import check_decisions, check_text
 
 # The brake would hide loops of evictions. Older commits have none.
 NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct_fields__ else EvictionSettings()
@@ -117,10 +123,12 @@ class Stage(SimulatedCluster):
             if report and (group := self.api.get(PodGroup, ObjectKey(key.namespace, key.name))):
                 status = pod_group_status(report, group.status, time_of(now))
                 if status != group.status:
+                    for one in status.conditions if HAS_WORDING else ():
+                        check_text(one.message)
                     self.api.put(replace(group, status=status))
 
     def _carry_out(self, decisions) -> bool:
-        self._sampler.decided(decisions)
+        self._sampler.decided(check_decisions(self.cluster, decisions) if HAS_WORDING else decisions)
         is_new = super()._carry_out(decisions)
         if decisions.promises or decisions.stale:
             self.evictions.carry_out()

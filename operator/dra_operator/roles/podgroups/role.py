@@ -21,6 +21,7 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.grouping.pod_grouper import DERIVED_ANNOTATIONS, PodGrouper, Ungroupable, is_empty_relay
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job_names import job_name
 from dra_scheduling.jobs.members.membership import is_relay
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_kinds import watched_owners
@@ -187,7 +188,7 @@ class PodGroupsRole:
 
     def _report_topology(self, key: JobKey, wanted: PodGroup) -> None:
         for asked in self._grouper.ignored_topology(wanted):
-            message = f"{key} does not honour the annotation {asked} of its pods; set the level on the workload"
+            message = f"the gang does not honour the annotation {asked} of its pods; set the level on the workload"
             self._report_owner(key, wanted.metadata.owner_references[0], message)
 
     async def _write(self, wanted: PodGroup, stored: PodGroup | None) -> Json | None:
@@ -222,7 +223,9 @@ class PodGroupsRole:
         return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
 
     def _warn(self, key: JobKey, why: Ungroupable) -> None:
-        self._report_owner(key, why.owner, f"{key} cannot be written: {why.problem}")
+        self._report_owner(
+            key, why.owner, f"the PodGroup of {job_name(key, why.owner).short} cannot be written: {why.problem}"
+        )
 
     def _report_owner(self, key: JobKey, owner: OwnerReference, message: str) -> None:
         regarding = Regarding(

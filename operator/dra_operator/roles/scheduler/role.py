@@ -21,6 +21,7 @@ from dra_operator.roles.scheduler.leadership.takeover import Takeover
 from dra_operator.roles.scheduler.leadership.term import Term
 from dra_operator.roles.scheduler.recordings import RecordingFiles
 from dra_operator.roles.scheduler.samplers.faults import FaultSampler
+from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
 from dra_operator.roles.scheduler.samplers.queues import QueueSampler
@@ -43,12 +44,13 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
 from dra_operator.watch.writer import Writer
 from dra_scheduling.charges.gpu_setting import gpu_named
-from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
+from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
 from dra_scheduling.cycle.scheduler import Scheduler, SchedulingLoop
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings, scheduler_settings
+from dra_scheduling.cycle.status.wait_messages import for_people
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
@@ -59,7 +61,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import who_provisions
 from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, WAITING_FOR_NODE
 from dra_scheduling.queues.device_hours import DevicesInUse
-from dra_scheduling.queues.queue_tree import NO_QUEUE
+from dra_scheduling.queues.queue_tree import no_other_shard
 from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import KubernetesObject
 
@@ -136,6 +138,7 @@ class SchedulerRole:
         deliver_groups, note = partial(self._call, self._groups.submit), partial(self._call, self._groups.note)
         self._group_sampler = GroupSampler(loop.cluster, deliver_groups, positions, settings.own_shard, note)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.report))
+        self._gang_jobs = GangJobSampler(loop.cluster, partial(self._call, recorder.report))
         self._thread = SchedulingThread(
             loop,
             clock=steady_wall_clock(),
@@ -301,13 +304,13 @@ class SchedulerRole:
 
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
-        if self._scope is not None and decisions.conditions:
-            conditions = (_with_shard_of_queue(self._scope, one) for one in decisions.conditions)
-            decisions = replace(decisions, conditions=tuple(conditions))
+        other_shard = no_other_shard if self._scope is None else self._scope.other_shard_of
+        decisions = for_people(self._cluster, decisions, other_shard)
         beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, monotonic())
         unmarked = self._group_sampler.unmarked(decisions) | beyond_limits
         self._call(self._decided, decisions, unmarked, self._reasons(decisions))
         self._group_sampler.decided(decisions)
+        self._gang_jobs.decided(decisions)
 
     def _reasons(self, decisions: Decisions) -> dict[str, str]:
         """Return by UID the reasons that say who brings the node; none in a cluster without Karpenter's pools."""
@@ -365,13 +368,6 @@ class SchedulerRole:
 
     def _not_written(self, pod: Pod, message: str) -> None:
         self._status.refused(pod, UNWRITTEN, message)
-
-
-def _with_shard_of_queue(scope: ShardScope, outcome: PodCondition) -> PodCondition:
-    """Correct the message for pods and groups alike: the loop sees no queues of other shards."""
-    if not outcome.reasons or outcome.reasons[0].reason != NO_QUEUE:
-        return outcome
-    return replace(outcome, message=scope.with_shard_of_queue(outcome.message))
 
 
 def _loop(

@@ -26,7 +26,7 @@ from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
 from dra_scheduling.cycle.evictions.neighbouring_promises import beside_promises
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
-from dra_scheduling.cycle.holds.hold_messages import held_place_remark, reservation_remark, with_remark
+from dra_scheduling.cycle.holds.hold_messages import remarks_on, with_remark
 from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to, passing_reservations
 from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
@@ -216,12 +216,13 @@ class JobAttempts:
             self._pods.queue.failed(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
-        remark = held_place_remark(self.cluster, found) or reservation_remark(self.cluster, found)
-        if found and isinstance(found[0], Unschedulable) and found[0].pod.spec.resource_claims:
-            remark = "; ".join(filter(None, (remark, self.cluster.jobs.job_of(found[0].pod).claims_remark)))
+        remarks = remarks_on(self.cluster, found)
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
-            outcomes[outcome.pod.metadata.uid] = with_remark(self._forced.explained(outcome), remark)
+            explained = self._forced.explained(outcome)
+            for remark in remarks:
+                explained = with_remark(explained, remark.text, remark.kind)
+            outcomes[outcome.pod.metadata.uid] = explained
             if isinstance(outcome, Assignment):
                 # Before the next attempt, so that the next job in queue order can reserve.
                 self._reservations.note(outcome, now)

@@ -242,7 +242,8 @@ class DecidedEvictions(LoopPart):
         if spec == record.spec:
             return spec
         if spec.pauses and spec.evictions != record.spec.evictions and self._settings.brake:
-            message = f"{spec.job.kind} {spec.job.name} keeps being evicted, and is spared until {spec.spared_until}"
+            name = self._cluster.jobs.name_of(JobKey(key.namespace, spec.job.name, spec.job.kind)).short
+            message = f"{name} keeps being evicted, and is spared until {spec.spared_until}"
             self._notices.append(EvictionNotice(key.namespace, spec.job, BRAKED, message))
         self._set(key, spec, 0.0)
         return self._records[key].spec if key in self._records else None

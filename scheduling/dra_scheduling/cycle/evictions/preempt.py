@@ -27,7 +27,7 @@ from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
-from dra_scheduling.state.assignments import Outcome, PreemptionDelay, Refused, Unschedulable
+from dra_scheduling.state.assignments import Outcome, PreemptionDelay, Refused, RemarkKind, Unschedulable, remarked
 from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
@@ -176,7 +176,7 @@ class Preemption(LoopPart):
         """Return the outcomes of a job that may not evict before `end` because of its failed binds."""
         self.promises.retries[refused[0].pod.metadata.uid] = end
         delay = PreemptionDelay(end, has_failed_binds=True)
-        return _as_delayed((replace(one, message=f"{one.message}; {delay}") for one in refused), delay)
+        return _as_delayed((remarked(one, RemarkKind.VICTIMS, str(delay)) for one in refused), delay)
 
     def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
         """Return the outcomes of a job that only waits for devices in cool-down."""
@@ -211,7 +211,7 @@ class Preemption(LoopPart):
 
 
 def _explained(refused: Iterable[Refused], why: str) -> list[Refused]:
-    return [replace(one, message=f"{one.message}; {why}", wake=one.wake | MAY_EVICT) for one in refused]
+    return [replace(remarked(one, RemarkKind.VICTIMS, why), wake=one.wake | MAY_EVICT) for one in refused]
 
 
 def _as_delayed(refused: Iterable[Refused], delay: PreemptionDelay | None = None) -> list[Refused]:

@@ -28,7 +28,7 @@ from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindReques
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold, hold_key
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, Unschedulable
+from dra_scheduling.state.assignments import Outcome, RemarkKind, Unschedulable, remarked
 from dra_scheduling.state.held_room import source_of
 
 
@@ -113,7 +113,7 @@ class CooldownHolds(LoopPart):
             return outcome
         first = by_node[node]
         remark = f"devices on node {node} are in cool-down until {time_of(first.until)}: {_why(first.pod)}"
-        return replace(outcome, message=f"{outcome.message}; {remark}")
+        return remarked(outcome, RemarkKind.HELD, remark)
 
     def _first_by_node(self) -> _ByNode:
         first: dict[str, PodCooldown] = {}

@@ -2,8 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 
-from msgspec.structs import replace
-
 from dra_scheduling.basics.refusals import SHOWN_REASONS, ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
@@ -14,7 +12,7 @@ from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.model.crds.holds import RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, Unschedulable
+from dra_scheduling.state.assignments import Outcome, Remark, RemarkKind, Unschedulable, remarked
 from dra_scheduling.state.hold_book import PLACE_FREED
 
 SHOWN_NODES = 3
@@ -67,11 +65,23 @@ def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     return ""
 
 
-def with_remark(outcome: Outcome, remark: str) -> Outcome:
+def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[Remark]:
+    """Return what holds, reservations and the job's manager add to the refusals of one attempt."""
+    refused = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
+    if refused is None:
+        return []
+    remarks = [Remark(RemarkKind.HELD, held_place_remark(cluster, outcomes))]
+    if not remarks[0].text and (text := reservation_remark(cluster, outcomes)):
+        is_own = cluster.jobs.job_of(refused.pod).key in cluster.reservations.terms
+        remarks.append(Remark(RemarkKind.RESERVED if is_own else RemarkKind.HELD, text))
+    if refused is outcomes[0] and refused.pod.spec.resource_claims:
+        remarks.append(Remark(RemarkKind.HINT, cluster.jobs.job_of(refused.pod).claims_remark))
+    return [one for one in remarks if one.text]
+
+
+def with_remark(outcome: Outcome, remark: str, kind: RemarkKind = RemarkKind.HELD) -> Outcome:
     """Return the outcome of a pod that no node takes with the remark behind its message."""
-    if remark and isinstance(outcome, Unschedulable):
-        return replace(outcome, message=f"{outcome.message}; {remark}")
-    return outcome
+    return remarked(outcome, kind, remark) if remark and isinstance(outcome, Unschedulable) else outcome
 
 
 def _in_queue(cluster: Cluster, pod: Pod) -> Iterator[Hold]:

@@ -12,7 +12,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
-from dra_scheduling.state.assignments import Nominated, Refused, Unschedulable
+from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Unschedulable, remarked
 
 NOMINATED = "Nominated"
 R = TypeVar("R", bound=Refused)
@@ -97,9 +97,8 @@ def plan_failed(pod: Pod) -> Unschedulable:
 
 def combine(outcome: R, refused: Refused) -> R:
     """Return the refusal of the nodes followed by the refusal of the plan for a new one."""
-    reasons = (*outcome.reasons, *refused.reasons)
-    message = without_repeated_hints(f"{outcome.message}; {refused.message}", reasons)
-    return replace(outcome, message=message, reasons=reasons, wake=outcome.wake | refused.wake)
+    both = remarked(outcome, RemarkKind.NEW_NODE, refused.message, refused.reasons)
+    return replace(both, message=without_repeated_hints(both.message, both.reasons), wake=outcome.wake | refused.wake)
 
 
 def _reason(message: str, reason: str = NOMINATED) -> FoldedReason:

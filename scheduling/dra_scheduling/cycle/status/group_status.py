@@ -77,7 +77,8 @@ def group_report(
     reached = reached_minimums(jobs, job, cluster.reached_minimums.get(job.key)) if may_be_stale else None
     if reached is None:
         return report
-    return replace(report, stale=staleness.stale_condition(jobs, job, reached, now), reached=reached.condition)
+    stale = staleness.stale_condition(jobs, job, reached, now)
+    return replace(report, stale=stale and _named(cluster, job, stale), reached=reached.condition)
 
 
 def child_reports(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> Iterator[GroupReport]:
@@ -101,19 +102,24 @@ def _report(
     completed = list(filter(has_completed, members))
     scheduled = _progress(cluster, job, [*placed, *completed], pending)
     why = None if scheduled else _last_outcome(pending, waiting)
+    fault, never_ready = fault_condition(cluster, members), cluster.failed_starts.condition(job)
     return GroupReport(
         key=job.key,
         uid=job.uid,
         placed=len(placed),
         pending=len(pending),
-        scheduled=scheduled or _why_pending(cluster, pending, why),
+        scheduled=_named(cluster, job, scheduled or _why_pending(cluster, pending, why)),
         stale=None,
         resources=_resources(cluster, job, placed, pending),
         details=None if why is None else reason_details(cluster, job, why, pending),
         delay=why.delay if isinstance(why, Refused) else None,
-        fault=fault_condition(cluster, members),
-        never_ready=cluster.failed_starts.condition(job),
+        fault=fault and _named(cluster, job, fault),
+        never_ready=never_ready and _named(cluster, job, never_ready),
     )
+
+
+def _named(cluster: Cluster, job: Job, condition: Condition) -> Condition:
+    return replace(condition, message=cluster.jobs.named(condition.message, job.key.namespace, condition.reason))
 
 
 def _progress(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequence[Pod]) -> Condition | None:

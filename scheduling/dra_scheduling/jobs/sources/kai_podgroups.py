@@ -18,6 +18,7 @@ from dra_scheduling.model.metadata.workload_descriptions import DESCRIPTION_ANNO
 from dra_scheduling.wire import InvalidObjectError, read_as
 
 DEEPEST_TREE = 16
+INVALID_GROUP = "PodGroupInvalid"
 SEGMENTS_ANNOTATION = "dra-scheduler.dev/segments"
 """The fields of `Segments`, with commas. KAI writes the segment on each pod instead."""
 _SEGMENTS = re.compile(r"([^,]+),([1-9][0-9]{0,8}),([01])")
@@ -94,7 +95,7 @@ def _description(text: str | None) -> Description | str | None:
 
 def invalid_group(key: JobKey, problem: str) -> Refusal:
     """Return the refusal for the members of a group that cannot be used."""
-    return Refusal(reason="PodGroupInvalid", message=key.sentence(f"is invalid: {problem}"), wake=ClusterEvent.POD)
+    return Refusal(reason=INVALID_GROUP, message=key.sentence(f"is invalid: {problem}"), wake=ClusterEvent.POD)
 
 
 def group_problems(spec: PodGroupSpec) -> Iterator[str]:

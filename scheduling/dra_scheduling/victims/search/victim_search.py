@@ -45,6 +45,7 @@ SUBSET_TRIALS = 24
 LONE_STEPS = 20_000
 """What the search for one pod in place of a gang may spend, even if no other steps are left."""
 UNIT_STEPS = 10
+ALL_GONE, STAYING = "no room even with every allowed victim gone", "pods that stay on"
 SHOWN = 4
 OF_MINIMUM = "needed for the minimum of their gang"
 NO_VICTIMS = Refusal(reason="NoVictims", message="No preemption victims found for incoming pod", wake=ClusterEvent.ROOM)
@@ -364,7 +365,7 @@ class VictimSearch:
             folded = fold(refusal for _, refusal in refused)
             texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
             lacking = in_short(texts, SHOWN, "; ") or "there is no eligible node"
-            message = f"no room even with every allowed victim gone: {lacking}"
+            message = f"{ALL_GONE}: {lacking}"
         else:
             message = f"no victims found in {trials.limit} steps"
         helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]
@@ -376,7 +377,7 @@ class VictimSearch:
                 self._protections.unprotected(self._candidates.units(nodes))
             if staying := self._protections.staying(nodes):
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
-                message += f"; pods that stay on {place}: {in_short(staying, SHOWN)}"
+                message += f"; {STAYING} {place}: {in_short(staying, SHOWN)}"
         return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched)
 
 

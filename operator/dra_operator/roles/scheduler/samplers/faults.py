@@ -52,4 +52,4 @@ class FaultSampler:
         if self._was_leading:
             self._reported[key] = (pod.metadata.uid, fault.message)
             if reported != self._reported[key]:
-                self._report_event(warning(pod, fault.reason, fault.message))
+                self._report_event(warning(pod, fault.reason, cluster.jobs.named(fault.message, key.namespace)))

@@ -24,8 +24,10 @@ from dra_operator.metrics import PENDING
 from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.writer import Writer
+from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
+from dra_scheduling.cycle.status.wait_messages import LONGEST_MESSAGE
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER
@@ -128,7 +130,10 @@ class PodStatusWriter(Writer):
 
     def refused(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod that something else than a cycle keeps it from being placed."""
-        self._report(pod, reason, message, summary=reason)
+        report = self._report(pod, reason, message, summary=reason)
+        if report.message != message:
+            # The end of an error of the API server is often what matters.
+            self._event(report, message)
 
     def forget(self, uid: str) -> None:
         """The pod has been placed, or is gone."""
@@ -204,7 +209,8 @@ class PodStatusWriter(Writer):
             PENDING.labels(report.summary).dec()
         PENDING.labels(summary).inc()
         changes_hands = {report.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
-        report.pod, report.reason, report.message, report.summary = pod, reason, message, summary
+        report.pod, report.reason, report.summary = pod, reason, summary
+        report.message = shortened(message, LONGEST_MESSAGE)
         report.has_event_to_come = False
         if has_moved := node != report.node:
             report.former_node, report.node = report.node, node
@@ -226,13 +232,13 @@ class PodStatusWriter(Writer):
             heapq.heappush(self._due.setdefault(_tenant_of(report.pod), []), (report.write_after, uid))
             self._wake.set()
 
-    def _event(self, report: _PodReport) -> None:
+    def _event(self, report: _PodReport, whole: str = "") -> None:
         now = self._clock()
         if now < report.event_after or not self._has_event_left(_tenant_of(report.pod)):
             return
         report.events += 1
         report.event_after = now + EVENT_PAUSES.pause(report.events)
-        self._recorder.report(warning(report.pod, FAILED_SCHEDULING, report.message))
+        self._recorder.report(warning(report.pod, FAILED_SCHEDULING, whole or report.message))
 
     def _has_event_left(self, tenant: _Tenant) -> bool:
         """Keep a tenant with a long line of writes from using up the Events of all."""

@@ -251,3 +251,15 @@ async def test_a_namespace_with_very_many_pods_holds_up_no_other() -> None:
     await world.decide(refused())
 
     assert (len(world.conditions()), world.event_counts()) == (1, [1])
+
+
+async def test_a_long_error_is_cut_in_the_condition_and_whole_in_an_event(world: World) -> None:
+    error = "could not write: " + "denied by a policy, " * 20 + "the end"
+
+    world.status.refused(pod("p"), "BindRequestNotWritten", error)
+    await world.run()
+
+    (condition,) = world.conditions()
+    assert error.startswith(condition["message"])
+    assert 200 < len(condition["message"]) <= 250
+    assert [one["message"] for path, one in world.api.objects.items() if "/events/" in path] == [error]

@@ -1,0 +1,62 @@
+"""Fits a text into a number of characters by leaving out its least important parts, never a part of a word."""
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+LONGEST_NAME = 40
+"""Only a longer name is shortened, and only if the text does not fit otherwise."""
+_NAME = re.compile(rf"[-._A-Za-z0-9]{{{LONGEST_NAME + 1},}}")
+_KEPT_END = 12
+"""Generated names differ at their end."""
+_MORE = " ..."
+
+
+class Clause(NamedTuple):
+    """A part of a text in several `forms`, the shortest first, each with its rank: the lowest is the most important.
+
+    Clauses in a row may share a `lead`, which stands before the first of them that is kept.
+    """
+
+    forms: Sequence[tuple[int, str]]
+    lead: str = ""
+
+
+def fitted(clauses: Sequence[Clause], room: int, finish: Callable[[str], str] = str) -> str:
+    """Return the clauses in their order, with as many forms as fit by rank. Those of rank 0 are kept in any case."""
+    chosen: dict[int, str] = {}
+    forms = ((rank, place, text) for place, one in enumerate(clauses) for rank, text in one.forms)
+    for rank, place, text in sorted(forms, key=lambda one: one[:2]):
+        if chosen.get(place) != text and (not rank or len(finish(_joined(clauses, chosen | {place: text}))) <= room):
+            chosen[place] = text
+    return shortened(finish(_joined(clauses, chosen)), room)
+
+
+def shortened(text: str, room: int) -> str:
+    """Return a text that fits: with long names shortened, else up to the end of a phrase, else of a word."""
+    if len(text) > room:
+        text = _NAME.sub(lambda one: f"{one[0][: LONGEST_NAME - _KEPT_END - 3]}...{one[0][-_KEPT_END:]}", text)
+    if len(text) <= room:
+        return text
+    start = max((one for one in _phrase_starts(text[: room + 2]) if len(one) <= room), key=len, default="")
+    if len(start) >= room // 3:
+        return start
+    kept = text[: room - len(_MORE) + 1]
+    return (kept.rpartition(" ")[0].rstrip(",;:") or kept[:-1]) + _MORE
+
+
+def _joined(clauses: Sequence[Clause], chosen: dict[int, str]) -> str:
+    texts, lead = [], ""
+    for place in sorted(chosen):
+        texts.append(chosen[place] if clauses[place].lead == lead else clauses[place].lead + chosen[place])
+        lead = clauses[place].lead
+    return "; ".join(texts)
+
+
+def _phrase_starts(text: str) -> Iterator[str]:
+    """Yield the beginnings of a text that end with a phrase, with their brackets closed."""
+    depth = 0
+    for found in re.finditer(r" \(|[;,] |[()]", text):
+        if found[0] == "; " or (not depth and " " in found[0]):
+            yield text[: found.start()] + ")" * depth
+        depth = max(depth + found[0].count("(") - found[0].count(")"), 0)

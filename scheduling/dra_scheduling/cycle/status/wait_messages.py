@@ -1,0 +1,201 @@
+"""The message of a waiting pod, for people: the cause, when it will start, and what would help, in 250 characters.
+
+It is made of an outcome's reasons and remarks, with no search. The outcome's own `message` has all details, for
+`dra explain` and recordings. A remedy is named only if it is sure to remove the cause. The only expected start is that
+of a reservation: a forecast changes all the time, and would rewrite every pod.
+"""
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from enum import IntEnum
+from functools import partial
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation import refusals
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, without_repeated_hints
+from dra_scheduling.basics.short_texts import Clause, fitted, shortened
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import Decisions, PodCondition
+from dra_scheduling.disruption import Stay
+from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
+from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.jobs.remedies import MissingQueue, QueueInOtherShard, UnservedResource, unserved_resource
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
+from dra_scheduling.provisioning.hosts.refusals import NOT_FOR_THE_POD
+from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
+from dra_scheduling.queues.queue_tree import NO_QUEUE, no_other_shard
+from dra_scheduling.state.assignments import OutOfBudget, Refused, RemarkKind
+from dra_scheduling.state.gang_refusals import ObstacleKind
+from dra_scheduling.victims.actions import read_failures
+
+LONGEST_MESSAGE = 250
+LONGEST_CLAUSE = 130
+"""A longer clause is kept in part, if that leaves room for more important ones."""
+_LONGER_CLAUSES = (160, 190)
+OtherShardOf = Callable[[str], QueueInOtherShard | None]
+_OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
+_OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResource": 1, "TooManyPods": 1}
+_NEARNESS = _OF_ROOM | dict.fromkeys((*NOT_FOR_THE_POD, "NodeSelectorMismatch", "NodeNameMismatch"), -1)
+"""Nodes that only lack room say more about a wait than any number of nodes that are not for the pod."""
+_STEPS = re.compile(r" (?:after|in) \d+ (?:search )?steps|\d+ search steps")
+
+
+class Keep(IntEnum):
+    """What is kept first."""
+
+    ESSENTIAL = 0
+    CAUSE = 1
+    FIGURES = 2
+    OTHER_CAUSE = 3
+    DETAIL = 4
+    OTHER_NODES = 5
+    EVICTIONS = 6
+    WORDING = 7
+    REST = 8
+
+
+_POINTER = ((Keep.ESSENTIAL, "see `dra explain`"), (Keep.REST, "`dra explain` says what would help"))
+
+
+def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf = no_other_shard) -> Decisions:
+    """Return the decisions with the texts that are written to conditions, Events and the log."""
+    if not (decisions.conditions or decisions.stale or decisions.notices or decisions.disruption):
+        return decisions
+    jobs, known, conditions = cluster.jobs, dict[object, str](), []
+    for one in decisions.conditions:
+        # Thousands of equal pods are refused at once.
+        job = jobs.job_of(one.pod)
+        own = job.key if job.is_gang or job.key in cluster.reservations.terms else job.key.namespace
+        key = one.message, own, jobs.labelled_for(one.pod) if other_shard(job.queue) else ""
+        if key not in known:
+            known[key] = wait_message(cluster, one, other_shard)
+        conditions.append(replace(one, message=known[key]))
+    steps = decisions.disruption
+    return replace(
+        decisions,
+        conditions=tuple(conditions),
+        stale=tuple(replace(one, message=jobs.named(one.message, one.job.namespace)) for one in decisions.stale),
+        notices=tuple(replace(one, message=jobs.named(one.message, one.namespace)) for one in decisions.notices),
+        disruption=tuple(replace(one, notice=jobs.named(one.notice)) if type(one) is Stay else one for one in steps),
+    )
+
+
+def wait_message(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardOf = no_other_shard) -> str:
+    """Return the message of the pod's condition `PodScheduled`."""
+    pod, reason = outcome.pod, outcome.reasons[0].reason if outcome.reasons else ""
+    if reason == NO_QUEUE:
+        queue = cluster.jobs.job_of(pod).queue
+        elsewhere = other_shard(queue)
+        mistake = elsewhere._replace(labelled=cluster.jobs.labelled_for(pod)) if elsewhere else MissingQueue(queue)
+        return shortened(str(mistake), LONGEST_MESSAGE)
+    named = partial(cluster.jobs.named, namespace=pod.metadata.namespace, reason=reason)
+    if not isinstance(outcome, Refused):
+        return shortened(named(outcome.message), LONGEST_MESSAGE)
+    clauses = [
+        Clause([(rank, _without_steps(named(text))) for rank, text in one.forms], one.lead)
+        for one in _clauses(cluster, outcome)
+    ]
+    return fitted(
+        _with_room_for_the_end(clauses), LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons)
+    )
+
+
+def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
+    """Yield the causes, the lasting ones first, then the time, why nobody is evicted, and the remedy."""
+    remarks = {kind: [one for one in outcome.remarks if one.kind is kind] for kind in RemarkKind}
+    own = outcome.reasons[: len(outcome.reasons) - sum(one.reasons for one in outcome.remarks)]
+    unserved = _unserved(cluster, outcome.pod, own)
+    yield from _causes(cluster, outcome, own)
+    for remark in remarks[RemarkKind.NEW_NODE][-1:]:
+        yield from _of_new_nodes(remark.text, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS])
+    yield from (Clause(_in_part(one.text, Keep.OTHER_CAUSE)) for one in remarks[RemarkKind.HELD])
+    yield Clause([*_start(cluster, outcome.pod), *((Keep.DETAIL, one.text) for one in remarks[RemarkKind.RESERVED])])
+    # A resource that nobody serves is not freed by any eviction.
+    for remark in remarks[RemarkKind.VICTIMS] if unserved is None or len(own) > 1 + bool(outcome.gang) else ():
+        for *shorter, whole in read_failures(remark.text):
+            forms = (shortened(shorter[0], LONGEST_CLAUSE), *shorter)
+            yield Clause([*((Keep.EVICTIONS, one) for one in forms), (Keep.REST, whole)])
+    yield from (Clause([(Keep.OTHER_CAUSE, one.text)]) for one in remarks[RemarkKind.HINT])
+    yield Clause([(Keep.ESSENTIAL, unserved.remedy)] if unserved else _POINTER)
+
+
+def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
+    lead, gang = "the search reached its limit: " if isinstance(outcome, OutOfBudget) else "", outcome.gang
+    if gang is not None:
+        job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short
+        gang, reasons = replace(gang, job=job, gave_up=gang.gave_up and "reached its limit"), reasons[1:]
+        if not reasons or gang.obstacle.kind is not ObstacleKind.NODES:
+            brief = replace(gang, domain=None, placed=0).text()
+            yield Clause([*_in_part(brief, Keep.ESSENTIAL), (Keep.CAUSE, gang.text())])
+            return
+        # Which member the nodes refuse is a detail, and its name is long.
+        lead = replace(gang, obstacle=replace(gang.obstacle, detail="", member="")).text()
+    if not reasons:
+        remarks = sum(len(one.text) + len("; ") for one in outcome.remarks)
+        yield Clause(_in_part(outcome.message[: len(outcome.message) - remarks], Keep.ESSENTIAL))
+    elif not reasons[0].nodes or outcome.message.startswith(reasons[0].message):
+        yield from (Clause(_forms(one, Keep.ESSENTIAL), lead) for one in reasons)
+    else:
+        lead += f"0/{len(cluster.nodes)} nodes fit: "
+        nearest = max(reasons, key=lambda one: _NEARNESS.get(one.reason, 0))
+        for place, one in enumerate(reasons):
+            if one is nearest or place < SHOWN_REASONS:
+                rank = Keep.ESSENTIAL if one is nearest else Keep.OTHER_NODES if place > 1 else Keep.OTHER_CAUSE
+                yield Clause([(at, f"on {one.nodes}: {text}") for at, text in _forms(one, rank)], lead)
+
+
+def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
+    # That a gang is planned as a whole says less than what has stopped the plan.
+    main = next((one for one in reasons if one.reason != NOT_PLANNED), reasons[-1] if reasons else None)
+    for one in reasons:
+        lead = "" if one.message == text else NO_NEW_NODE_LEAD
+        yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
+
+
+def _start(cluster: Cluster, pod: Pod) -> Iterator[tuple[int, str]]:
+    reservation = cluster.reservations.of(cluster.jobs.job_of(pod).key)
+    if reservation is not None and reservation.free_at is not None:
+        time = time_of(reservation.free_at)
+        yield Keep.ESSENTIAL, f"expected to start by {time}"
+        yield Keep.DETAIL, f"room is reserved for it, and is expected to be free by {time}"
+    elif reservation is not None:
+        yield Keep.OTHER_CAUSE, "room is reserved for it"
+
+
+def _forms(reason: FoldedReason, rank: Keep) -> list[tuple[int, str]]:
+    """Return a reason without and with the claim, class and selector that it is about."""
+    bare, without_selector = refusals.shorter_texts(reason.message, reason.asides)
+    return [*_in_part(bare, rank), (Keep.WORDING, without_selector), (Keep.REST, reason.message)]
+
+
+def _in_part(text: str, rank: Keep) -> list[tuple[int, str]]:
+    longer = (shortened(text, room) for room in _LONGER_CLAUSES)
+    return [(rank, shortened(text, LONGEST_CLAUSE)), *((max(rank, Keep.FIGURES), one) for one in (*longer, text))]
+
+
+def _with_room_for_the_end(clauses: list[Clause]) -> list[Clause]:
+    """Return the clauses with the first one cut so that the essential ones after it fit, even beside long names."""
+    first, *rest = clauses
+    needed = sum(len(text) + len("; ") for one in rest for rank, text in one.forms if rank == Keep.ESSENTIAL)
+    lead = shortened(first.lead, LONGEST_CLAUSE)
+    room = max(LONGEST_MESSAGE - needed - len(lead), LONGEST_CLAUSE // 4)
+    forms = [(rank, text if rank else shortened(text, room)) for rank, text in first.forms]
+    return [one._replace(lead=lead) if one.lead == first.lead else one for one in (first._replace(forms=forms), *rest)]
+
+
+def _unserved(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> UnservedResource | None:
+    """Return the resource that no node and no class serves, unless a device plugin may serve it on other nodes."""
+    said = {one.reason for one in reasons if one.nodes} - {"GangDoesNotFit"}
+    if NOT_SERVED not in said:
+        return None
+    names = sorted(name for name in extended_names(pod_requests(pod)) if cluster.classes.serving(name) is None)
+    found = unserved_resource(names[0], cluster.classes.classes.values()) if len(names) == 1 else None
+    return found if found and (len(said) == 1 or (found.device_class and said.isdisjoint(_OF_ROOM))) else None
+
+
+def _without_steps(text: str) -> str:
+    return _STEPS.sub(lambda one: " within the search limit" if one[0][0] == " " else "at the search limit", text)

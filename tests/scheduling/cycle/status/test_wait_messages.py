@@ -1,0 +1,143 @@
+"""What a waiting pod says: the cause, the time and the remedy, in the user's names and in 250 characters."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME
+from dra_builders.worlds import made
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_cli.reports.wait_causes import cause_of
+from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
+from dra_scheduling.basics.short_texts import Clause, fitted, shortened
+from dra_scheduling.cycle.status.wait_messages import for_people
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.job_names import job_name
+from dra_scheduling.jobs.members.membership import group_key
+from dra_scheduling.jobs.shard_scope import ShardScope
+from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.wire import read
+
+UID = "10a9e307-7abb-4571-a575-0ee6bac12b96"
+NODES = {"n1": {"gpus": 4}, "n2": {"gpus": 4}}
+BUSY = {
+    "gpus": 4,
+    "metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": "4h"}},
+    "runs": {"n1": 1, "n2": 1},
+}
+IGNORING = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}]}
+
+
+def gang(name="big", gpus=4, **spec):
+    """A Job with two pods and the PodGroup that is derived from it."""
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": UID, "controller": True}
+    job = made("batch/v1", "Job", name, spec={"parallelism": 2, **spec}, namespace="default")
+    job["metadata"] |= {"uid": UID, "annotations": {"kai.scheduler/batch-min-member": "2"}}
+    group = made("scheduling.run.ai/v2alpha2", "PodGroup", f"pg-{name}-{UID}", spec={"minMember": 2})
+    group["metadata"] |= {"namespace": "default", "ownerReferences": [owner]}
+    pods = {f"{name}-{one}": {"gpus": gpus, "metadata": {"ownerReferences": [owner]}} for one in range(2)}
+    return [read(job), read(group), *objects({"pods": pods})]
+
+
+def says(world, seconds=0.0, **more):
+    rounds = world.run(seconds)
+    told = (for_people(world.scheduler.cluster, one, **more) for one in rounds)
+    return {one.pod.metadata.name: one.message for each in told for one in each.conditions}
+
+
+@pytest.mark.parametrize("name", ["big", "a-very-long-name-" * 3 + "end"])
+def test_a_gang_says_its_shortage_and_then_its_time(name):
+    world = VictimWorld([*objects_of({"nodes": NODES, "pods": {"busy": BUSY}}), *gang(name)])
+
+    message = (says(world) | says(world, 1000) | says(world, 1000))[f"{name}-0"]
+
+    assert "PodGroup default/pg-" in world.says[f"{name}-0"]
+    assert message.startswith(f"Job {name} does not fit: 0/2 nodes fit: on 2: ")
+    assert len(message) <= 250
+    assert message.index("needs 4 matching free") < message.index(" by 20") < message.index("dra explain")
+    assert cause_of("GangDoesNotFit", message, lambda: True)[0].title == "Too few free devices"
+
+
+def test_the_remedy_for_an_unserved_resource_names_the_class_and_starts_the_pod():
+    def is_class(one):
+        return isinstance(one, DeviceClass) and one.metadata.name == GPU_CLASS
+
+    every = objects_of({"nodes": NODES, "pods": {"p": {"gpus": 1, "by": "name"}}})
+    named = next(filter(is_class, every))
+    bare = replace(named, spec=replace(named.spec, extended_resource_name=""))
+    world = VictimWorld([bare if is_class(one) else one for one in every])
+
+    assert says(world)["p"].endswith(f"it; set spec.extendedResourceName: {GPU_NAME} on DeviceClass {GPU_CLASS}")
+    world.put(named)
+    world.run(20)
+    assert "p" in world.placed
+
+
+def test_a_missing_default_queue_is_all_that_a_gang_says():
+    world = VictimWorld([*objects_of({"nodes": NODES, "quotas": {"a": 4}}), *gang()])
+
+    assert says(world)["big-0"] == (
+        "queue default-queue, which takes the jobs that name no queue, does not exist: "
+        "create it, or name another one in the label kai.scheduler/queue"
+    )
+
+
+def test_a_queue_of_another_shard_names_what_to_label():
+    every = objects_of({"nodes": NODES, "quotas": {"a": 4}, "pods": {"lone": {"gpus": 1}}})
+    queue = next(one for one in every if isinstance(one, Queue))
+    other = replace(queue, metadata=replace(queue.metadata, name="default-queue", labels={SHARD_LABEL: "east"}))
+    scope = ShardScope(Shard("default"), frozenset(), [other])
+
+    said = says(VictimWorld([*every, *gang()]), other_shard=scope.other_shard_of)
+
+    assert said["big-0"].endswith(f"is in the shard default: label Job big {SHARD_LABEL}=east")
+    assert said["lone"].endswith(f"label the pod {SHARD_LABEL}=east")
+
+
+@pytest.mark.parametrize(("spec", "count"), [({}, 1), ({"podFailurePolicy": IGNORING}, 0)])
+def test_a_gang_job_that_counts_evictions_is_warned_once(spec, count):
+    world, events = VictimWorld([*objects_of({"nodes": NODES}), *gang(gpus=5, **spec)]), []
+    sampler = GangJobSampler(world.scheduler.cluster, events.append)
+
+    for decisions in world.run() * 2:
+        sampler.decided(decisions)
+
+    assert [(one.regarding.kind, one.regarding.name, one.severity) for one in events] == [
+        ("Job", "big", "Warning")
+    ] * count
+
+
+def test_a_job_goes_by_its_workload_even_when_its_group_is_gone():
+    owner = OwnerReference("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet", "llm", UID)
+    key = group_key("a", owner, "group-1")
+
+    assert str(job_name(key, owner)) == "LeaderWorkerSet a/llm (group-1)"
+    assert job_name(key, None).short == "job llm (group-1)"
+    assert job_name(JobKey("a", "pg-mine"), None).short == "PodGroup pg-mine"
+
+
+def test_the_least_important_clause_goes_first_and_the_order_stays():
+    clauses = [Clause([(2, "on 9: far")], "no: "), Clause([(0, "on 1: near"), (3, "on 1: very near")], "no: ")]
+    clauses.append(Clause([(1, "soon")]))
+
+    assert [fitted(clauses, room) for room in (99, 31, 20, 14)] == [
+        "no: on 9: far; on 1: very near; soon",
+        "no: on 9: far; on 1: near; soon",
+        "no: on 1: near; soon",
+        "no: on 1: near",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("text", "short"),
+    [
+        ("needs 2 devices (at most 1 free; 3 devices are tainted)", "needs 2 devices (at most 1 free)"),
+        ("one two three four five six seven eight nine ten eleven", "one two three four five six seven eight ..."),
+        (f"node {'a' * 60}-0123456789x", f"node {'a' * 25}...-0123456789x"),
+    ],
+)
+def test_a_text_is_cut_between_phrases_or_words_or_within_a_long_name(text, short):
+    assert shortened(text, 45) == short

@@ -1,0 +1,25 @@
+"""Checks the texts that the operator would write: short, in the user's names, and without search steps."""
+
+import re
+
+from dra_scheduling.cycle.status.wait_messages import for_people
+
+LONGEST = 250
+PRIVATE = re.compile(r"(?<![-\w])pg-|\d+ (search )?steps|\d{4}n\b")
+
+
+def check_decisions(cluster, decisions):
+    """Return the decisions as the operator passes them on."""
+    told = for_people(cluster, decisions)
+    for one in told.conditions:
+        check_text(one.message, LONGEST)
+    for one in (*told.stale, *told.notices):
+        check_text(one.message)
+    return told
+
+
+def check_text(text: str, longest: float = float("inf")) -> None:
+    if len(text) > longest:
+        raise AssertionError(f"a condition has {len(text)} characters: {text}")
+    if found := PRIVATE.search(text):
+        raise AssertionError(f"a message has {found[0]!r}: {text}")
