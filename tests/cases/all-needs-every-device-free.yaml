@@ -5,9 +5,7 @@ offline: a claim without consumers loses its allocation to the claim controller
 assignments:
   trainer: {node: n2, devices: {gpu: 2}}
 pending:
-  pinned:
-    message: ['claim "whole-n1" request "gpu" (class gpu.example.com)', some of them are taken (at most 3 of 4 free)]
-    condition: ['gpu.example.com: wants all', some of them are taken (at most 3 of 4 free)]
+  pinned: {message: ['claim "whole-n1" request "gpu" (class gpu.example.com)', some of them are taken (at most 3 of 4 free)]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

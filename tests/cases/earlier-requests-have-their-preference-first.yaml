@@ -26,7 +26,7 @@ assignments:
               - {request: left/small, device: gpu-1}
               - {request: right/small, device: gpu-3}
 pending:
-  third: {message: 'claim "third"', condition: ['gpu.example.com: needs 1 matching free device']}
+  third: {message: 'claim "third"'}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -10,7 +10,7 @@ assignments:
     node: n2
     devices: {gpu: [gpu.example.com/rack/for-zone]}
 pending:
-  late: {message: ['claim "late" request "gpu" (class gpu.example.com)'], condition: [out of shared counters]}
+  late: {message: ['claim "late" request "gpu" (class gpu.example.com)']}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

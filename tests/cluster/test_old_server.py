@@ -81,7 +81,7 @@ def test_a_claim_is_served_and_no_pod_is_bound_or_evicts_for_a_device_that_it_wo
     )
     world.pod("urgent", limits={f"deviceclass.resource.kubernetes.io/{gpu}": 2}, priorityClassName="high")
 
-    world.pending("urgent", "nobody is evicted", "feature gate DRAExtendedResource")
+    world.told("urgent", "BindFailed", "nobody is evicted", "feature gate DRAExtendedResource")
     assert world.bound_pods() == ["claiming"]
 
 

@@ -68,8 +68,8 @@ S31 victims on several nodes are not added up for one pod:
     pods: {high: {runs: {n-*: 6}, priority: 75}, low: {runs: {n-*: 2}}}
   steps:
     a whole node: {pods: {eight: {priority: 75, gpus: 8}}, waits: {eight: every allowed victim gone*2 of*8}}
-  onServer: {steps: {a whole node: {waits: {eight: every allowed victim gone*higher priority}}}}
     one device: {pods: {one: *high}, evicts: low-*, binds: one@*}
+  onServer: {steps: {a whole node: {waits: {eight: every allowed victim gone*higher priority}}}}
 
 S36 a pod of another scheduler is never a victim:
   world:

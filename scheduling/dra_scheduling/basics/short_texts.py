@@ -10,25 +10,37 @@ _NAME = re.compile(rf"[-._A-Za-z0-9]{{{LONGEST_NAME + 1},}}")
 _KEPT_END = 12
 """Generated names differ at their end."""
 _MORE = " ..."
+SHORTEST_PART = 50
+
+
+class Form(NamedTuple):
+    """One wording of a clause. The lowest `rank` is the most important; with `may_cut`, its beginning is of use."""
+
+    rank: int
+    text: str
+    may_cut: bool = False
 
 
 class Clause(NamedTuple):
-    """A part of a text in several `forms`, the shortest first, each with its rank: the lowest is the most important.
+    """A part of a text in several `forms`, the shortest first.
 
     Clauses in a row may share a `lead`, which stands before the first of them that is kept.
     """
 
-    forms: Sequence[tuple[int, str]]
+    forms: Sequence[Form]
     lead: str = ""
 
 
 def fitted(clauses: Sequence[Clause], room: int, finish: Callable[[str], str] = str) -> str:
     """Return the clauses in their order, with as many forms as fit by rank. Those of rank 0 are kept in any case."""
     chosen: dict[int, str] = {}
-    forms = ((rank, place, text) for place, one in enumerate(clauses) for rank, text in one.forms)
-    for rank, place, text in sorted(forms, key=lambda one: one[:2]):
-        if chosen.get(place) != text and (not rank or len(finish(_joined(clauses, chosen | {place: text}))) <= room):
+    forms = ((place, form) for place, one in enumerate(clauses) for form in one.forms)
+    for place, (rank, text, may_cut) in sorted(forms, key=lambda one: one[1].rank):
+        excess = len(finish(_joined(clauses, chosen | {place: text}))) - room if rank else 0
+        if excess <= 0:
             chosen[place] = text
+        elif may_cut and len(text) - excess > max(SHORTEST_PART, len(chosen.get(place, ""))):
+            chosen[place] = shortened(text, len(text) - excess)
     return shortened(finish(_joined(clauses, chosen)), room)
 
 
@@ -39,10 +51,12 @@ def shortened(text: str, room: int) -> str:
     if len(text) <= room:
         return text
     start = max((one for one in _phrase_starts(text[: room + 2]) if len(one) <= room), key=len, default="")
-    if len(start) >= room // 3:
+    if len(start) >= room // 2:
         return start
-    kept = text[: room - len(_MORE) + 1]
-    return (kept.rpartition(" ")[0].rstrip(",;:") or kept[:-1]) + _MORE
+    close = ")" * (text.count("(", 0, room) > text.count(")", 0, room))
+    kept = text[: room - len(_MORE + close) + 1]
+    kept = kept.rpartition(" ")[0].rstrip(",;:") or kept[:-1]
+    return kept + _MORE + (close if kept.count("(") > kept.count(")") else "")
 
 
 def _joined(clauses: Sequence[Clause], chosen: dict[int, str]) -> str:

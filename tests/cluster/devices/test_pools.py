@@ -19,7 +19,7 @@ def test_all_waits_for_a_pool_in_motion_and_takes_exactly_its_new_devices(world:
     world.publish(node, numbered(1), stem="a", generation=2, count=2)
     world.gpu_claim("everything", world.gpu_class(), **ALL)
     world.pod("greedy", from_claim("gpu", "everything"))
-    world.pending("greedy", "everything", node)
+    world.pending("greedy", "wants all", f"{node}: it is being updated")
 
     world.publish(node, numbered(1, first=1), stem="b", generation=2, count=2)
 

@@ -91,7 +91,7 @@ def test_a_class_that_fails_on_every_device_fails_its_users_only(world: World, c
     world.pod("bystander", from_template("gpu", "gpus"))
 
     assert world.bound("bystander") == node
-    assert error in world.pending("victim", "wanted", f"selector 2 of class {bad}")
+    assert error in world.pending("victim", f"selector 2 of class {bad}")
     assert error in world.pending("also", world.resource, f"selector 2 of class {bad}")
 
 

@@ -309,7 +309,8 @@ def test_a_victim_that_an_admission_policy_protects_is_named_and_passed_over(wor
     world.patch_status(PODS, "y", {"startTime": "2099-01-01T00:00:00Z"})  # The youngest is the first choice.
     with admission.refused(world, "y", "Eviction"):
         add_preemptor(world)
-        world.pending("a", "not evictable", f"{world.namespace}/y", admission.REASON)
+        world.pending("a", "not evictable", f"{world.namespace}/y")
+        world.told("a", "BindFailed", admission.REASON)
         assert terminating(world) == []
         world.remove(PODS, "a")
         world.pod("b", limits={world.resource: 1}, priorityClassName="high")

@@ -129,7 +129,7 @@ def test_a_claim_has_thirty_two_devices_at_most_on_nodes_to_come_as_well(scene: 
 
     assert len(set(scene.runs(*served))) == 4
     for name in (*refused, "extended-33"):
-        scene.world.pending(name, "32")
+        scene.world.pending(name, "exceeding maximum" if name.startswith("all-") else "32")
     assert sorted(pod for claim in scene.claims() for pod in nominated(claim)) == sorted(served)
 
 

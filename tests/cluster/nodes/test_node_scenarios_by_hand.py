@@ -93,9 +93,8 @@ def test_a_pod_waits_for_its_node_while_somebody_has_tainted_it_instead_of_a_new
     scene.mend(name, "never")
     scene.until(name, "Initialized", "True")
 
-    message = scene.world.pending("train", "the pod waits for that node until")
+    message = scene.world.pending("train", "no new node", "was made for it and has")
     assert f"node {name} was made for it and has untolerated taint agent.example.com/check:NoSchedule" in message
-    assert f"which NodePool {scene.pool} did not give it" in message
     scene.api.patch(node, {"spec": {"taints": None}})
 
     assert scene.runs("train") == [name]

@@ -134,7 +134,7 @@ def test_a_gang_gets_all_its_nodes_in_one_zone_or_none(scene: Scene) -> None:
     for pod, selector in selectors.items():
         body = manifests.pod(pod, manifests.from_template("devices", "gpus"), nodeSelector=selector)
         scene.world.create({**body, "metadata": {"name": pod, **member_of("g")}})
-    scene.world.pending("third", "gets nodes for its whole minimum or none")
+    scene.world.pending("third", "no new node: pod third", f"the pod requires {ZONE}")
     assert scene.nodes() == []
 
     scene.api.patch(path_of(POOLS, scene.pool), {"spec": {"limits": {scene.driver("gpu"): "9"}}})

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, without_repeated_hints
-from dra_scheduling.basics.short_texts import Clause, fitted, shortened
+from dra_scheduling.basics.short_texts import SHORTEST_PART, Clause, Form, fitted, shortened
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
@@ -25,7 +25,6 @@ from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.jobs.remedies import MissingQueue, QueueInOtherShard, UnservedResource, unserved_resource
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
-from dra_scheduling.provisioning.hosts.refusals import NOT_FOR_THE_POD
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.queues.queue_tree import NO_QUEUE, no_other_shard
 from dra_scheduling.state.assignments import OutOfBudget, Refused, RemarkKind
@@ -33,15 +32,15 @@ from dra_scheduling.state.gang_refusals import ObstacleKind
 from dra_scheduling.victims.actions import read_failures
 
 LONGEST_MESSAGE = 250
-LONGEST_CLAUSE = 130
+LONGEST_CLAUSE = 100
 """A longer clause is kept in part, if that leaves room for more important ones."""
-_LONGER_CLAUSES = (160, 190)
 OtherShardOf = Callable[[str], QueueInOtherShard | None]
 _OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
 _OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResource": 1, "TooManyPods": 1}
-_NEARNESS = _OF_ROOM | dict.fromkeys((*NOT_FOR_THE_POD, "NodeSelectorMismatch", "NodeNameMismatch"), -1)
+_NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
+_NEARNESS = _OF_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(_NOT_WANTED, -2)
 """Nodes that only lack room say more about a wait than any number of nodes that are not for the pod."""
-_STEPS = re.compile(r" (?:after|in) \d+ (?:search )?steps|\d+ search steps")
+_STEPS = re.compile(r" (after|in) \d+ (?:search )?steps|\d+ search steps")
 
 
 class Keep(IntEnum):
@@ -58,7 +57,7 @@ class Keep(IntEnum):
     REST = 8
 
 
-_POINTER = ((Keep.ESSENTIAL, "see `dra explain`"), (Keep.REST, "`dra explain` says what would help"))
+_POINTER = (Form(Keep.ESSENTIAL, "see `dra explain`"), Form(Keep.REST, "`dra explain` says what would help"))
 
 
 def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf = no_other_shard) -> Decisions:
@@ -95,12 +94,23 @@ def wait_message(cluster: Cluster, outcome: PodCondition, other_shard: OtherShar
     named = partial(cluster.jobs.named, namespace=pod.metadata.namespace, reason=reason)
     if not isinstance(outcome, Refused):
         return shortened(named(outcome.message), LONGEST_MESSAGE)
-    clauses = [
-        Clause([(rank, _without_steps(named(text))) for rank, text in one.forms], one.lead)
-        for one in _clauses(cluster, outcome)
-    ]
-    return fitted(
-        _with_room_for_the_end(clauses), LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons)
+    clauses = _with_room_for_the_end(list(_clauses(cluster, _reworded(outcome, named))))
+    return fitted(clauses, LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons))
+
+
+def _reworded(outcome: Refused, named: Callable[[str], str]) -> Refused:
+    """Return the outcome in the user's names and without steps. That comes first: a text that is cut hides them."""
+
+    def plain(text: str) -> str:
+        return _STEPS.sub(lambda one: " within the search limit" if one[1] else "at the search limit", named(text))
+
+    gang = outcome.gang
+    return replace(
+        outcome,
+        message=plain(outcome.message),
+        reasons=tuple(replace(one, message=plain(one.message)) for one in outcome.reasons),
+        remarks=tuple(replace(one, text=plain(one.text)) for one in outcome.remarks),
+        gang=gang and replace(gang, obstacle=replace(gang.obstacle, detail=plain(gang.obstacle.detail))),
     )
 
 
@@ -113,14 +123,16 @@ def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     for remark in remarks[RemarkKind.NEW_NODE][-1:]:
         yield from _of_new_nodes(remark.text, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS])
     yield from (Clause(_in_part(one.text, Keep.OTHER_CAUSE)) for one in remarks[RemarkKind.HELD])
-    yield Clause([*_start(cluster, outcome.pod), *((Keep.DETAIL, one.text) for one in remarks[RemarkKind.RESERVED])])
+    reserved = (Form(Keep.DETAIL, one.text) for one in remarks[RemarkKind.RESERVED])
+    yield Clause([*_start(cluster, outcome.pod), *reserved])
     # A resource that nobody serves is not freed by any eviction.
     for remark in remarks[RemarkKind.VICTIMS] if unserved is None or len(own) > 1 + bool(outcome.gang) else ():
         for *shorter, whole in read_failures(remark.text):
-            forms = (shortened(shorter[0], LONGEST_CLAUSE), *shorter)
-            yield Clause([*((Keep.EVICTIONS, one) for one in forms), (Keep.REST, whole)])
-    yield from (Clause([(Keep.OTHER_CAUSE, one.text)]) for one in remarks[RemarkKind.HINT])
-    yield Clause([(Keep.ESSENTIAL, unserved.remedy)] if unserved else _POINTER)
+            # What protects the pods may end in a long error. With the verdict before it, too little would be left.
+            forms = (Form(Keep.EVICTIONS, one, may_cut=place == 1) for place, one in enumerate(shorter))
+            yield Clause([*forms, Form(Keep.REST, whole)])
+    yield from (Clause([Form(Keep.OTHER_CAUSE, one.text)]) for one in remarks[RemarkKind.HINT])
+    yield Clause([Form(Keep.ESSENTIAL, unserved.remedy)] if unserved else _POINTER)
 
 
 def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
@@ -130,7 +142,7 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
         gang, reasons = replace(gang, job=job, gave_up=gang.gave_up and "reached its limit"), reasons[1:]
         if not reasons or gang.obstacle.kind is not ObstacleKind.NODES:
             brief = replace(gang, domain=None, placed=0).text()
-            yield Clause([*_in_part(brief, Keep.ESSENTIAL), (Keep.CAUSE, gang.text())])
+            yield Clause([*_in_part(brief, Keep.ESSENTIAL), Form(Keep.CAUSE, gang.text())])
             return
         # Which member the nodes refuse is a detail, and its name is long.
         lead = replace(gang, obstacle=replace(gang.obstacle, detail="", member="")).text()
@@ -144,8 +156,15 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
         nearest = max(reasons, key=lambda one: _NEARNESS.get(one.reason, 0))
         for place, one in enumerate(reasons):
             if one is nearest or place < SHOWN_REASONS:
-                rank = Keep.ESSENTIAL if one is nearest else Keep.OTHER_NODES if place > 1 else Keep.OTHER_CAUSE
-                yield Clause([(at, f"on {one.nodes}: {text}") for at, text in _forms(one, rank)], lead)
+                rank = Keep.ESSENTIAL if one is nearest else _rank_of_other(one, place)
+                yield Clause([form._replace(text=f"on {one.nodes}: {form.text}") for form in _forms(one, rank)], lead)
+
+
+def _rank_of_other(reason: FoldedReason, place: int) -> Keep:
+    if reason.reason in _NOT_WANTED:
+        # Whoever wrote the pod knows that.
+        return Keep.REST
+    return Keep.OTHER_NODES if place > 1 else Keep.OTHER_CAUSE
 
 
 def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
@@ -156,35 +175,38 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
         yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
 
 
-def _start(cluster: Cluster, pod: Pod) -> Iterator[tuple[int, str]]:
+def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
     reservation = cluster.reservations.of(cluster.jobs.job_of(pod).key)
     if reservation is not None and reservation.free_at is not None:
         time = time_of(reservation.free_at)
-        yield Keep.ESSENTIAL, f"expected to start by {time}"
-        yield Keep.DETAIL, f"room is reserved for it, and is expected to be free by {time}"
+        yield Form(Keep.ESSENTIAL, f"expected to start by {time}")
+        yield Form(Keep.DETAIL, f"room is reserved for it, and is expected to be free by {time}")
     elif reservation is not None:
-        yield Keep.OTHER_CAUSE, "room is reserved for it"
+        yield Form(Keep.OTHER_CAUSE, "room is reserved for it")
 
 
-def _forms(reason: FoldedReason, rank: Keep) -> list[tuple[int, str]]:
+def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     """Return a reason without and with the claim, class and selector that it is about."""
     bare, without_selector = refusals.shorter_texts(reason.message, reason.asides)
-    return [*_in_part(bare, rank), (Keep.WORDING, without_selector), (Keep.REST, reason.message)]
+    return [*_in_part(bare, rank), Form(max(rank, Keep.WORDING), without_selector), Form(Keep.REST, reason.message)]
 
 
-def _in_part(text: str, rank: Keep) -> list[tuple[int, str]]:
-    longer = (shortened(text, room) for room in _LONGER_CLAUSES)
-    return [(rank, shortened(text, LONGEST_CLAUSE)), *((max(rank, Keep.FIGURES), one) for one in (*longer, text))]
+def _in_part(text: str, rank: Keep) -> list[Form]:
+    """Return the beginning of a text, and the rest with the figures. Minor reasons are kept whole or not at all."""
+    if rank > Keep.OTHER_CAUSE:
+        return [Form(rank, text)]
+    whole = Form(Keep.FIGURES if rank is Keep.ESSENTIAL else rank, text, may_cut=True)
+    return [Form(rank, shortened(text, LONGEST_CLAUSE)), whole]
 
 
 def _with_room_for_the_end(clauses: list[Clause]) -> list[Clause]:
-    """Return the clauses with the first one cut so that the essential ones after it fit, even beside long names."""
-    first, *rest = clauses
-    needed = sum(len(text) + len("; ") for one in rest for rank, text in one.forms if rank == Keep.ESSENTIAL)
-    lead = shortened(first.lead, LONGEST_CLAUSE)
-    room = max(LONGEST_MESSAGE - needed - len(lead), LONGEST_CLAUSE // 4)
-    forms = [(rank, text if rank else shortened(text, room)) for rank, text in first.forms]
-    return [one._replace(lead=lead) if one.lead == first.lead else one for one in (first._replace(forms=forms), *rest)]
+    """Return the clauses with the main cause cut so that the time and the remedy fit, even beside long names."""
+    cause, *rest = (one for one in clauses if one.forms and one.forms[0].rank is Keep.ESSENTIAL)
+    room = LONGEST_MESSAGE - sum(len(one.forms[0].text) + len("; ") for one in rest)
+    lead = cause.lead and shortened(cause.lead.rstrip(), max(room - SHORTEST_PART, SHORTEST_PART)) + " "
+    first = Form(Keep.ESSENTIAL, shortened(cause.forms[0].text, max(room - len(lead), SHORTEST_PART)))
+    cut = (one._replace(forms=[first, *one.forms[1:]]) if one is cause else one for one in clauses)
+    return [one._replace(lead=lead) if one.lead == cause.lead else one for one in cut]
 
 
 def _unserved(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> UnservedResource | None:
@@ -195,7 +217,3 @@ def _unserved(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> Un
     names = sorted(name for name in extended_names(pod_requests(pod)) if cluster.classes.serving(name) is None)
     found = unserved_resource(names[0], cluster.classes.classes.values()) if len(names) == 1 else None
     return found if found and (len(said) == 1 or (found.device_class and said.isdisjoint(_OF_ROOM))) else None
-
-
-def _without_steps(text: str) -> str:
-    return _STEPS.sub(lambda one: " within the search limit" if one[0][0] == " " else "at the search limit", text)

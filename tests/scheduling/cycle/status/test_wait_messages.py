@@ -9,7 +9,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_cli.reports.wait_causes import cause_of
 from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
-from dra_scheduling.basics.short_texts import Clause, fitted, shortened
+from dra_scheduling.basics.short_texts import Clause, Form, fitted, shortened
 from dra_scheduling.cycle.status.wait_messages import for_people
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_names import job_name
@@ -59,6 +59,16 @@ def test_a_gang_says_its_shortage_and_then_its_time(name):
     assert len(message) <= 250
     assert message.index("needs 4 matching free") < message.index(" by 20") < message.index("dra explain")
     assert cause_of("GangDoesNotFit", message, lambda: True)[0].title == "Too few free devices"
+
+
+def test_a_pod_behind_a_gang_names_its_job_however_little_room_is_left():
+    name = "a-very-long-name-" * 3 + "end"
+    world = VictimWorld([*objects_of({"nodes": NODES, "pods": {"busy": {**BUSY, "gpus": 3}}}), *gang(name)])
+    for seconds in (0, 1000, 1000):
+        world.run(seconds)
+    world.put(*objects({"pods": {"late": {"gpus": 1}}}))
+
+    assert f"on 2: reserved for Job {name}, except for jobs that end by 20" in says(world)["late"]
 
 
 def test_the_remedy_for_an_unserved_resource_names_the_class_and_starts_the_pod():
@@ -120,8 +130,8 @@ def test_a_job_goes_by_its_workload_even_when_its_group_is_gone():
 
 
 def test_the_least_important_clause_goes_first_and_the_order_stays():
-    clauses = [Clause([(2, "on 9: far")], "no: "), Clause([(0, "on 1: near"), (3, "on 1: very near")], "no: ")]
-    clauses.append(Clause([(1, "soon")]))
+    near = Clause([Form(0, "on 1: near"), Form(3, "on 1: very near")], "no: ")
+    clauses = [Clause([Form(2, "on 9: far")], "no: "), near, Clause([Form(1, "soon")])]
 
     assert [fitted(clauses, room) for room in (99, 31, 20, 14)] == [
         "no: on 9: far; on 1: very near; soon",
