@@ -12,7 +12,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
 from dra_scheduling.jobs.families.family import Lifetime, MemberPlace, Replacement
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUEUE_WORKLOAD, LONE_POD, VOLCANO_GROUP, Job, JobKey, LaterMembers
-from dra_scheduling.jobs.job_names import JobName, job_name, with_job_names
+from dra_scheduling.jobs.job_names import WorkloadName, job_name, with_job_names
 from dra_scheduling.jobs.kept_queues import KeptQueues, is_loose
 from dra_scheduling.jobs.members.leftover_names import LeftoverNames
 from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
@@ -167,7 +167,7 @@ class JobIndex:
         """Return the job of any pod."""
         return self.group_of(pod) or self._lone_job(pod)
 
-    def name_of(self, key: JobKey) -> JobName:
+    def name_of(self, key: JobKey) -> WorkloadName:
         """Return the name that people know a job by: that of its workload, if its group was made for one."""
         if (group := self.groups.get(key)) is not None:
             return job_name(key, next(iter(group.metadata.owner_references), None))

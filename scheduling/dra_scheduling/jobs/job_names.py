@@ -13,7 +13,7 @@ _WITH_UID = re.compile(rf"{GROUP_PREFIX}(.+)-[0-9a-f]{{8}}(?:-[0-9a-f]{{4}}){{3}
 UNKNOWN_KIND = "job"
 
 
-class JobName(NamedTuple):
+class WorkloadName(NamedTuple):
     """What the user has made. `part` tells the gangs of one workload apart, such as `group-0`."""
 
     kind: str
@@ -35,19 +35,19 @@ class JobName(NamedTuple):
         return f"{self.kind} {name} ({self.part})" if self.part else f"{self.kind} {name}"
 
 
-def job_name(key: JobKey, owner: OwnerReference | None) -> JobName:
+def job_name(key: JobKey, owner: OwnerReference | None) -> WorkloadName:
     """Return the name of a job, given the owner of its group. `JobIndex.name_of` finds that owner."""
     if owner is not None and owner.name:
         whole = f"{group_key(key.namespace, owner).name}-"
         part = key.name.removeprefix(whole) if key.name.startswith(whole) else ""
-        return JobName(owner.kind, key.namespace, owner.name, part)
+        return WorkloadName(owner.kind, key.namespace, owner.name, part)
     if key.kind == POD_GROUP and (found := _WITH_UID.fullmatch(key.name)):
         # The group is gone, and a hold or a record still names it.
-        return JobName(UNKNOWN_KIND, key.namespace, found[1], found[2] or "")
-    return JobName(key.kind.partition(".")[0], key.namespace, key.name)
+        return WorkloadName(UNKNOWN_KIND, key.namespace, found[1], found[2] or "")
+    return WorkloadName(key.kind.partition(".")[0], key.namespace, key.name)
 
 
-def with_job_names(text: str, name_of: Callable[[JobKey], JobName], namespace: str = "", prefix: str = "") -> str:
+def with_job_names(text: str, name_of: Callable[[JobKey], WorkloadName], namespace: str = "", prefix: str = "") -> str:
     """Return a text with the workload in place of each derived PodGroup, for a reader in this namespace.
 
     The loop's own texts keep the keys: they are stored in holds, and recordings are compared to the byte.

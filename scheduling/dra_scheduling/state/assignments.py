@@ -97,7 +97,7 @@ class RemarkKind(StrEnum):
     HINT = "hint"
 
 
-class Remark(Value, frozen=True):
+class RefusalRemark(Value, frozen=True):
     """A text that was added to the message of a refusal, together with so many `reasons`."""
 
     kind: RemarkKind
@@ -112,7 +112,7 @@ class _NotPlaced(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     message: str
     reasons: tuple[FoldedReason, ...]
     wake: ClusterEvent
-    remarks: tuple[Remark, ...] = ()
+    remarks: tuple[RefusalRemark, ...] = ()
     """What the message ends with."""
 
 
@@ -160,7 +160,7 @@ def remarked(outcome: _Remarked, kind: RemarkKind, text: str, reasons: tuple[Fol
         outcome,
         message=f"{outcome.message}; {text}",
         reasons=(*outcome.reasons, *reasons),
-        remarks=(*outcome.remarks, Remark(kind, text, len(reasons))),
+        remarks=(*outcome.remarks, RefusalRemark(kind, text, len(reasons))),
     )
 
 

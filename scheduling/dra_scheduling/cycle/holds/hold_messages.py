@@ -12,7 +12,7 @@ from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.model.crds.holds import RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, Remark, RemarkKind, Unschedulable, remarked
+from dra_scheduling.state.assignments import Outcome, RefusalRemark, RemarkKind, Unschedulable, remarked
 from dra_scheduling.state.hold_book import PLACE_FREED
 
 SHOWN_NODES = 3
@@ -65,17 +65,17 @@ def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     return ""
 
 
-def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[Remark]:
+def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[RefusalRemark]:
     """Return what holds, reservations and the job's manager add to the refusals of one attempt."""
     refused = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
     if refused is None:
         return []
-    remarks = [Remark(RemarkKind.HELD, held_place_remark(cluster, outcomes))]
+    remarks = [RefusalRemark(RemarkKind.HELD, held_place_remark(cluster, outcomes))]
     if not remarks[0].text and (text := reservation_remark(cluster, outcomes)):
         is_own = cluster.jobs.job_of(refused.pod).key in cluster.reservations.terms
-        remarks.append(Remark(RemarkKind.RESERVED if is_own else RemarkKind.HELD, text))
+        remarks.append(RefusalRemark(RemarkKind.RESERVED if is_own else RemarkKind.HELD, text))
     if refused is outcomes[0] and refused.pod.spec.resource_claims:
-        remarks.append(Remark(RemarkKind.HINT, cluster.jobs.job_of(refused.pod).claims_remark))
+        remarks.append(RefusalRemark(RemarkKind.HINT, cluster.jobs.job_of(refused.pod).claims_remark))
     return [one for one in remarks if one.text]
 
 
