@@ -7,7 +7,6 @@ import msgspec
 from dra_cli.terminal.output import Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
@@ -41,11 +40,8 @@ class VictimChoice(Value, frozen=True, kw_only=True):
 
 
 def job_title(cluster: Cluster, pod: Pod) -> str:
-    """Return kind and name of the pod's job. A group that exists only in memory goes by its owner."""
-    member = cluster.jobs.membership(pod)
-    if member and member.source is GroupSource.MEMORY and member.owner.name and member.job not in cluster.jobs.groups:
-        return f"{member.owner.kind} {member.job.namespace}/{member.owner.name}"
-    return str(cluster.jobs.job_of(pod).key)
+    """Return kind and name of the pod's job. A group that was made for a workload goes by that."""
+    return str(cluster.jobs.name_of(cluster.jobs.job_of(pod).key))
 
 
 def choice_of(cluster: Cluster, found: Victims) -> VictimChoice:

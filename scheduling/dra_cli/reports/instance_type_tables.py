@@ -79,8 +79,7 @@ def _ending_lines(explanation: ProvisioningExplanation) -> Iterator[str]:
         names = sorted(name for other, name in foreign if other == pool)
         yield f"NodePool {pool} does not take {shortened(names)}"
     if (miss := explanation.nearest_miss) is not None:
-        where = f"instance type {miss.view.name} in NodePool {miss.view.node_pool}"
-        yield f"Nearest miss: {where}, {reasons_text(miss.reasons)}"
+        yield f"Nearest miss: instance type {miss.view.name} in NodePool {miss.view.node_pool}"
 
 
 def shortened(names: Sequence[str]) -> str:

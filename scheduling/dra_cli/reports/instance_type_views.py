@@ -1,6 +1,6 @@
 """The refusals of all rules for each instance type of each NodePool, where planning stops at the first."""
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import ClassVar
 
 import msgspec
@@ -17,6 +17,7 @@ from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.hosts.evaluation import detours, evaluate_host, volume_variants
 from dra_scheduling.provisioning.hosts.instance_types_host import InstanceTypesHost, conflicts
+from dra_scheduling.provisioning.hosts.new_hosts import LIMIT_REACHED
 from dra_scheduling.provisioning.hosts.refusals import REQUIREMENTS_CONFLICT, values_text
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodepool_limits import Limits
@@ -74,9 +75,14 @@ class TypeGroup(msgspec.Struct, frozen=True, kw_only=True):
         return not self.view.refusals
 
     @property
+    def is_only_held_back(self) -> bool:
+        """Whether they could serve the pod but for reasons that pass."""
+        return not self.view.is_foreign and all(one.reason in PASSING for one in self.view.refusals)
+
+    @property
     def reasons(self) -> tuple[FoldedReason, ...]:
         """What they have against it."""
-        return fold(self.view.refusals)
+        return tuple(sorted(fold(self.view.refusals), key=lambda one: one.reason in PASSING))
 
 
 class HostView(msgspec.Struct, frozen=True):
@@ -108,7 +114,19 @@ def explain_provisioning(cluster: Cluster, pod: Pod, now: str) -> ProvisioningEx
         surveyor = Surveyor(cluster, asked, now)
         views = tuple(view for template in cluster.inventory.templates() for view in surveyor.types_of(template))
         hosts = tuple(surveyor.hosts())
-        return ProvisioningExplanation(hosts=hosts, groups=grouped(views), refusals=surveyor.verdict())
+        groups = grouped(views)
+        return ProvisioningExplanation(hosts=hosts, groups=groups, refusals=_lasting_first(surveyor.verdict(), groups))
+
+
+def _lasting_first(refusals: tuple[Refusal, ...], groups: Sequence[TypeGroup]) -> tuple[Refusal, ...]:
+    """Return a plan's refusals with lasting ones in place of limits that hide them: a plan stops at the limit."""
+    if any(one.is_only_held_back for one in groups) or all(one.reason != LIMIT_REACHED.reason for one in refusals):
+        return refusals
+    nearest = {one.view.node_pool: one.view.refusals for one in reversed(groups) if not one.view.is_foreign}
+    at_limit = {pool: some for pool, some in sorted(nearest.items()) if some[0].reason == LIMIT_REACHED.reason}
+    lasting = ((pool, next(one for one in some if one.reason not in PASSING)) for pool, some in at_limit.items())
+    named = tuple(msgspec.structs.replace(one, message=f"NodePool {pool}: {one.message}") for pool, one in lasting)
+    return (*named, *(one for one in refusals if one.reason != LIMIT_REACHED.reason)) if named else refusals
 
 
 class _OneType(InstanceTypesHost):

@@ -1,8 +1,10 @@
 """Sorts waiting jobs into a few causes, by their stored conditions. Who writes a message also reads it."""
 
+import re
 from collections.abc import Callable
 from typing import NamedTuple
 
+from dra_cli.reports.device_census import MODEL_ATTRIBUTES
 from dra_cli.terminal.output import counted
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.refusals import read_line
@@ -49,6 +51,21 @@ _BY_REASON = {
     **dict.fromkeys((UNSCHEDULABLE, NOT_SCHEDULED, NO_NEW_NODE), _NO_NODE),
     WAITING_FOR_NODE: _NEW_NODE,
 }
+
+_MODEL = re.compile(rf"""\.(?:{"|".join(MODEL_ATTRIBUTES)}|profile) *== *["']([^"']+)["']""")
+
+
+def devices_text(count: int, device_class: str, selectors: str) -> str:
+    """Return a number of devices by the model that their selectors name, else by their class."""
+    models = _MODEL.findall(selectors) if "||" not in selectors and "!" not in selectors else []
+    if models:
+        return f"{count} {' '.join(models)}"
+    return f"{refusals.devices(count, *(['matching'] if selectors else []))} of class {device_class}"
+
+
+def free_text(free: int, amount: str = "") -> str:
+    """Return how many are free on the best node, or which `amount`."""
+    return f"at most {amount or free} {'is' if free == 1 or amount else 'are'} free" if free else "none is free"
 
 
 def cause_of(reason: str, message: str, has_devices: Callable[[], bool]) -> tuple[PendingCause, str]:

@@ -10,14 +10,13 @@ from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.hold_rows import HoldRow
 from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
 from dra_cli.reports.explain.recorded_evictions import recorded_evictions
-from dra_cli.reports.explain.request_counts import count_cells
+from dra_cli.reports.explain.request_counts import count_cells, without_requests
 from dra_cli.reports.instance_type_tables import SERVES, price_text
 from dra_cli.reports.job_summaries import FAULTY_DEVICE, job_summaries
 from dra_cli.reports.volume_claims import volume_rows
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_pages import queue_test
-from dra_scheduling.allocation.refusals import without_subject
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, JobKey
@@ -113,10 +112,10 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "evicted_for": request.paged(report.evicted_for, OTHER_ROWS, "victims", EVICTION_KEYS),
         "recorded": [] if report.evicted else recorded_evictions(snapshot, report.record),
     }
-    return Rendering("job.html", values | _verdicts(request, report))
+    return Rendering("job.html", values | _verdicts(snapshot, request, report))
 
 
-def _verdicts(request: PageRequest, report: JobReport) -> dict[str, object]:
+def _verdicts(snapshot: Snapshot, request: PageRequest, report: JobReport) -> dict[str, object]:
     """Return a page of the groups of nodes, or with `node` in the query that node's group and all its names."""
     if (found := report.explanation) is None:
         return {}
@@ -127,7 +126,7 @@ def _verdicts(request: PageRequest, report: JobReport) -> dict[str, object]:
 
     def short(message: str) -> str:
         """Leave out what the page says once, above all verdicts."""
-        return without_subject(message, has_one_request=len(requests) == 1) if requests else message
+        return snapshot.cluster.jobs.named(without_requests(message, requests))
 
     return {
         "requests": requests,

@@ -38,9 +38,9 @@ def _settle_explain(arguments: argparse.Namespace) -> None:
 
 EXPLAIN = Command(
     name="explain",
-    summary="explain why a pod or a workload waits, node by node",
-    description="Asks every node about a pod, and shows each reason against it and the nearest miss. For a workload\n"
-    "it lists the pods by state and explains the first one that waits.",
+    summary="explain why a pod or a workload waits, and what would help",
+    description="Says why a pod or a workload waits, when it will start, and with which changes it would start.\n"
+    "With -o wide, it adds its queues and the verdict of every node.",
     examples=(
         ("one pod", "dra explain pod/new-job-0"),
         ("a Job, without knowing the names of its pods", "dra explain job new-job -n default"),

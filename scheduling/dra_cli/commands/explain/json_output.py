@@ -8,16 +8,18 @@ from dra_cli.reports.explain.explain_pod import Explanation, NearestMiss
 from dra_cli.reports.explain.held_devices import HeldDevice
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, Served
 from dra_cli.reports.explain.request_counts import request_in_plain_values
+from dra_cli.reports.explain.wait_summary import WaitSummary
 from dra_cli.reports.instance_type_tables import supply_in_plain_values
 from dra_scheduling.basics.refusals import FoldedReason
 
 
-def explanation_as_json(explanation: Explanation) -> dict[str, object]:
+def explanation_as_json(explanation: Explanation, summary: WaitSummary | None = None) -> dict[str, object]:
     """Return the explanation as JSON has it."""
     miss = explanation.nearest_miss
     return {
         "pod": str(explanation.pod.key),
         "outcome": explanation.outcome,
+        **({"wait": msgspec.to_builtins(summary)} if summary else {}),
         "job": msgspec.to_builtins(explanation.job),
         "queues": list(explanation.queues.records),
         "devices": [_held(one) for one in explanation.devices],

@@ -2,17 +2,19 @@
 
 import argparse
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_cli.commands.explain.json_output import explanation_as_json
-from dra_cli.commands.explain.text_output import explanation_blocks
+from dra_cli.commands.explain.text_output import detail_blocks, explanation_blocks, pod_title, summary_block
 from dra_cli.commands.listings import Item, Listing, run_listing
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
 from dra_cli.reports.explain.position_rows import ignored_times, written_position_row
 from dra_cli.reports.explain.shared_cache import explain_cache
+from dra_cli.reports.explain.wait_summary import summary_in, warnings_about
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
@@ -32,8 +34,16 @@ from dra_scheduling.model.workloads import BatchJob
 UNSEEN = "The verdict of each node needs the right to list nodes, devices and the pods of all namespaces."
 
 
+class _Workload(NamedTuple):
+    """What was asked about, if that is more than one pod: its title, its pods by state, and the pending ones."""
+
+    title: str
+    table: Table
+    pending: Sequence[Pod]
+
+
 def run_explain(arguments: argparse.Namespace) -> int:
-    """Show the verdict of every node on a pod, without scheduling any other. Raises `UnusableInputError`."""
+    """Show why a pod or a workload waits, without scheduling any other. Raises `UnusableInputError`."""
     # Where the user may not list the pods of all namespaces, this one is asked.
     arguments.namespace = arguments.name.rpartition("/")[0] or arguments.namespace
     return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED, finds_shard=True)
@@ -56,7 +66,7 @@ def _listing(snapshot: Snapshot) -> Listing:
         return _of_pods(snapshot, cluster, f"Selector {arguments.selector.text}", pods, "")
     homes = [pod.key.namespace for pod in pods if pod.key.name == name]
     pod = pod_called(name, pods, namespace or (homes[0] if len(homes) == 1 else snapshot.namespace), snapshot.source)
-    return _single(f"Pod {pod.key}", *_explained(snapshot, cluster, pod))
+    return _single(f"Pod {pod.key}", *_explained(snapshot, pod))
 
 
 def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:
@@ -70,14 +80,14 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
         "summary": summary,
         "pods": [{"pod": str(key), "outcome": state} for key, state in states.items()],
     }
-    rows = tuple((first_of(some), state) for state, some in by_state.items())
-    blocks: list[Block] = [f"{title}: {summary}", Table(headers=("PODS", "STATE"), rows=rows)]
+    table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:
-        return _single(title, item, blocks)
+        warnings = [f"Warning: {text}" for pod in pods[:1] for text in warnings_about(snapshot, pod)]
+        return _single(title, item, [f"{title}: {summary}", *warnings, table])
     reported = (pod for pod in pending if written_reason([pod]))
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
-    explanation, more = _explained(snapshot, cluster, chosen)
-    return _single(title, {**item, **explanation}, [*blocks, *more])
+    explanation, blocks = _explained(snapshot, chosen, _Workload(f"{title}: {summary}", table, pending))
+    return _single(title, {**item, **explanation}, blocks)
 
 
 def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
@@ -86,15 +96,15 @@ def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
     return ". Its status and events say why its controller creates none (kubectl describe)"
 
 
-def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
+def _explained(snapshot: Snapshot, pod: Pod, workload: _Workload | None = None) -> tuple[Item, list[Block]]:
     if snapshot.is_partial:
-        return _as_written(snapshot, cluster, pod)
+        return _as_written(snapshot, pod, workload)
     if not snapshot.unchosen_shards:
-        return _with_verdicts(snapshot, pod)
+        return _with_verdicts(snapshot, pod, workload)
     label = snapshot.shard_label
     name = ShardScope(Shard(DEFAULT_SHARD, label), snapshot.scheduler_names, snapshot.objects).shard_of(pod)
     view = snapshot.of_shard(name)
-    item, blocks = _with_verdicts(view, view.by_key(Pod)[pod.key])
+    item, blocks = _with_verdicts(view, view.by_key(Pod)[pod.key], workload)
     nodes = f"{len(view.by_key(Node))} of {counted(len(snapshot.by_key(Node)), 'node')}"
     note = f"Shard {name} has {nodes}, by the label {label}."
     if not view.by_key(Node):
@@ -106,28 +116,42 @@ def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, li
     return {**item, "shard": name}, [*blocks, note]
 
 
-def _with_verdicts(snapshot: Snapshot, pod: Pod) -> tuple[Item, list[Block]]:
+def _with_verdicts(snapshot: Snapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
     cluster = snapshot.cluster
-    explanation = explain_with_supply(cluster, pod, snapshot.now, snapshot.settings.eviction, explain_cache(snapshot))
-    explanation = replace(explanation, ignored=ignored_times(snapshot, cluster, pod, explanation.line))
-    return explanation_as_json(explanation), explanation_blocks(explanation)
+    found = explain_with_supply(cluster, pod, snapshot.now, snapshot.settings.eviction, explain_cache(snapshot))
+    return _shown(snapshot, replace(found, ignored=ignored_times(snapshot, cluster, pod, found.line)), workload)
 
 
-def _as_written(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
+def _as_written(snapshot: Snapshot, pod: Pod, workload: _Workload | None) -> tuple[Item, list[Block]]:
     """Return what the scheduler wrote on the pod, for a user who may not read what it decided from."""
+    cluster = snapshot.cluster
     is_pending = cluster.is_pending(pod)
     found = Explanation(pod=pod) if is_pending else replace(explain(cluster, pod), volumes=())
     line = written_position_row(cluster, pod, snapshot.now) if is_pending else None
-    found = replace(found, line=line, ignored=ignored_times(snapshot, cluster, pod))
+    item, blocks = _shown(snapshot, replace(found, line=line, ignored=ignored_times(snapshot, cluster, pod)), workload)
     written = None if pod.spec.node_name else written_reason([pod])
     condition = None if written is None else {"reason": written.reason, "message": written.message}
-    blocks = explanation_blocks(found)
-    if written is not None:
-        blocks.append(f"{written.reason}: {written.message}")
     if is_pending:
-        origin = "This is the condition PodScheduled" if written else "The scheduler has not decided yet"
-        blocks.append(f"{origin}. {UNSEEN}")
-    return {**explanation_as_json(found), "partial": True, "condition": condition}, blocks
+        blocks.append(f"This is the condition PodScheduled. {UNSEEN}" if written else UNSEEN)
+    elif written is not None:
+        blocks.append(written.message)
+    return {**item, "partial": True, "condition": condition}, blocks
+
+
+def _shown(snapshot: Snapshot, found: Explanation, workload: _Workload | None) -> tuple[Item, list[Block]]:
+    """Return the summary of a pending pod, with its tables only for `-o wide`; of any other pod the tables."""
+    cluster = snapshot.cluster
+    if not cluster.is_pending(found.pod):
+        return explanation_as_json(found), explanation_blocks(found)
+    # A shard has its own copies of the pods, and not those of other shards.
+    siblings = filter(None, (cluster.pod(one.key) for one in (workload.pending if workload else ())))
+    summary = summary_in(snapshot, found, list(filter(cluster.is_pending, siblings)))
+    blocks: list[Block] = [summary_block(workload.title if workload else pod_title(found, summary), summary)]
+    if snapshot.arguments.output != "wide":
+        blocks += [*found.ignored, *([] if found.source is None else [str(found.source)])]
+    else:
+        blocks += [*([workload.table, pod_title(found)] if workload else []), *detail_blocks(found, cluster.jobs.named)]
+    return explanation_as_json(found, summary), blocks
 
 
 def _single(name: str, item: Item, blocks: Sequence[Block]) -> Listing:

@@ -1,6 +1,8 @@
-"""An explanation as tables."""
+"""An explanation for people: its summary in a few lines, and its tables."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
+
+from msgspec.structs import replace
 
 from dra_cli.reports.explain.domain_rows import domains_table
 from dra_cli.reports.explain.explain_pod import Explanation
@@ -8,11 +10,12 @@ from dra_cli.reports.explain.held_devices import held_table
 from dra_cli.reports.explain.hold_rows import holds_table
 from dra_cli.reports.explain.job_rows import job_blocks
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, group_title
-from dra_cli.reports.explain.request_counts import COUNT_HEADERS, count_cells
+from dra_cli.reports.explain.request_counts import COUNT_HEADERS, RequestCount, count_cells, without_requests
 from dra_cli.reports.explain.score_rows import score_blocks
+from dra_cli.reports.explain.wait_summary import WaitSummary
 from dra_cli.reports.instance_type_tables import reasons_text, supply_blocks
 from dra_cli.reports.volume_claims import volumes_table
-from dra_cli.terminal.output import Block, Table, paragraph
+from dra_cli.terminal.output import Block, Paragraph, Table, paragraph
 from dra_scheduling.basics.refusals import one_line
 from dra_scheduling.basics.resources import amount_text
 
@@ -25,30 +28,58 @@ SERVERS = {
 }
 
 
-def explanation_blocks(explanation: Explanation) -> list[Block]:
-    """Return the pod's own refusals, the verdicts of the nodes, and who brings a new one."""
-    blocks = _verdicts(explanation)
-    return blocks if explanation.source is None else [*blocks, str(explanation.source)]
+def summary_block(title: str, summary: WaitSummary) -> Paragraph:
+    """Return the summary under a title, one line for each of its rows."""
+    rows = list(summary.rows)
+    width = max(len(label) for label, _ in rows) + 1
+    return paragraph([title, *(f"{f'{label}:':{width}} {text}" for label, text in rows)])
 
 
-def _verdicts(explanation: Explanation) -> list[Block]:
-    title = f"Pod {explanation.pod.key}: {explanation.outcome}"
-    job = [] if explanation.job is None else [*job_blocks(explanation.job), *explanation.queues.blocks]
-    job = [*([str(explanation.line)] if explanation.line else []), *explanation.ignored, *job]
-    if explanation.reasons:
-        lines = [reason.message for reason in explanation.reasons]
-        lines += [f"Nodes would be considered if {remedy}" for remedy in explanation.remedies]
-        return [title, *job, holds_table(explanation.holds), volumes_table(explanation.volumes), paragraph(lines)]
+def pod_title(explanation: Explanation, summary: WaitSummary | None = None) -> str:
+    """Return the pod with its state, and the job that it is part of."""
+    name = f"Pod {explanation.pod.key}"
+    return f"{name}: {explanation.outcome}" + (f", in {summary.subject}" if summary and summary.subject != name else "")
+
+
+def explanation_blocks(explanation: Explanation, summary: WaitSummary | None = None) -> list[Block]:
+    """Return the title, the summary if there is one, and all tables."""
+    title = pod_title(explanation, summary)
+    if summary is None:
+        return [title, *([str(explanation.line)] if explanation.line else []), *detail_blocks(explanation)]
+    return [summary_block(title, summary), *detail_blocks(explanation)]
+
+
+def detail_blocks(explanation: Explanation, named: Callable[[str], str] = str) -> list[Block]:
+    """Return the job, the pod's own refusals, the verdicts of the nodes, and who brings a new one.
+
+    `named` puts workloads in place of the PodGroups that were derived from them.
+    """
+    job, fits = explanation.job, any(group.fits for group in explanation.nodes)
+    requests = next((one.view.requests for one in explanation.nodes if one.view.requests), ())
+    blocks: list[Block] = [
+        *explanation.ignored,
+        *([] if job is None else [*job_blocks(job, has_verdicts=fits), *explanation.queues.blocks]),
+        *(_refusals(explanation) if explanation.reasons else _verdicts(explanation, requests)),
+        *([] if explanation.source is None else [str(explanation.source)]),
+    ]
+    return [_tidied(block, lambda text: named(without_requests(text, requests))) for block in blocks]
+
+
+def _refusals(explanation: Explanation) -> list[Block]:
+    reasons = paragraph(reason.message for reason in explanation.reasons)
+    return [holds_table(explanation.holds), volumes_table(explanation.volumes), reasons]
+
+
+def _verdicts(explanation: Explanation, requests: Sequence[RequestCount]) -> list[Block]:
     shown = explanation.nodes[:MOST_SHOWN]
     fits = "would take the pod without its gang" if explanation.job and explanation.job.gang else "takes the pod"
     verdicts = tuple((_called(group), reasons_text(group.reasons) or fits) for group in shown)
     served = tuple(row for group in shown for row in _served_rows(group))
     counts = tuple((_called(group), *count_cells(count)) for group in shown for count in group.view.requests)
     blocks: list[Block] = [
-        title,
-        *job,
         held_table(explanation.devices),
         volumes_table(explanation.volumes),
+        *([paragraph(map(_asked, requests))] if requests else []),
         Table(headers=("NODES", "REASON"), rows=verdicts),
         holds_table(explanation.holds),
         domains_table(explanation.domains),
@@ -63,10 +94,23 @@ def _verdicts(explanation: Explanation) -> list[Block]:
         blocks.append(f"{nodes} more nodes in {len(hidden)} groups not shown (use -o json)")
     blocks += score_blocks(explanation.scores)
     if (miss := explanation.nearest_miss) is not None:
-        changes = [f"It would take the pod if {change}" for change in miss.changes]
-        changes = changes or ["No single change is known that would make it take the pod"]
-        blocks.append(paragraph([f"Nearest miss: {miss.node}, {reasons_text(miss.reasons)}", *changes]))
+        blocks.append(f"Nearest miss: {miss.node}")
     return blocks if explanation.supply is None else [*blocks, *supply_blocks(explanation.supply)]
+
+
+def _asked(count: RequestCount) -> str:
+    selectors = " and ".join(" ".join(one.expression.split()) for one in count.selectors)
+    asked = f"The pod asks for {count.wanted or 'all'} of class {count.device_class} (request {count.called})"
+    return f"{asked} with {selectors}" if selectors else asked
+
+
+def _tidied(block: Block, short: Callable[[str], str]) -> Block:
+    """Return the block with shorter messages, and a table without the columns that are empty."""
+    if isinstance(block, str):
+        return paragraph(map(short, block.split("\n"))) if isinstance(block, Paragraph) else short(block)
+    used = [number for number in range(len(block.headers)) if any(row[number] not in {"", "-"} for row in block.rows)]
+    rows = tuple(tuple(short(row[number]) for number in used) for row in block.rows)
+    return replace(block, headers=tuple(block.headers[number] for number in used), rows=rows)
 
 
 def _called(group: NodeGroup) -> str:

@@ -18,14 +18,18 @@ from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.load import RawManifests
 from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.device_census import plugin_totals
-from dra_cli.reports.explain.explain_pod import Listener
+from dra_cli.reports.explain.explain_pod import Explanation, Listener, explain_with_supply
+from dra_cli.reports.explain.shared_cache import ExplainCache
+from dra_cli.reports.explain.wait_summary import WaitSummary, wait_summary
 from dra_cli.reports.fault_rows import fault_records
+from dra_cli.reports.simulation_result import Simulation
 from dra_cli.simulation.simulate import Nodes, Whose, cluster_of, manifests_of, simulate
 from dra_cli.simulation.trace import Trace
 from dra_cli.simulation.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
 from dra_cli.sources.shard_filter import mention_shards, shards_among
 from dra_cli.terminal.output import emit
 from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if_any
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import SHARD_LABEL
 
@@ -66,13 +70,24 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
         is_stuck |= not found.is_possible
     if listener is not None:
         explanation = listener.in_the_end(simulation)
-        result["explanation"] = explanation_as_json(explanation)
-        blocks += explanation_blocks(explanation)
+        summary = _summary(simulation, explanation, manifests)
+        result["explanation"] = explanation_as_json(explanation, summary)
+        blocks += explanation_blocks(explanation, summary)
     emit(result, blocks, arguments.output, sys.stdout)
     raise_if_any(manifests.problems)
     mention_ignored(manifests)
     mention_shards(shards_among(manifests.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
     return is_stuck
+
+
+def _summary(simulation: Simulation, explanation: Explanation, manifests: LoadedManifests) -> WaitSummary | None:
+    """Return why the pod still waits in the end. The loop is over, so its cluster may be changed by trial."""
+    cluster, eviction = simulation.cluster, manifests.settings.eviction
+    pod = cluster.pod(explanation.pod.key)
+    if pod is None or not any(one.pod.key == pod.key for one in simulation.pending) or not cluster.is_pending(pod):
+        return None
+    kept, now = ExplainCache(cluster), time_of(max(cluster.reservations.now, simulation.start))
+    return wait_summary(kept, explain_with_supply(cluster, pod, now, eviction, kept), now, eviction)
 
 
 def _listener(manifests: LoadedManifests, name: str | None, namespace: str) -> Listener | None:

@@ -150,7 +150,7 @@ def explain_with_supply(
     kept: ExplainCache | None = None,
 ) -> Explanation:
     """Return the explanation of a pod at this time (RFC 3339), nodes to be included. The cluster stays as it is."""
-    with _as_the_loop_has_it(cluster, pod, seconds_of(now)):
+    with as_the_loop_has_it(cluster, pod, seconds_of(now)):
         explanation = _with_job(kept or ExplainCache(cluster), pod, eviction, seconds_of(now))
         return _with_supply(cluster, replace(explanation, line=position_row(cluster, pod, now)), now)
 
@@ -158,7 +158,7 @@ def explain_with_supply(
 def explain_briefly(kept: ExplainCache, pod: Pod, now: str, eviction: EvictionSettings | None) -> Explanation:
     """Return the same without scores, queues and position; without `eviction` also without gang and victims."""
     cluster = kept.cluster
-    with _as_the_loop_has_it(cluster, pod, seconds_of(now)):
+    with as_the_loop_has_it(cluster, pod, seconds_of(now)):
         return _with_supply(cluster, _in_its_attempt(kept, pod, eviction, seconds_of(now), is_scored=False), now)
 
 
@@ -174,7 +174,7 @@ def most_telling(kept: ExplainCache, pending: Sequence[Pod]) -> Pod:
 
 
 @contextmanager
-def _as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None]:
+def as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None]:
     """Within the block, outdated holds have ended, the pod's stand-ins exist, and new nodes are held for gangs."""
     before, held_nodes = cluster.reservations.now, cluster.gang_nodes.holds
     expired = [one for one in cluster.holds if one.until is not None and one.until <= now]

@@ -32,7 +32,7 @@ def hold_rows(cluster: Cluster, pod: Pod) -> tuple[HoldRow, ...]:
         return ()
     own = {cluster.jobs.job_of(pod).key, controller_of(pod)}
     return tuple(
-        _row(hold, is_own=hold.beneficiary in own)
+        _row(cluster, hold, is_own=hold.beneficiary in own)
         for node in sorted(cluster.holds.nodes)
         if is_usable(cluster, node, pod)
         for hold in cluster.holds.on(node)
@@ -43,7 +43,9 @@ def hold_rows(cluster: Cluster, pod: Pod) -> tuple[HoldRow, ...]:
 def held_for(cluster: Cluster, job: JobKey, pods: Sequence[Pod], now: float) -> tuple[HoldRow, ...]:
     """Return what is kept for a job with these pods: holds, reservations and promised places, by node."""
     holds = (one for whom in {job, *map(controller_of, pods)} for one in cluster.holds.held_for(whom))
-    rows = [_row(one, is_own=True) for one in holds if what_is_held(one) and (one.until is None or now < one.until)]
+    rows = [
+        _row(cluster, one, is_own=True) for one in holds if what_is_held(one) and (one.until is None or now < one.until)
+    ]
     for found in filter(None, (cluster.placements.promise_of(pod.metadata.uid) for pod in pods)):
         place, terms = found.assignment, found.assignment.promise
         if terms is not None:
@@ -61,12 +63,12 @@ def held_for(cluster: Cluster, job: JobKey, pods: Sequence[Pod], now: float) -> 
     return tuple(sorted(rows, key=lambda one: (one.node, one.kind, one.what, one.reason)))
 
 
-def _row(hold: Hold, *, is_own: bool) -> HoldRow:
+def _row(cluster: Cluster, hold: Hold, *, is_own: bool) -> HoldRow:
     return HoldRow(
         node=hold.node,
         kind=hold.kind,
         what=what_is_held(hold),
-        reason=why_it_is_held(hold),
+        reason=cluster.jobs.named(why_it_is_held(hold)),
         until=None if hold.until is None else time_of(hold.until),
         is_for_this_pod=is_own,
     )

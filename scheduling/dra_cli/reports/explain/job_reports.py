@@ -10,9 +10,11 @@ from dra_cli.reports.eviction_history import Eviction, evictions_of, recent_evic
 from dra_cli.reports.explain.explain_pod import Explanation, class_of, explain_briefly, most_telling
 from dra_cli.reports.explain.hold_rows import HoldRow, held_for
 from dra_cli.reports.explain.job_rows import promise_text
+from dra_cli.reports.explain.job_trial import PAGE_EFFORT
 from dra_cli.reports.explain.node_rows import queries_of
 from dra_cli.reports.explain.position_rows import PositionRow, ignored_times, position_row, written_position_row
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
+from dra_cli.reports.explain.wait_summary import WaitSummary, summary_in
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
 from dra_cli.reports.gang_states import GangState, job_state
 from dra_cli.reports.queue_positions import bounded_positions
@@ -50,8 +52,8 @@ class JobReport(msgspec.Struct, frozen=True, kw_only=True):
     """A job, or one pod of it. `job` is None if it is gone, or if its PodGroup is missing.
 
     `written` is the scheduler's last word on the pod that waits, and `explanation` what the nodes say to that pod now;
-    None where the user may not read them. Gang and victims are in it only if it `is_searched`. `evicted` are the
-    evictions of its pods, `evicted_for` those of others for its sake, and `record` has their count for the back-off.
+    None where the user may not read them. Gang, victims and remedies are there only if it `is_searched`. `evicted`
+    are the evictions of its pods, `evicted_for` those of others for its sake, and `record` counts for the back-off.
     """
 
     key: JobKey
@@ -68,6 +70,7 @@ class JobReport(msgspec.Struct, frozen=True, kw_only=True):
     line: PositionRow | None = None
     written: PodCondition | None = None
     promise: str = ""
+    summary: WaitSummary | None = None
     explanation: Explanation | None = None
     is_searched: bool = False
     ignored: tuple[str, ...] = ()
@@ -143,8 +146,10 @@ def _with_wait(snapshot: Snapshot, report: JobReport, pending: Sequence[Pod]) ->
     else:
         line = position_row(cluster, pod, now, bounded_positions(snapshot))
         explanation = explain_briefly(kept, pod, now, snapshot.settings.eviction if is_searched else None)
+    found = msgspec.structs.replace(explanation or Explanation(pod=pod), line=line)
     return msgspec.structs.replace(
         report,
+        summary=summary_in(snapshot, found, pending, PAGE_EFFORT if is_searched else 0),
         waiting=pod,
         line=line,
         written=written_reason([pod, *pending]),

@@ -58,7 +58,8 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
     pods = (pod, *other_members(cluster, pod)) if cluster.is_pending(pod) else ()
     tried = _tried(cluster, pods) if pods else JobPlacement()
     awaited = promise_text(cluster, pod)
-    search = SearchResult(message=awaited) if awaited else _search(kept, tried, settings, now)
+    has_no_queue = not job.manager and cluster.queues.refusal(job.queue) is not None
+    search = SearchResult(message=awaited) if awaited or has_no_queue else _search(kept, tried, settings, now)
     victims = None if search.victims is None else choice_of(cluster, search.victims)
     return JobExplanation(
         name=job_title(cluster, pod),
@@ -66,7 +67,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         priority=job.priority,
         preemptible=not job.manager and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
-        preemption=search.message if victims is None else choice_text(victims),
+        preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
         victims=victims,
     )
 
@@ -107,7 +108,7 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
         minimum=_minimum(job.root),
         placed=len(cluster.jobs.placed(job)),
         pending=sum(cluster.is_pending(one) and not is_stand_in(one) for one in cluster.jobs.members(job)),
-        verdict=_verdict(job, tried) if pods else "",
+        verdict=cluster.jobs.named(_verdict(job, tried)) if pods else "",
         level=job.root.constraint.required_topology_level,
         domains={name: _verdict(job, _tried(cluster, pods, nodes), name) for name, nodes in shown},
         domains_not_shown=max(len(domains) - MOST_DOMAINS, 0),
@@ -128,15 +129,13 @@ def _verdict(job: Job, tried: JobPlacement, domain: str = "") -> str:
     return f"fits on {in_short(sorted({one.node for one in tried.assignments}), SHOWN)}"
 
 
-def job_blocks(job: JobExplanation) -> list[Block]:
-    """Return the job for people."""
+def job_blocks(job: JobExplanation, *, has_verdicts: bool = True) -> list[Block]:
+    """Return the job for people. The verdicts on a gang say nothing new where no node takes even one pod."""
     terms = (job.queue and f"queue {job.queue}", f"priority {job.priority}", not job.preemptible and "not preemptible")
     blocks: list[Block] = [f"{job.name}: {', '.join(one for one in terms if isinstance(one, str))}"]
     if (gang := job.gang) is not None:
         members = f"Gang with a minimum of {gang.minimum}, {gang.placed} placed and {gang.pending} pending"
         rest = [(f"{gang.domains_not_shown} more", "")] if gang.domains_not_shown else []
-        blocks += [
-            ": ".join(filter(None, (members, gang.verdict))),
-            Table(headers=(f"REQUIRED {gang.level}", "WITHOUT EVICTIONS"), rows=(*gang.domains.items(), *rest)),
-        ]
+        domains = Table(headers=(f"REQUIRED {gang.level}", "WITHOUT EVICTIONS"), rows=(*gang.domains.items(), *rest))
+        blocks += [": ".join(filter(None, (members, gang.verdict))), domains] if has_verdicts else [members]
     return [*blocks, *filter(None, [job.preemption]), spared_table([job.victims] if job.victims else [])]

@@ -31,11 +31,19 @@ class PositionRow(Value, frozen=True, kw_only=True):
     reserved_nodes: tuple[str, ...]
     start: str
 
+    @property
+    def place(self) -> str:
+        """What follows the word "position"."""
+        place = f"{self.position} of {self.length}" if self.length else str(self.position)
+        return f"{place} in queue {self.queue}" if self.queue else f"{place} in line"
+
+    @property
+    def reserved(self) -> str:
+        """The reservation in words, empty without one."""
+        return f"has reserved {in_short(self.reserved_nodes, SHOWN_NODES)}" if self.reserved_nodes else ""
+
     def __str__(self) -> str:
-        place = f"Position {self.position}" + (f" of {self.length}" if self.length else "")
-        place += f" in queue {self.queue}" if self.queue else " in line"
-        reserved = self.reserved_nodes and f"has reserved {in_short(self.reserved_nodes, SHOWN_NODES)}"
-        return "; ".join(one for one in (place, self.start, reserved) if isinstance(one, str) and one)
+        return "; ".join(filter(None, (f"Position {self.place}", self.start, self.reserved)))
 
 
 @old_arguments(line="positions")

@@ -196,10 +196,11 @@ def _selectors(trial: ChangeTrial) -> Iterator[str]:
         for number in range(of_class, len(texts)):
             rest = selection((*texts[:number], *texts[number + 1 :]))
             if trial.serves(place.changed(criteria=device_criteria(rest, looks_for.tolerations, looks_for.capacity))):
-                yield f"{place.called} goes without its selector {_shortened(texts[number].expression)}"
+                yield f"{place.called} goes without its selector {shortened_selector(texts[number].expression)}"
 
 
-def _shortened(expression: str) -> str:
+def shortened_selector(expression: str) -> str:
+    """Return a selector in one line, cut if it is long."""
     text = " ".join(expression.split())
     return text if len(text) <= SHOWN_SELECTOR else f"{text[:SHOWN_SELECTOR]}..."
 

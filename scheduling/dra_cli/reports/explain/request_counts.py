@@ -7,6 +7,7 @@ import msgspec
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.refusals import without_subject
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.devices import PoolOnNode
@@ -162,6 +163,12 @@ def _kept(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> Counter[str]:
             else:
                 kept[NO_ROOM if free_devices.free >> number & 1 else NO_COUNTERS] += 1
     return kept
+
+
+def without_requests(message: str, counts: Sequence[RequestCount]) -> str:
+    """Return a message without what is said once above it: classes, selectors, and the name of an only request."""
+    text = without_subject(message) if counts else message
+    return text.replace(f'claim "{counts[0].claim}" request "{counts[0].request}": ', "") if len(counts) == 1 else text
 
 
 def count_cells(count: RequestCount) -> tuple[str, ...]:

@@ -1,0 +1,168 @@
+"""The changes outside of a job that could let it start. They are only proposed here; `advice` tries them."""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_cli.reports.explain.job_trial import Change, Edit, JobTrial
+from dra_cli.reports.explain.node_rows import NodeGroup
+from dra_cli.reports.explain.own_changes import Proposal, RemedyKind
+from dra_cli.reports.explain.plain_causes import is_only_busy, level_of, unserved_resources
+from dra_cli.reports.explain.request_counts import missing_of
+from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.gangs.topology_domains import required_domains
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.remedies import MissingQueue
+from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
+from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES
+from dra_scheduling.queues.queue_spec import SPEC_UNITS
+from dra_scheduling.state.node_state import DAEMON_SET
+from kube_cel.quantity import NANO_PER_UNIT
+
+MOST_DOMAINS, MOST_CORDONED, SHOWN = 4, 50, 3
+
+
+def mended_mistakes(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Proposal]:
+    """Yield the queue that is missing, and the classes that lack the name of their extended resource."""
+    cluster = trial.cluster
+    if missing := missing_queue(cluster, trial.lead):
+        created = Edit(None, Queue(metadata=ObjectMeta(name=missing.queue)))
+        yield Proposal(RemedyKind.CREATE_QUEUE, f"create Queue {missing.queue}", Change([created]))
+    for one in unserved_resources(cluster, groups):
+        if known := cluster.classes.classes.get(one.device_class):
+            named = replace(known, spec=replace(known.spec, extended_resource_name=one.resource))
+            yield Proposal(RemedyKind.SERVE_RESOURCE, one.remedy, Change([Edit(known, named)]))
+
+
+def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
+    """Return the pod's queue if no shard has it."""
+    job, queues = cluster.jobs.job_of(pod), cluster.queues
+    is_missing = queues and not job.manager and job.queue not in queues.objects and not queues.elsewhere(job.queue)
+    return MissingQueue(job.queue) if is_missing and not is_system_pod(pod) else None
+
+
+def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield the limits and quotas that the job exceeds, raised together by just enough."""
+    cluster = trial.cluster
+    demand = cluster.charges.demand(trial.pods[: _needed(trial)]) if cluster.queues else {}
+    queues, texts = dict[str, Queue](), []
+    for one in cluster.limits.ceilings(trial.lead, demand):
+        path = cluster.queues.terms(one.queue).paths.get(one.resource, "")
+        if one.is_exceeded_by(demand) and path.startswith("$.spec."):
+            unit, field = SPEC_UNITS.get(one.resource, NANO_PER_UNIT), "limit" if one.reason == OVER_LIMIT else "quota"
+            value = -(-(one.used + demand[one.resource]) // unit)
+            queues[one.queue] = _raised(queues.get(one.queue) or cluster.queues.objects[one.queue], one, field, value)
+            texts.append(f"{path.removeprefix('$.')}.{field} of Queue {one.queue} to {value}")
+    if queues:
+        edits = [Edit(cluster.queues.objects[name], one) for name, one in queues.items()]
+        yield Proposal(RemedyKind.RAISE_LIMIT, f"raise {' and '.join(texts)}", Change(edits))
+
+
+def _raised(queue: Queue, ceiling: Ceiling, field: str, value: int) -> Queue:
+    spec, name, terms = queue.spec, ceiling.resource, {field: float(value)}
+    if name in BUILT_IN_RESOURCES:
+        own = spec.resources or QueueResources()
+        resources = replace(own, **{name: replace(getattr(own, name) or QueueResource(), **terms)})
+        return replace(queue, spec=replace(spec, resources=resources))
+    devices = tuple(replace(one, **terms) if one.name == name else one for one in spec.device_resources)
+    return replace(queue, spec=replace(spec, device_resources=devices))
+
+
+def uncordoned(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Proposal]:
+    """Yield the cordoned nodes that the job would use. Those of a NodePool are cordoned to be removed."""
+    nodes = (trial.cluster.nodes[name].node for group in groups for name in group.names)
+    cordoned = [one for one in nodes if one.spec.unschedulable and NODE_POOL_LABEL not in one.metadata.labels]
+    edits = {one.name: Edit(one, _without_cordon(one)) for one in cordoned[:MOST_CORDONED]}
+    placed = trial.placement(Change(list(edits.values()))).assignments if edits else ()
+    if used := sorted({one.node for one in placed} & edits.keys()):
+        text = f"uncordon node{'s' if used[1:] else ''} {in_short(used, MOST_CORDONED)}"
+        yield Proposal(RemedyKind.UNCORDON, text, Change([edits[name] for name in used]))
+
+
+def _without_cordon(node: Node) -> Node:
+    taints = tuple(one for one in node.spec.taints if one.key != CORDON_TAINT)
+    return replace(node, spec=replace(node.spec, unschedulable=False, taints=taints))
+
+
+class Room(NamedTuple):
+    """Running jobs after whose end the job fits, in a required `domain` if it has one."""
+
+    domain: str
+    jobs: dict[JobKey, list[Pod]]
+
+    @property
+    def change(self) -> Change:
+        """The end of all of them."""
+        return Change(ended=[pod for pods in self.jobs.values() for pod in pods])
+
+
+def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
+    """Return jobs whose end makes room, and of which none is needless. The nodes that lack least come first."""
+    cluster, needed = trial.cluster, _needed(trial)
+    job = cluster.jobs.job_of(trial.lead)
+    reserved = {one.node for one in cluster.holds.held_for(job.key)}
+    usable = (one for one in groups if all(each.reason != NODE_RESERVED for each in one.view.refusals))
+    lacks = {
+        name: (name not in reserved, missing_of(one.view.requests), len(one.view.refusals))
+        for one in usable
+        if is_only_busy(cluster, trial.lead, one)
+        for name in one.names
+    }
+    domains = required_domains(cluster, job) or {"": list(lacks)}
+    nearest = {name: sorted(lacks.keys() & nodes, key=lambda n: (lacks[n], n)) for name, nodes in domains.items()}
+
+    def distance(name: str) -> tuple[int, ...]:
+        nodes = nearest[name][:needed]
+        return -len(nodes), *map(sum, zip(*map(lacks.__getitem__, nodes), strict=True))
+
+    for name in sorted(filter(nearest.get, nearest), key=distance)[:MOST_DOMAINS]:
+        # More nodes than pods, since rules across nodes and the queue's limit may need other jobs to end too.
+        room = Room(name, _jobs_on(trial, nearest[name][: 2 * needed]))
+        if room.jobs and trial.fits(room.change):
+            return _without_needless(trial, room, list(reversed(room.jobs)))
+    return None
+
+
+def jobs_ending(trial: JobTrial, room: Room) -> Proposal:
+    """Return the end of these jobs as a proposal."""
+    cluster, namespace = trial.cluster, trial.lead.key.namespace
+    names = sorted({cluster.jobs.name_of(key).seen_from(namespace) for key in room.jobs})
+    where = f", which makes room in {level_of(cluster.jobs.job_of(trial.lead))} {room.domain}" if room.domain else ""
+    text = f"wait for the end of {in_short(names, SHOWN)}{where}"
+    return Proposal(RemedyKind.JOBS_END, text, room.change, tuple(names))
+
+
+def _jobs_on(trial: JobTrial, nodes: Sequence[str]) -> dict[JobKey, list[Pod]]:
+    """Return the other jobs on these nodes with all their placed pods. Daemons and system pods never end."""
+    cluster, found = trial.cluster, dict[JobKey, list[Pod]]()
+    own = cluster.jobs.job_of(trial.lead).key
+    for pod in (pod for node in nodes for pod in cluster.placements.pods_on(node)):
+        job, owner = cluster.jobs.job_of(pod), pod.metadata.controller
+        if job.key != own and job.key not in found and not (is_system_pod(pod) or (owner and owner.kind == DAEMON_SET)):
+            members = cluster.jobs.members(job) if cluster.jobs.get(job.key) else [pod]
+            found[job.key] = [one for one in members if cluster.placements.takes_room(one.metadata.uid)]
+    return found
+
+
+def _without_needless(trial: JobTrial, room: Room, keys: Sequence[JobKey]) -> Room:
+    """Return the room without those of these jobs that may go on. Most may, so they are tried by halves."""
+    smaller = Room(room.domain, {key: pods for key, pods in room.jobs.items() if key not in keys})
+    if smaller.jobs and trial.fits(smaller.change):
+        return smaller
+    if len(keys) == 1:
+        return room
+    half = len(keys) // 2
+    return _without_needless(trial, _without_needless(trial, room, keys[:half]), keys[half:])
+
+
+def _needed(trial: JobTrial) -> int:
+    jobs = trial.cluster.jobs
+    job = jobs.job_of(trial.lead)
+    return max(job.root.lacking(jobs.counts(job)), 1) if job.is_gang else len(trial.pods)

@@ -1,0 +1,123 @@
+"""Finds out whether a whole job would start after a change, by the scheduler's own placement.
+
+The changed objects are applied to the cluster and taken back, as stand-ins are, so no loop may keep that cluster.
+"""
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from functools import cached_property
+from typing import NamedTuple
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import EvictedAs, Statement
+from dra_scheduling.cycle.allocate import other_members
+from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
+from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order, ordering_queue
+from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import KubernetesObject, key_of
+
+PAGE_EFFORT, COMMAND_EFFORT = 1_200, 20_000
+"""For all trials of one job, in pods that are placed. It is no time, so that every machine gives the same answer."""
+NODES_PER_EFFORT, STEPS_PER_EFFORT = 100, 200
+TRIAL_STEPS = 10_000
+MOST_RIVALS = 50
+
+
+class Edit(NamedTuple):
+    """An object as it is, None if it does not exist, and as it would be."""
+
+    before: KubernetesObject | None
+    after: KubernetesObject
+
+
+class Change(NamedTuple):
+    """Edits of objects, and running pods that would have ended."""
+
+    edits: Sequence[Edit] = ()
+    ended: Sequence[Pod] = ()
+
+
+NO_CHANGE = Change()
+
+
+class JobTrial:
+    """Trials for the pending `leads`, each with the rest of its gang. Once `effort` is used up, every trial fails."""
+
+    def __init__(self, cluster: Cluster, leads: Sequence[Pod], effort: int) -> None:
+        self.cluster, self.effort, self.lead = cluster, effort, leads[0]
+        self._leads = [pod.key for pod in leads]
+        self.pods = [one for pod in leads for one in (pod, *other_members(cluster, pod))]
+        self._lent = list(places_for(cluster, self.pods).values())
+
+    @property
+    def is_spent(self) -> bool:
+        """Whether trials were left out."""
+        return self.effort <= 0
+
+    def placement(self, change: Change = NO_CHANGE, *, after_rivals: bool = False) -> JobPlacement:
+        """Return the places of all pods, or the first refusal; neither if the effort is used up."""
+        if self.is_spent:
+            return JobPlacement()
+        self.effort -= len(change.edits) + len(change.ended) // 4 + len(self.cluster.nodes) // NODES_PER_EFFORT
+        rivals = self._rivals if after_rivals else []
+        with self._edited(change.edits), lent_by_trial(self.cluster, self.pods), self.cluster.statement() as trial:
+            for pod in change.ended:
+                trial.evict(pod, EvictedAs.GONE)
+            for key in rivals:
+                self._place(trial, key)
+            found = JobPlacement()
+            for key in self._leads:
+                one = self._place(trial, key)
+                if not one.assignments:
+                    return one
+                found = JobPlacement(assignments=(*found.assignments, *one.assignments))
+            return found
+
+    def fits(self, change: Change) -> bool:
+        """Whether there would be room for the job."""
+        return bool(self.placement(change).assignments)
+
+    def starts(self, change: Change = NO_CHANGE) -> bool:
+        """Whether there would be room for the job once those that may come first have taken theirs."""
+        return bool(self.placement(change, after_rivals=True).assignments)
+
+    @cached_property
+    def _rivals(self) -> list[ObjectKey]:
+        """The jobs ahead in its queue, then those of other queues, whose turn depends on shares that change."""
+        cluster, own = self.cluster, {pod.key for pod in self.pods}
+        queue = ordering_queue(cluster, cluster.jobs.job_of(self.lead))
+        waiting = jobs_in_queue_order(cluster).values()
+        last = max((one.position for one in waiting if any(pod.key in own for pod in one.pods)), default=0)
+        ahead = [one for one in waiting if ordering_queue(cluster, one.job) == queue and one.position <= last]
+        others = [one for one in waiting if ordering_queue(cluster, one.job) != queue]
+        pods = (pod for one in (*ahead, *others) for pod in (one.pods[:1] if one.job.is_gang else one.pods))
+        mine = cluster.jobs.job_of(self.lead).key
+        return [pod.key for pod in pods if pod.key not in own and cluster.jobs.job_of(pod).key != mine][:MOST_RIVALS]
+
+    def _place(self, trial: Statement, key: ObjectKey) -> JobPlacement:
+        cluster, pod = self.cluster, self.cluster.placements.pods[key]
+        if self.is_spent:
+            return JobPlacement()
+        pods = (pod, *other_members(cluster, pod))
+        lent = self._lent if key in self._leads else ()
+        with passing_reservations(cluster, pods, lent):
+            found = place_job(cluster, trial, pods, SearchBudget(steps=TRIAL_STEPS))
+        self.effort -= len(pods) + found.steps // STEPS_PER_EFFORT
+        return found
+
+    @contextmanager
+    def _edited(self, edits: Sequence[Edit]) -> Iterator[None]:
+        cluster = self.cluster
+        try:
+            for one in edits:
+                cluster.apply(one.after)
+            yield
+        finally:
+            for before, after in reversed(edits):
+                if before is None:
+                    cluster.remove(type(after), key_of(after))
+                else:
+                    cluster.apply(before)

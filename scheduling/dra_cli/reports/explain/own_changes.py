@@ -1,0 +1,278 @@
+"""The changes that a job's owner could make to it. They are only proposed here; `advice` tries them."""
+
+from collections.abc import Callable, Iterator, Sequence
+from enum import StrEnum
+from functools import partial
+from itertools import islice
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_cli.reports.explain.job_trial import Change, Edit, JobTrial
+from dra_cli.reports.explain.node_rows import NodeGroup
+from dra_cli.reports.explain.remedies import shortened_selector
+from dra_scheduling.allocation.solver.search_space import SearchSpace
+from dra_scheduling.basics.pod_requests import container_requests
+from dra_scheduling.basics.resources import CPU, amount_text, in_base_units
+from dra_scheduling.cluster.pod_prechecks import present_class
+from dra_scheduling.fit.plugins.taint_toleration import untolerated
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.metadata.fractions import share_named
+from dra_scheduling.model.node_selectors import Toleration
+from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
+from dra_scheduling.model.pods import Container, NodeAffinity, Pod, PodSpec, claim_keys
+from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Quantity
+
+MOST_OF_A_KIND = 3
+OF_KUBERNETES = ("node.kubernetes.io/", "karpenter.sh/")
+"""Taints of nodes that are broken, cordoned or about to go. Nobody is advised to tolerate these."""
+GIBIBYTE, MEBIBYTE = 1 << 30, 1 << 20
+
+
+class RemedyKind(StrEnum):
+    """What a remedy changes."""
+
+    REMOVE_GATES = "RemoveGates"
+    CREATE_QUEUE = "CreateQueue"
+    SERVE_RESOURCE = "ServeResource"
+    JOBS_END = "JobsEnd"
+    RAISE_LIMIT = "RaiseLimit"
+    UNCORDON = "Uncordon"
+    TOLERATE_TAINT = "TolerateTaint"
+    DROP_NODE_SELECTOR = "DropNodeSelector"
+    DROP_POD_RULE = "DropPodRule"
+    PREFER_TOPOLOGY = "PreferTopology"
+    FEWER_DEVICES = "FewerDevices"
+    SMALLER_REQUEST = "SmallerRequest"
+    SMALLER_GANG = "SmallerGang"
+    DROP_SELECTOR = "DropSelector"
+    DROP_CONSTRAINT = "DropConstraint"
+    TOLERATE_DEVICE_TAINT = "TolerateDeviceTaint"
+
+
+class Proposal(NamedTuple):
+    """A change, and the instruction for it. `jobs` are all those that have to end; the text names only some."""
+
+    kind: RemedyKind
+    text: str
+    change: Change
+    jobs: tuple[str, ...] = ()
+
+
+def without_gates(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield the removal of the scheduling gates."""
+    if gates := sorted({gate.name for pod in trial.pods for gate in pod.spec.scheduling_gates}):
+        text = f"remove the scheduling gate{'s' if gates[1:] else ''} {', '.join(gates)}"
+        yield Proposal(RemedyKind.REMOVE_GATES, text, _of_specs(trial, partial(replace, scheduling_gates=())))
+
+
+def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Proposal]:
+    """Yield tolerations, and the removal of each rule that ties the pods to some nodes."""
+    pod, nodes = trial.lead, trial.cluster.nodes
+    taints = (untolerated(nodes[group.view.node].node.spec.taints, pod) for group in groups)
+    keys = dict.fromkeys(tuple(sorted({one.key for one in some})) for some in taints)
+    usable = (some for some in keys if some and not any(key.startswith(OF_KUBERNETES) for key in some))
+    for some in islice(usable, MOST_OF_A_KIND):
+        text = f"let its pods tolerate the taint{'s' if some[1:] else ''} {', '.join(some)}"
+        yield Proposal(RemedyKind.TOLERATE_TAINT, text, _of_specs(trial, partial(_tolerating, some)))
+    for key in islice(pod.spec.node_selector, MOST_OF_A_KIND):
+        text = f"remove {key} from its nodeSelector"
+        yield Proposal(RemedyKind.DROP_NODE_SELECTOR, text, _of_specs(trial, partial(_unselected, key)))
+    rules: dict[str, Callable[[PodSpec], PodSpec]] = {
+        "nodeAffinity": lambda spec: replace(spec, affinity=replace(spec.affinity, node_affinity=NodeAffinity())),
+        "podAffinity": lambda spec: replace(spec, affinity=replace(spec.affinity, pod_affinity=NO_POD_AFFINITY)),
+        "podAntiAffinity": lambda spec: replace(
+            spec, affinity=replace(spec.affinity, pod_anti_affinity=NO_POD_AFFINITY)
+        ),
+        "topologySpreadConstraints": partial(replace, topology_spread_constraints=()),
+    }
+    for name, edit in rules.items():
+        if (change := _of_specs(trial, edit)).edits:
+            yield Proposal(RemedyKind.DROP_POD_RULE, f"remove its {name}", change)
+    if (group := _plain_group(trial)) and (level := group.spec.topology_constraint.required_topology_level):
+        loose = replace(group.spec.topology_constraint, required_topology_level="", preferred_topology_level=level)
+        text = f"make the topology level {level} preferred instead of required"
+        yield Proposal(RemedyKind.PREFER_TOPOLOGY, text, _of_group(group, topology_constraint=loose))
+
+
+def smaller_job(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield for each amount that the job asks for the largest smaller one that has room."""
+    each = " per pod" if len(trial.pods) > 1 else ""
+    for request in _requests(trial):
+        wanted = request.exactly.wanted if request.exactly.mode == EXACT_COUNT else 1
+        if count := _largest(trial, range(1, wanted), request.with_count):
+            text = f"ask for {count} instead of {wanted} devices in {request.called}"
+            yield Proposal(RemedyKind.FEWER_DEVICES, text, request.with_count(count))
+    amounts = in_base_units(item for one in trial.lead.spec.containers for item in container_requests(one).items())
+    for name, wanted in amounts.items():
+        unit, change = _unit_of(name, wanted), partial(_with_request, trial, name)
+        if _only_container(trial.lead.spec, name) and (amount := _largest(trial, range(unit, wanted, unit), change)):
+            text = f"request {amount_text(name, amount)} instead of {amount_text(name, wanted)} {name}{each}"
+            yield Proposal(RemedyKind.SMALLER_REQUEST, text, change(amount))
+    if (group := _plain_group(trial)) and (minimum := group.spec.min_member or 1) > 1:
+        lowered = partial(_with_minimum, group)
+        if size := _largest(trial, range(1, minimum), lowered):
+            text = f"lower the gang's minimum from {minimum} pods to {size}"
+            yield Proposal(RemedyKind.SMALLER_GANG, text, lowered(size))
+
+
+def other_devices(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Proposal]:
+    """Yield the removal of each selector and constraint, and tolerations for the taints of devices."""
+    for request in _requests(trial):
+        every = request.exactly.selectors
+        for one in every[:MOST_OF_A_KIND]:
+            expression = one.cel.expression if one.cel else ""
+            text = f"remove the selector {shortened_selector(expression)} from {request.called}"
+            change = request.changed(selectors=tuple(other for other in every if other != one))
+            yield Proposal(RemedyKind.DROP_SELECTOR, text, change)
+    for source in _sources(trial):
+        rules = source.devices.constraints
+        for rule in rules[:MOST_OF_A_KIND]:
+            text = f"remove the constraint on {rule.match_attribute or rule.distinct_attribute} from {source.called}"
+            change = source.changed(constraints=tuple(other for other in rules if other != rule))
+            yield Proposal(RemedyKind.DROP_CONSTRAINT, text, change)
+    for key in _device_taints(trial, groups)[:MOST_OF_A_KIND]:
+        for request in _requests(trial):
+            change = request.changed(tolerations=(*request.exactly.tolerations, Toleration(key, "Exists")))
+            yield Proposal(RemedyKind.TOLERATE_DEVICE_TAINT, f"tolerate the taint {key} in {request.called}", change)
+
+
+class _ClaimSource(NamedTuple):
+    """What the user has written, a template or a claim, with the job's claims that come from it."""
+
+    called: str
+    claims: Sequence[ResourceClaim]
+
+    @property
+    def devices(self) -> DeviceClaim:
+        return self.claims[0].spec.devices
+
+    def changed(self, **fields: object) -> Change:
+        spec = ResourceClaimSpec(replace(self.devices, **fields))
+        return Change([Edit(one, replace(one, spec=spec)) for one in self.claims])
+
+
+class _Request(NamedTuple):
+    """A request without alternatives."""
+
+    source: _ClaimSource
+    name: str
+    exactly: ExactDeviceRequest
+
+    @property
+    def called(self) -> str:
+        return (
+            f"request {self.name} of {self.source.called}" if self.source.devices.requests[1:] else self.source.called
+        )
+
+    def changed(self, **fields: object) -> Change:
+        exactly, every = replace(self.exactly, **fields), self.source.devices.requests
+        requests = tuple(replace(one, exactly=exactly) if one.name == self.name else one for one in every)
+        return self.source.changed(requests=requests)
+
+    def with_count(self, count: int) -> Change:
+        return self.changed(count=count)
+
+
+def _sources(trial: JobTrial) -> list[_ClaimSource]:
+    found: dict[str, dict[str, ResourceClaim]] = {}
+    for pod in trial.pods:
+        keys = claim_keys(pod)
+        for entry in pod.spec.resource_claims:
+            claim = trial.cluster.claims.get(keys[entry.name]) if entry.name in keys else None
+            template = entry.resource_claim_template_name
+            # The template of a fraction is the operator's.
+            if claim is not None and claim.status.allocation is None and not share_named(template):
+                called = f"ResourceClaimTemplate {template}" if template else f"ResourceClaim {claim.key.name}"
+                found.setdefault(called, {})[claim.key.name] = claim
+    return [_ClaimSource(called, list(claims.values())) for called, claims in islice(found.items(), MOST_OF_A_KIND)]
+
+
+def _requests(trial: JobTrial) -> Iterator[_Request]:
+    for source in _sources(trial):
+        for one in source.devices.requests[:MOST_OF_A_KIND]:
+            if one.exactly is not None:
+                yield _Request(source, one.name, one.exactly)
+
+
+def _device_taints(trial: JobTrial, groups: Sequence[NodeGroup]) -> list[str]:
+    """Return the keys of the taints that keep matching devices from the job, those of the nearest nodes first."""
+    cluster, pod_class = trial.cluster, present_class(trial.cluster, trial.lead)
+    claims = pod_class.claims if isinstance(pod_class, PodClass) else ()
+    criteria = [one.criteria for claim in claims for request in claim.requests for one in request.alternatives]
+    nodes = (cluster.nodes[one.view.node] for one in groups if any(count.tainted for count in one.view.requests))
+    spaces = (SearchSpace(cluster.pools.on_node(one.place), cluster.ledger) for one in islice(nodes, MOST_OF_A_KIND))
+    taints = (taint for space in spaces for one in criteria for taint in space.verdict(one).taints)
+    return list(dict.fromkeys(taint.partition(":")[0].partition("=")[0] for taint in taints))
+
+
+def _largest(trial: JobTrial, amounts: range, change: Callable[[int], Change]) -> int:
+    """Return the largest amount that was found to have room, 0 if not even the smallest has."""
+    if not amounts or not trial.fits(change(amounts[0])):
+        return 0
+    while len(amounts) > 1:
+        middle = len(amounts) // 2
+        amounts = amounts[middle:] if trial.fits(change(amounts[middle])) else amounts[:middle]
+    return amounts[0]
+
+
+def _unit_of(name: str, wanted: int) -> int:
+    """Return the steps in which people write such an amount."""
+    if name == CPU:
+        return 1_000 if wanted > 2_000 else 100  # noqa: PLR2004 - two cores
+    return GIBIBYTE if wanted > 2 * GIBIBYTE else 64 * MEBIBYTE if wanted > MEBIBYTE else 1
+
+
+def _only_container(spec: PodSpec, name: str) -> Container | None:
+    asking = [one for one in spec.containers if name in container_requests(one)]
+    return asking[0] if len(asking) == 1 else None
+
+
+def _with_request(trial: JobTrial, name: str, amount: int) -> Change:
+    """Return the change of those pods that ask for as much as the explained one."""
+    quantity, lead = Quantity(amount * (NANO_PER_MILLI if name == CPU else NANO_PER_UNIT)), trial.lead.spec
+
+    def asked(spec: PodSpec) -> Quantity | None:
+        return container_requests(one)[name] if (one := _only_container(spec, name)) else None
+
+    def lowered(one: Container) -> Container:
+        requests, limits = one.resources.requests | {name: quantity}, one.resources.limits
+        limits = limits | {name: quantity} if name in limits else limits
+        return replace(one, resources=replace(one.resources, requests=requests, limits=limits))
+
+    def edit(spec: PodSpec) -> PodSpec:
+        containers = tuple(lowered(one) if name in container_requests(one) else one for one in spec.containers)
+        return replace(spec, containers=containers) if asked(spec) == asked(lead) else spec
+
+    return _of_specs(trial, edit)
+
+
+def _of_specs(trial: JobTrial, edit: Callable[[PodSpec], PodSpec]) -> Change:
+    edited: Iterator[tuple[Pod, PodSpec]] = ((pod, edit(pod.spec)) for pod in trial.pods)
+    return Change([Edit(pod, replace(pod, spec=spec)) for pod, spec in edited if spec != pod.spec])
+
+
+def _tolerating(keys: Sequence[str], spec: PodSpec) -> PodSpec:
+    return replace(spec, tolerations=(*spec.tolerations, *(Toleration(key, "Exists") for key in keys)))
+
+
+def _unselected(key: str, spec: PodSpec) -> PodSpec:
+    return replace(spec, node_selector={name: value for name, value in spec.node_selector.items() if name != key})
+
+
+def _plain_group(trial: JobTrial) -> PodGroup | None:
+    """Return the job's PodGroup, if it has no subgroups and nothing of it runs."""
+    jobs = trial.cluster.jobs
+    job = jobs.job_of(trial.lead)
+    group = jobs.groups.get(job.key)
+    return group if isinstance(group, PodGroup) and not (group.spec.sub_groups or jobs.places(job)) else None
+
+
+def _with_minimum(group: PodGroup, size: int) -> Change:
+    return _of_group(group, min_member=size)
+
+
+def _of_group(group: PodGroup, **fields: object) -> Change:
+    return Change([Edit(group, replace(group, spec=replace(group.spec, **fields)))])

@@ -1,0 +1,162 @@
+"""What the nodes have against a job, in one plain sentence. The lasting reason comes before the passing one."""
+
+from collections.abc import Iterator, Sequence
+
+from dra_cli.reports.explain.node_rows import PASSING, NodeGroup, NodeView, ResourceServer
+from dra_cli.reports.explain.request_counts import RequestCount
+from dra_cli.reports.wait_causes import devices_text, free_text
+from dra_scheduling.allocation.refusals import OUT_OF_BUDGET, without_subject
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.refusals import Refusal, fold
+from dra_scheduling.basics.resources import amount_text, in_base_units
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
+from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.remedies import UnservedResource, unserved_resource
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.gang_refusals import GangRefusal, ObstacleKind
+
+BY_OTHER_PODS = frozenset({NODE_RESERVED, "PodAntiAffinityMismatch", "ExistingPodsAntiAffinity"})
+"""These pass too, although neither room nor devices end them."""
+
+
+def is_only_busy(cluster: Cluster, pod: Pod, group: NodeGroup) -> bool:
+    """Whether the nodes have nothing against the pod that would stay once other pods have left."""
+    return not any(_is_lasting(cluster, pod, group, one) for one in group.view.refusals)
+
+
+def unserved_resources(cluster: Cluster, groups: Sequence[NodeGroup]) -> list[UnservedResource]:
+    """Return the pod's extended resources that some node has neither a device plugin nor a class for."""
+    names = {one.resource for group in groups for one in group.view.served if one.server is ResourceServer.NOBODY}
+    return [unserved_resource(name, cluster.classes.classes.values()) for name in sorted(names)]
+
+
+def level_of(job: Job) -> str:
+    """Return the required topology level as a noun: `rack` for the label `example.com/rack`."""
+    return _noun(job.root.constraint.required_topology_level)
+
+
+def nodes_cause(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup], who: str) -> str:
+    """Return why none of these nodes takes the pod, by the nearest one. `who` is the subject of the sentence."""
+
+    def distance(group: NodeGroup) -> tuple[object, ...]:
+        lasting = [one for one in group.view.refusals if _is_lasting(cluster, pod, group, one)]
+        return group.view.shortage in lasting, len(lasting), group.view.distance
+
+    group = min(groups, key=distance)
+    refusals = sorted(group.view.refusals, key=lambda one: not _is_lasting(cluster, pod, group, one))
+    is_busy = is_only_busy(cluster, pod, group)
+    refusal = group.view.shortage if is_busy and group.view.shortage else refusals[0]
+    if refusal is group.view.shortage and (text := _device_shortage(group.view, groups)):
+        return f"{who} needs {text}"
+    if (name := stored_shortage(refusal.message)) and (wanted := pod_requests(pod).get(name)):
+        return f"{who} needs {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=is_busy)}"
+    if refusal.reason == OUT_OF_BUDGET:
+        return "the search for its devices has not found an answer in time"
+    said = refusal.after_name or without_subject(fold([refusal])[0].message, has_one_request=True)
+    return f"no node takes {who}; the nearest is {group.view.node}: {said}"
+
+
+def gang_cause(refusal: GangRefusal, view: NodeView | None) -> str:
+    """Return why a gang does not fit although a node takes one of its pods, as this `view` says."""
+    obstacle, domain = refusal.obstacle, refusal.domain
+    if obstacle.kind is ObstacleKind.MEMBER:
+        return obstacle.detail
+    if refusal.gave_up:
+        return "the search for a place for the whole gang has not found an answer in time"
+    if obstacle.kind is not ObstacleKind.ROOM or obstacle.wanted == 1 or refusal.placed > 0 or refusal.later:
+        return f"the gang {without_subject(refusal.text(is_job_known=True), has_one_request=True)}"
+    limit = f" (limited by {obstacle.detail})" if obstacle.detail else ""
+    counts = view.requests if view and not limit else ()
+    each = f", each with {_need(view, counts[0])}" if view and len(counts) == 1 and counts[0].wanted else ""
+    if domain is None:
+        return f"it needs {obstacle.wanted} pods at once{each}; there is room for {obstacle.pods}{limit}"
+    who, level = f"subgroup {domain.subgroup}" if domain.subgroup else "it", _noun(domain.level)
+    which = "that of its running pods" if domain.has_members else "the nearest"
+    room = f"{which}, {domain.name}, has room for {obstacle.pods}{limit}"
+    return f"{who} needs {obstacle.wanted} pods in one {level}{each}; {room}"
+
+
+def _noun(level: str) -> str:
+    return level.rpartition("/")[2]
+
+
+def _is_lasting(cluster: Cluster, pod: Pod, group: NodeGroup, refusal: Refusal) -> bool:
+    if name := stored_shortage(refusal.message):
+        return _largest_node(cluster, name, group.names) < pod_requests(pod).get(name)
+    if refusal is group.view.shortage and any(_had(one) < (one.wanted or 1) for one in _short(group.view)):
+        return True
+    return not (refusal.wake & PASSING or refusal.reason in BY_OTHER_PODS)
+
+
+def _largest_node(cluster: Cluster, name: str, nodes: Sequence[str]) -> int:
+    amounts = (cluster.nodes[node].node.status.allocatable.get(name) for node in nodes)
+    largest = max((one for one in amounts if one is not None), key=lambda one: one.nano, default=None)
+    return 0 if largest is None else in_base_units([(name, largest)])[name]
+
+
+def _had(count: RequestCount) -> int:
+    """Return how many devices the request could have on the node if no other claim had any."""
+    return count.available + count.taken + count.without_room + count.without_counters
+
+
+def _short(view: NodeView) -> Iterator[RequestCount]:
+    """Yield the nearest alternative of each request that lacks devices."""
+    for place in dict.fromkeys(one.place for one in view.requests):
+        every = (one for one in view.requests if one.place == place)
+        nearest = min(every, key=lambda one: (_had(one) < (one.wanted or 1), one.missing))
+        if nearest.missing:
+            yield nearest
+
+
+def _need(view: NodeView, count: RequestCount) -> str:
+    served = (one.resource for one in view.served if one.device_class == count.device_class)
+    if count.called != count.request and (resource := next(served, "")):
+        return f"{count.wanted} {resource}"
+    return devices_text(count.wanted or 1, count.device_class, " ".join(one.expression for one in count.selectors))
+
+
+def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
+    """Return what completes "it needs"; nothing where counts do not tell the story."""
+    count = min(_short(view), key=lambda one: _had(one) - (one.wanted or 1), default=None)
+    if count is None or count.wanted is None or count.needing_feature or count.pool_not_ready:
+        return ""
+    if (count.lacking_capacity and not _had(count)) or any(one.failed and not one.left for one in count.selectors):
+        return ""
+    need, same = (
+        _need(view, count),
+        [
+            one
+            for each in groups
+            for one in each.view.requests
+            if one.request == count.request and one.claim == count.claim
+        ],
+    )
+    where = " on one node" if count.wanted > 1 else ""
+    if _had(count) >= count.wanted:
+        elsewhere = " where it may run" if any(one.available > count.available for one in same) else ""
+        left = "none has enough left" if count.without_room and not count.available else free_text(count.available)
+        return f"{need}{where}; {left}{elsewhere}"
+    if count.tainted:
+        return (
+            f"{need}{where}; {view.node} has {_had(count)}, and {count.tainted} with a taint that it does not tolerate"
+        )
+    most = max(map(_had, same))
+    return f"{need}{where}; no node has more than {most}" if most else f"{need}; no node has such a device"
+
+
+def _room_shortage(
+    cluster: Cluster, wanted: tuple[str, int], refusal: Refusal, groups: Sequence[NodeGroup], *, is_busy: bool
+) -> str:
+    name, amount = wanted
+    need = f"{amount_text(name, amount)} {name} on one node"
+    largest = _largest_node(cluster, name, [node for one in groups for node in one.names])
+    if largest < amount:
+        return f"{need}; no node has more than {amount_text(name, largest)}"
+    if not is_busy:
+        return f"{need}; none of the nodes that suit it otherwise is that large"
+    is_everywhere = all(any(one.message == refusal.message for one in group.view.refusals) for group in groups)
+    free = max(one.found or 0 for group in groups for one in group.view.refusals if one.message == refusal.message)
+    left = free_text(free, amount_text(name, free))
+    return f"{need}; {left}" if is_everywhere else f"{need}; {left} where it may run"

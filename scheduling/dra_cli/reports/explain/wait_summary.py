@@ -1,0 +1,255 @@
+"""The answer to "why does it wait": the cause, when it will start, and what would help.
+
+`dra explain` and the web view open with it, and show the tables of an `Explanation` afterwards.
+"""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from dra_cli.reports.eviction_rows import SHOWN
+from dra_cli.reports.explain.advice import Remedy, tried_remedies
+from dra_cli.reports.explain.cluster_changes import missing_queue, nearest_room
+from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it, class_of
+from dra_cli.reports.explain.job_rows import promise_text
+from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial
+from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
+from dra_cli.reports.explain.plain_causes import gang_cause, is_only_busy, level_of, nodes_cause, unserved_resources
+from dra_cli.reports.explain.position_rows import PositionRow
+from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
+from dra_cli.reports.instance_type_tables import reasons_text
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import written_reason
+from dra_scheduling.basics.refusals import Refusal, in_short
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.gangs.job_placement import JobPlacement
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.remedies import MissingQueue, UnservedResource, counted_evictions
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.state.assignments import Refused
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
+
+UNDECIDED = "the scheduler has not decided yet"
+UNKNOWN_START, UNTIL_MENDED = "unknown", "not before that is changed"
+NO_REMEDY = "no single change that was tried lets it start"
+NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
+
+
+class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
+    """Why the `subject` waits, in phrases for people.
+
+    With any one of the `remedies` it would start; with `is_for_next_pod`, only the next of its independent pods.
+    `first_step` removes the cause, but is not known to be enough. `no_remedy` stands in for both.
+    """
+
+    subject: str
+    cause: str
+    start: str = UNKNOWN_START
+    remedies: tuple[Remedy, ...] = ()
+    is_for_next_pod: bool = False
+    first_step: str = ""
+    no_remedy: str = ""
+    warnings: tuple[str, ...] = ()
+
+    @property
+    def rows(self) -> Iterator[tuple[str, str]]:
+        """The labels and their texts, in the order in which they are shown."""
+        yield from (("Why", self.cause), ("Start", self.start))
+        if self.first_step:
+            yield "First step", self.first_step
+        for number, one in enumerate(self.remedies):
+            yield "Or" if number else "For the next pod" if self.is_for_next_pod else "Would help", one.text
+        if self.no_remedy:
+            yield "Would help", self.no_remedy
+        yield from (("Warning", one) for one in self.warnings)
+
+
+def summary_in(
+    snapshot: Snapshot, found: Explanation, siblings: Sequence[Pod] = (), effort: int = COMMAND_EFFORT
+) -> WaitSummary:
+    """Return `wait_summary` with the mistakes that only a snapshot shows.
+
+    A user who may not read what the scheduler decided from gets what it wrote.
+    """
+    cluster, pod, written = snapshot.cluster, found.pod, written_reason([found.pod])
+    if snapshot.is_partial:
+        cause = written.message or written.reason if written else UNDECIDED
+        summary = _named(cluster, pod, WaitSummary(subject="", cause=cause, start=_start(found.line)))
+    else:
+        kept, eviction = explain_cache(snapshot), snapshot.settings.eviction
+        summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
+    job = cluster.jobs.job_of(pod)
+    if snapshot.shard and not job.manager and (mistake := snapshot.shard.scope.other_shard_of(job.queue)):
+        remedy = mistake._replace(labelled=cluster.jobs.labelled_for(pod)).remedy
+        summary = WaitSummary(subject=summary.subject, cause=mistake.cause, start=UNTIL_MENDED, first_step=remedy)
+    return replace(summary, warnings=warnings_about(snapshot, pod))
+
+
+def warnings_about(snapshot: Snapshot, pod: Pod) -> tuple[str, ...]:
+    """Return the mistakes in the pod's job that do not keep it from starting."""
+    owner, is_gang = pod.metadata.controller, snapshot.cluster.jobs.job_of(pod).is_gang
+    key = ObjectKey(pod.key.namespace, owner.name) if is_gang and owner and owner.kind == "Job" else None
+    job = snapshot.by_key(BatchJob).get(key) if key else None
+    return (str(mistake),) if job and (mistake := counted_evictions(job)) else ()
+
+
+def wait_summary(
+    kept: ExplainCache,
+    found: Explanation,
+    now: str,
+    eviction: EvictionSettings = DEFAULT_EVICTION,
+    *,
+    siblings: Sequence[Pod] = (),
+    effort: int = COMMAND_EFFORT,
+) -> WaitSummary:
+    """Return the summary for the pending pod of an explanation, and for its gang, at a time (RFC 3339).
+
+    Without a gang, remedies are tried for its pending `siblings` as well. No `effort` leaves out all trials.
+    The cluster is as before afterwards, but no loop may keep it.
+    """
+    cluster, pod = kept.cluster, found.pod
+    with as_the_loop_has_it(cluster, pod, seconds_of(now)):
+        summary = _awaited(cluster, found)
+        if summary is None:
+            alone = [one for one in (pod, *siblings) if not cluster.jobs.job_of(one).is_gang]
+            leads = list({one.key: one for one in alone}.values()) if pod in alone[:1] else [pod]
+            summary = _tried(JobTrial(cluster, leads, effort), found, _groups(kept, found), eviction)
+    return _named(cluster, pod, summary)
+
+
+def _named(cluster: Cluster, pod: Pod, summary: WaitSummary) -> WaitSummary:
+    jobs, namespace = cluster.jobs, pod.key.namespace
+    member = jobs.membership(pod)
+    return replace(
+        summary,
+        subject=str(jobs.name_of(member.job if member else jobs.job_of(pod).key)),
+        cause=jobs.named(summary.cause, namespace),
+    )
+
+
+def _awaited(cluster: Cluster, found: Explanation) -> WaitSummary | None:
+    """Return the summary of a pod whose place is decided."""
+    if promise := promise_text(cluster, found.pod):
+        return WaitSummary(subject="", cause=promise[0].lower() + promise[1:], start="once that room is free")
+    if claim := nominated_nodeclaim(cluster, found.pod):
+        cause = f"it {found.outcome}" if found.outcome.startswith("waits") else f"it waits for NodeClaim {claim.name}"
+        return WaitSummary(subject="", cause=cause, start="when its new node is ready")
+    return None
+
+
+def _groups(kept: ExplainCache, found: Explanation) -> Sequence[NodeGroup]:
+    """Return what the nodes say, also where the pod's queue is full: that passes, and their reasons may not."""
+    if not any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in found.reasons):
+        return found.nodes
+    with kept.cluster.limits.waived():
+        pod_class = class_of(kept.cluster, found.pod)
+        return () if isinstance(pod_class, Refusal) else node_groups(kept, pod_class)
+
+
+def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], eviction: EvictionSettings) -> WaitSummary:
+    cluster, effort, placement = trial.cluster, trial.effort, trial.placement()
+    if placement.assignments:
+        return _with_room(trial, found, placement)
+    if mistake := _mistake(cluster, found.pod, groups):
+        summary = WaitSummary(subject="", cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
+    else:
+        is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
+        cause = _cause(trial, found, groups, placement, is_hopeless=is_hopeless)
+        step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
+        start = _start_of(found, eviction, is_hopeless=is_hopeless)
+        summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
+    will_evict = found.job and found.job.victims and eviction.mode is EvictionMode.ON
+    return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
+
+
+def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeGroup], effort: int) -> WaitSummary:
+    job, room = trial.cluster.jobs.job_of(trial.lead), nearest_room(trial, groups)
+    if room and room.domain and not any(one.fits for one in groups):
+        nearest = f"All must be in one {level_of(job)}, and the nearest is {room.domain}"
+        summary = replace(summary, cause=f"{summary.cause}. {nearest}")
+    if remedies := tried_remedies(trial, groups, room):
+        return replace(summary, remedies=remedies, first_step="")
+    if trial.pods[1:] and not job.is_gang:
+        first = JobTrial(trial.cluster, [trial.lead], effort // 2)
+        if not first.fits(NO_CHANGE) and (remedies := tried_remedies(first, groups, nearest_room(first, groups))):
+            return replace(summary, remedies=remedies, is_for_next_pod=True, first_step="")
+    # Without nodes to ask, the cause is a message that names what to mend.
+    if summary.first_step or not groups:
+        return summary
+    return replace(summary, no_remedy=NOT_ALL_TRIED if trial.is_spent else NO_REMEDY)
+
+
+def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> WaitSummary:
+    nodes = in_short(sorted({one.node for one in placement.assignments}), SHOWN)
+    if not trial.starts() and not trial.is_spent:
+        cause = f"there is room on {nodes}, but other waiting jobs may come first"
+        return WaitSummary(subject="", cause=cause, start=_start(found.line))
+    written = written_reason([found.pod])
+    last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED
+    return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=_start(found.line))
+
+
+def _mistake(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup]) -> MissingQueue | UnservedResource | None:
+    served = {one.resource for group in groups for one in group.view.served if one.server is not ResourceServer.NOBODY}
+    unserved = (one for one in unserved_resources(cluster, groups) if one.resource not in served)
+    return missing_queue(cluster, pod) or next(unserved, None)
+
+
+def _cause(
+    trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], placement: JobPlacement, *, is_hopeless: bool
+) -> str:
+    cluster, pod, refusal = trial.cluster, found.pod, placement.refusal
+    fitting = next((one.view for one in groups if one.fits), None)
+    if found.reasons:
+        own = reasons_text(found.reasons)
+        return f"{nodes_cause(cluster, pod, groups, _who(trial))}. Besides, {own}" if is_hopeless else own
+    if refusal is not None and not isinstance(refusal, Refused):
+        return refusal.message
+    if fitting is None:
+        return nodes_cause(cluster, pod, groups, _who(trial)) if groups else "the cluster has no nodes"
+    if refusal is None:
+        written = written_reason([pod])
+        return written.message if written else UNDECIDED
+    if refusal.gang is not None:
+        return gang_cause(refusal.gang, fitting)
+    is_by_queue = refusal.reasons and refusal.reasons[0].queue
+    return f"only some of its {len(trial.pods)} pending pods fit" + (f": {refusal.message}" if is_by_queue else "")
+
+
+def _who(trial: JobTrial) -> str:
+    pods, spec = [one for one in trial.pods if not is_stand_in(one)], trial.lead.spec
+    if len(pods) == 1:
+        return "it"
+    wanted = [one.resources for one in spec.containers], spec.resource_claims
+    are_equal = all(
+        ([each.resources for each in one.spec.containers], one.spec.resource_claims) == wanted for one in pods
+    )
+    return "each pod" if are_equal else f"pod {trial.lead.key.name}"
+
+
+def _start(line: PositionRow | None) -> str:
+    if line is None:
+        return UNKNOWN_START
+    return "; ".join(filter(None, (line.start or UNKNOWN_START, f"position {line.place}", line.reserved)))
+
+
+def _start_of(found: Explanation, eviction: EvictionSettings, *, is_hopeless: bool) -> str:
+    """Return when a job starts that does not fit. It `is_hopeless` if no node would take its pod even when empty."""
+    start = _start(found.line)
+    if found.job and (choice := found.job.victims):
+        evicted = f"the eviction of {in_short(choice.victims, SHOWN)}" if choice.victims else "terminating pods end"
+        return (
+            f"after {evicted}" if eviction.mode is EvictionMode.ON else f"{start}; with evictions on, after {evicted}"
+        )
+    if found.supply and not found.supply.refusals:
+        return f"{start}; a NodePool offers a node that would take the pod"
+    # A new node, or one that is being set up, may be all that is missing.
+    may_come = found.source or (found.supply and any(one.is_only_held_back for one in found.supply.groups))
+    is_expected = found.line and found.line.expected_start
+    return "not on the nodes as they are" if is_hopeless and not (may_come or is_expected) else start
