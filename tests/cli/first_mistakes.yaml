@@ -62,10 +62,10 @@ the surplus has one row, which does not blame the gang:
   run: simulate
   job: *elastic
   says: default/j-4 \(\+1\) .* has its minimum, but the surplus does not fit
-each rack has its own verdict:
+the nearest rack is named:
   run: explain pod j-0 -f
   job: *large
-  says: 'r2 +does not fit: in the rack, there is room for 2 of 3'
+  says: '3 pods in one rack; the nearest, r1, has room for 2'
 full racks are not said to lack their label:
   run: simulate
   nodes: {outside: {gpus: 4}}
@@ -74,7 +74,7 @@ full racks are not said to lack their label:
   says: 'does not fit: no node in any rack can take its pods'
 a job without a PodGroup goes by its owner:
   run: explain pod j-0 -f
-  says: 'Job default/j: queue team'
+  says: 'pending, in Job default/j'
 a proof without any domain:
   run: simulate
   pods: {low: {runs: a, gpus: 1, queue: team, priority: -1}}

@@ -140,11 +140,11 @@ def test_labels_select_what_is_listed(line: str, key: str, found: list[str]) -> 
         ("claims absent -f FILE", "expected a claim that is there, or pod/NAME: default/held"),
         ("gangs deployment/new-job -f FILE", "expected a group or its owner: pg-new-job"),
         ("devices absent -f FILE", "expected a node: node-7, node-8, old"),
-        ("explain deploy new-job -f FILE", "expected a workload that is there, such as Job default/new-job"),
-        ("explain job new-job -n other -f FILE", "Job other/new-job: -: expected a workload"),
-        ("explain pod new-job -f FILE", "such as default/new-job-0, default/new-job-1\n"),
-        ("explain pod urgnet -f FILE", "such as other/urgent\n"),
-        ("explain jbo nwe-job -f FILE", "such as Job default/new-job"),
+        ("explain deploy new-job -f FILE", "not found in namespace default; did you mean Job default/new-job"),
+        ("explain job new-job -n other -f FILE", 'job "new-job" not found in namespace other'),
+        ("explain pod new-job -f FILE", "did you mean default/new-job-0, default/new-job-1?\n"),
+        ("explain pod urgnet -f FILE", "did you mean other/urgent?\n"),
+        ("explain jbo nwe-job -f FILE", "did you mean Job default/new-job"),
     ],
 )
 def test_a_mistake_is_named(line: str, problem: str) -> None:
@@ -169,7 +169,7 @@ def test_gangs_are_selected_by_the_labels_of_their_jobs() -> None:
 def test_of_many_jobs_the_similar_one_is_suggested() -> None:
     ended = dra("explain", "job/trian", "-f", "-", text=jobs(*"abcdef", "train"))
 
-    assert ended.err.endswith("such as Job default/train\n")
+    assert ended.err.endswith("did you mean Job default/train?\n")
 
 
 def test_a_dump_of_one_namespace_keeps_what_has_none() -> None:
@@ -235,7 +235,7 @@ def test_explain_says_that_there_are_no_nodes() -> None:
     def said() -> str:
         return dra("explain", "pod/p", "-f", "-", "-o", "table", text=json.dumps(pod)).out
 
-    assert said() == "Pod default/p: pending\n\nPosition 1 of 1 in line\n\n0/0 nodes fit: the cluster has no nodes\n"
+    assert said().startswith("Pod default/p: pending\nWhy:   the cluster has no nodes\nStart: ")
     pod["spec"] = pod["spec"] | {"nodeName": "gone"}
     assert "no nodes" not in said()
 

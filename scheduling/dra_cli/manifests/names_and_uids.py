@@ -10,9 +10,7 @@ import msgspec
 
 from dra_cli.manifests.load import Manifest
 from dra_cli.terminal.kind_words import means
-from dra_cli.terminal.near_names import near_keys
-from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.refusals import in_short
+from dra_cli.terminal.near_names import missing, near_keys
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF, REGISTRY
@@ -23,7 +21,6 @@ CLUSTER_SCOPED = frozenset(kind.name for kind in REGISTRY if not kind.is_namespa
 NAME_SPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "dra-scheduler.dev")
 # Longer than the server's, which tries again where a name is taken: here, no name depends on the others.
 SUFFIX_LENGTH = 10
-SHOWN = 5
 T = TypeVar("T", bound=KubernetesObject)
 
 
@@ -96,7 +93,7 @@ def owned_by(owner: KubernetesObject) -> OwnerReference:
 def pod_called(name: str, pods: Iterable[Pod], namespace: str, source: str) -> Pod:
     """Return what people call `NAME`, `pod/NAME` or `NAMESPACE/NAME`, in this namespace unless they say otherwise.
 
-    Raises `UnusableInputError`, with the pods of that or a similar name. `source` is who asks.
+    Raises `UnusableInputError`, with the pods of that or a similar name. `source` is the flag that asks, if any.
     """
     own, _, bare = name.rpartition("/")
     key = ObjectKey(own or namespace, bare)
@@ -105,6 +102,4 @@ def pod_called(name: str, pods: Iterable[Pod], namespace: str, source: str) -> P
         key = ObjectKey(namespace, bare)
     if key in found:
         return found[key]
-    others = in_short([str(one) for one in near_keys(key, found)], SHOWN)
-    message = f"expected a pod that is there, as NAME or NAMESPACE/NAME{f', such as {others}' if others else ''}"
-    raise UnusableInputError(InputProblem(source, f"Pod {key}", "-", message))
+    raise missing("Pod", key, [str(one) for one in near_keys(key, found)], source)

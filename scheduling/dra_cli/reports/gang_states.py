@@ -9,17 +9,31 @@ from msgspec.structs import replace
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason, written_state
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED, is_about_same_faults
-from dra_scheduling.cycle.status.group_status import BEING_BOUND, NO_PODS, PENDING, SCHEDULED, UNDECIDED, group_report
+from dra_scheduling.cycle.status.group_status import (
+    BEING_BOUND,
+    INCOMPLETE,
+    NO_PODS,
+    PENDING,
+    SCHEDULED,
+    UNDECIDED,
+    group_report,
+)
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey, MemberGroup
+from dra_scheduling.jobs.job_names import JobName
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.conditions import condition_of
+from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+
+MOVING = "Moving"
+SHOWN = 5
 
 
 class SubgroupState(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -43,6 +57,8 @@ class GangState(msgspec.Struct, frozen=True, kw_only=True):
     priority: int | None
     status: str
     message: str
+    workload: JobName | None = None
+    """What its group was made for, if anything."""
     owner: str = ""
     placed: int = 0
     pending: int = 0
@@ -103,7 +119,7 @@ def as_seen(snapshot: Snapshot, state: GangState) -> GangState:
     noted = condition_of(jobs.groups[job.key].status.conditions, DEVICE_FAULT)
     if state.status in {SCHEDULED, TAINTED, NOT_HEALTHY} and noted is not None:
         return replace(state, status=noted.reason, message=noted.message)
-    if state.status in {TAINTED, NOT_HEALTHY, SCHEDULED, BEING_BOUND, NO_PODS}:
+    if state.status in {TAINTED, NOT_HEALTHY, SCHEDULED, BEING_BOUND, NO_PODS, MOVING}:
         return state
     written = written_state(snapshot.cluster, job)
     return replace(state, status=written.reason, message=written.message)
@@ -128,13 +144,16 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
         state = noted if noted is not None and is_about_same_faults(noted, report.fault) else report.fault
     if state.reason == PENDING and (written := written_state(cluster, job)).reason != PENDING:
         state = written
+    if state.reason in {NO_PODS, INCOMPLETE} and (move := _move_text(cluster, job)):
+        state = replace(state, reason=MOVING, message=move)
     nodes: dict[str, list[str]] = {}
     for pod in jobs.placed(job):
         nodes.setdefault(jobs.leaf_of(job, pod), []).append(cluster.placements.node_of(pod.key))
     active = (pod for pod in jobs.members(job) if not (pod.is_finished or pod.metadata.is_deleting))
     pods = Counter(jobs.leaf_of(job, pod) for pod in active if not is_stand_in(pod))
     return replace(
-        _state(job.key, job, state.reason, state.message),
+        _state(job.key, job, state.reason, jobs.named(state.message, job.key.namespace)),
+        workload=jobs.name_of(job.key) if group.metadata.owner_references else None,
         owner=next((f"{one.kind}/{one.name}" for one in group.metadata.owner_references), ""),
         placed=report.placed,
         pending=report.pending,
@@ -142,6 +161,14 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
         tree=None if job.fault else _tree(job.root, pods, nodes),
         faults=tuple(fault_records(cluster, jobs.members(job))) if report.fault else None,
     )
+
+
+def _move_text(cluster: Cluster, job: Job) -> str:
+    """Return where places are held for pods of the job that do not exist yet; nothing if it is not being moved."""
+    nodes = sorted({one.node for one in cluster.holds.held_for(job.key) if one.kind == MOVE})
+    name = cluster.jobs.name_of(job.key)
+    owner = name.kind if cluster.jobs.groups[job.key].metadata.owner_references else "controller"
+    return f"moving to {in_short(nodes, SHOWN)}; waits for its {owner} to create the pods" if nodes else ""
 
 
 def _tree(group: MemberGroup, pods: Counter[str], nodes: Mapping[str, list[str]]) -> SubgroupState:

@@ -6,12 +6,11 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from dra_cli.reports.gang_states import GangState, SubgroupState
+from dra_cli.reports.gang_states import SHOWN, GangState, SubgroupState
 from dra_cli.terminal.output import Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
 
-SHOWN = 5
 HEADERS = ("GANG", "QUEUE", "PRIORITY", "MINIMUM", "PLACED", "PENDING", "TOPOLOGY", "STATUS")
 GangRecord = dict[str, Any]
 
@@ -36,7 +35,7 @@ def gang_tables(states: Sequence[GangState]) -> tuple[Table, Table]:
     """Return the table of groups, and that of the reasons for which they wait."""
     rows, reasons = [], []
     for one in states:
-        name = f"{one.key.namespace}/{one.key.name}"
+        name = str(one.workload or f"{one.key.namespace}/{one.key.name}")
         minimum, topology = (_minimum(one.tree), _topology(one.tree)) if one.tree else ("", "")
         priority = "-" if one.priority is None else str(one.priority)
         rows.append((name, one.queue, priority, minimum, str(one.placed), str(one.pending), topology, one.status))
@@ -56,7 +55,9 @@ def _topology(group: SubgroupState) -> str:
 
 def subgroup_table(state: GangState) -> Table:
     """Return the tree of a group's subgroups."""
-    rows = _subgroup_rows(state.tree, state.key.name, "") if state.tree else ()
+    rows = (
+        _subgroup_rows(state.tree, state.workload.short if state.workload else state.key.name, "") if state.tree else ()
+    )
     return Table(headers=("GROUP", "MINIMUM", "PODS", "PLACED", "TOPOLOGY", "NODES"), rows=tuple(rows))
 
 

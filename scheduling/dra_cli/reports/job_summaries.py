@@ -3,11 +3,12 @@
 from bisect import bisect_left, insort
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from dra_cli.reports.gang_states import job_state
 from dra_cli.reports.selected_devices import Selectors, claim_selectors, selected_devices
-from dra_cli.reports.wait_causes import PendingCause, cause_of
+from dra_cli.reports.wait_causes import PendingCause, asked_devices, cause_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.mappings import exchange, move_member
@@ -215,7 +216,8 @@ class JobSummaries:
             reason, message = state.status, state.message
         else:
             reason, message = (written.reason or PENDING, written.message) if written else (PENDING, "")
-        return cause_of(reason, message, lambda: self._has_devices(pending[0]))
+        asked = partial(asked_devices, self._cluster, pending[0])
+        return cause_of(reason, self._cluster.jobs.named(message), lambda: self._has_devices(pending[0]), asked)
 
     def _has_devices(self, pod: Pod) -> bool:
         """Whether each request of the pod selects a device. That is assumed where devices are hidden."""

@@ -81,22 +81,26 @@ def position_fields(place: QueuePosition | None) -> dict[str, object]:
     }
 
 
-def position_columns(records: Sequence[Mapping[str, Any]], now: str) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
+def position_columns(
+    records: Sequence[Mapping[str, Any]], now: str, *, is_brief: bool = False
+) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
     """Return the headers, and the cells of each record with `position_fields`. The last two only if not empty."""
     columns = {
         "POSITION": [str(one["position"] or "") for one in records],
-        "EXPECTED START": [start_text(one["expectedStart"] or "", now) for one in records],
+        "EXPECTED START": [start_text(one["expectedStart"] or "", now, is_brief=is_brief) for one in records],
         "RESERVED": [in_short(one["reservedNodes"], SHOWN_NODES) for one in records],
     }
     shown = {header: cells for header, cells in columns.items() if header == "POSITION" or any(cells)}
     return tuple(shown), [tuple(cell or "-" for cell in row) for row in zip(*shown.values(), strict=True)]
 
 
-def start_text(start: str, now: str) -> str:
-    """Return an expected start with the wait until then; empty for none."""
+def start_text(start: str, now: str, *, is_brief: bool = False) -> str:
+    """Return an expected start with the wait until then, or if it `is_brief` only the wait; empty for none."""
     if not start:
         return ""
-    return "now" if seconds_of(start) <= seconds_of(now) + 1 else f"{start} (in {age_text(now, start)})"
+    if seconds_of(start) <= seconds_of(now) + 1:
+        return "now"
+    return f"in {age_text(now, start)}" if is_brief else f"{start} (in {age_text(now, start)})"
 
 
 def not_shown(jobs: int) -> list[str]:

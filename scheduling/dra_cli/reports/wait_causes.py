@@ -1,19 +1,22 @@
 """Sorts waiting jobs into a few causes, by their stored conditions. Who writes a message also reads it."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from dra_cli.reports.device_census import MODEL_ATTRIBUTES
 from dra_cli.terminal.output import counted
 from dra_scheduling.allocation import refusals
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import read_line
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
 
 
@@ -52,6 +55,23 @@ _BY_REASON = {
     WAITING_FOR_NODE: _NEW_NODE,
 }
 
+_TITLES = {
+    "NoSharedDevice": "No GPU can be shared",
+    "FractionNotSupported": "Its fraction cannot be used",
+    "PodGroupNotCreated": "Its PodGroup is not created yet",
+    "PodGroupInvalid": "Its PodGroup is invalid",
+    "ResourceNotServed": "Nothing serves its resource",
+    "WorkloadNotAdmitted": "Kueue has not admitted it",
+    "OutOfBudget": "The search is not finished",
+    "ReadyBackoff": "Paused after a failed start",
+    "UntoleratedTaint": "The nodes are tainted",
+    "NodeUnschedulable": "The nodes are cordoned",
+    "NoPods": "It has no pods",
+}
+"""Any other reason is cut into its words."""
+_WORD_START = re.compile(r"(?<=[a-z])[A-Z]")
+_DEVICE_SHORTAGE = re.compile(r"(?:^|: )needs (\d{1,9}) matching free devices?(?: \(at most (\d{1,9}) free)?")
+_ROOM_SHORTAGE = re.compile(r"Insufficient ([^\s,]+), needs ([^\s;]+)(?: \((\S{1,30}) free at most)?")
 _MODEL = re.compile(rf"""\.(?:{"|".join(MODEL_ATTRIBUTES)}|profile) *== *["']([^"']+)["']""")
 
 
@@ -65,17 +85,35 @@ def devices_text(count: int, device_class: str, selectors: str) -> str:
 
 def free_text(free: int, amount: str = "") -> str:
     """Return how many are free on the best node, or which `amount`."""
-    return f"at most {amount or free} {'is' if free == 1 or amount else 'are'} free" if free else "none is free"
+    amount = amount or str(free)
+    return f"at most {amount} {'are' if amount.isdigit() and amount != '1' else 'is'} free" if free else "none is free"
 
 
-def cause_of(reason: str, message: str, has_devices: Callable[[], bool]) -> tuple[PendingCause, str]:
-    """Return the cause that a condition names, and the part of its message that is about that.
+def asked_devices(cluster: Cluster, pod: Pod, count: int) -> str:
+    """Return `devices_text` for the pod's only request of so many devices, or for its only request if `count` is 0."""
+    claims = filter(None, map(cluster.claims.get, claim_keys(pod).values()))
+    asked = [(amount, f"{amount} {name}") for name, amount in pod_requests(pod).items() if "/" in name]
+    for one in (request.exactly for claim in claims for request in claim.spec.devices.requests):
+        selectors = " ".join(each.cel.expression for each in one.selectors if each.cel) if one else ""
+        asked.append((one.wanted, devices_text(one.wanted, one.device_class_name, selectors)) if one else (0, ""))
+    texts = [text for wanted, text in asked if count in {0, wanted}]
+    return texts[0] if len(texts) == 1 else ""
+
+
+def _unknown_devices(_count: int) -> str:
+    return ""
+
+
+def cause_of(
+    reason: str, message: str, has_devices: Callable[[], bool], asked: Callable[[int], str] = _unknown_devices
+) -> tuple[PendingCause, str]:
+    """Return the cause that a condition names, and a short text about it. `asked` is `asked_devices` for its pod.
 
     A pod's reason is `Unschedulable` whatever the cause, since autoscalers read it, and a group has the reason that
     holds on most nodes, which may be of another model. So the cause is the shortage on most nodes, unless the cluster
     has no devices at all that the pod could use: `has_devices` is asked about that where the message leaves it open.
     """
-    cause = _BY_REASON.get(reason) or PendingCause(reason, reason)
+    cause = _BY_REASON.get(reason) or PendingCause(reason, _TITLES.get(reason) or _in_words(reason))
     is_open = cause in {_NO_NODE, _NO_MATCH, _NEW_NODE}
     if is_open and (awaited := stored_nomination(message)):
         return _NEW_NODE if awaited in {WaitFor.NODE_CLAIM, WaitFor.NODES_OF_GANG} else _VICTIMS, message
@@ -83,13 +121,41 @@ def cause_of(reason: str, message: str, has_devices: Callable[[], bool]) -> tupl
     known = [(one, nodes, text) for nodes, text in clauses if (one := _cause_on_nodes(text))]
     found, unmatched = [one for one in known if one[0] is not _NO_MATCH], [one for one in known if one[0] is _NO_MATCH]
     if unmatched and all(one[0] is not _DEVICES for one in found) and not has_devices():
+        text = f"needs {need}; no node has such a device" if (need := asked(0)) else ""
+        if text and cause is not _NEW_NODE:
+            return _NO_MATCH, text
         found = unmatched
     if not found:
-        return _NO_NODE if unmatched and cause is _NO_MATCH else cause, message
+        # What follows the cause is about victims and reservations.
+        is_brief = not clauses and (cause is _GANG or reason in {OVER_LIMIT, OVER_QUOTA})
+        return _NO_NODE if unmatched and cause is _NO_MATCH else cause, message.split("; ", maxsplit=1)[
+            0
+        ] if is_brief else message
     first, nodes, text = found[0]
-    whose = "the gang does not fit; " if cause is _GANG else ""
-    text = text if first is _NO_MATCH else refusals.without_subject(text)
-    return cause if cause is _NEW_NODE else first, f"{whose}on {counted(nodes, 'node')}: {text}"
+    text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {_bare(first, text)}"
+    return cause if cause is _NEW_NODE else first, text
+
+
+def _in_words(reason: str) -> str:
+    return _WORD_START.sub(lambda one: f" {one[0].lower()}", reason)
+
+
+def _bare(cause: PendingCause, text: str) -> str:
+    return text if cause is _NO_MATCH else refusals.without_subject(text, has_one_request=True)
+
+
+def _shortage(text: str, every: Sequence[str], asked: Callable[[int], str]) -> str:
+    """Return a shortage of devices or room in plain words; nothing for any other clause."""
+    if room := _ROOM_SHORTAGE.match(text):
+        name, wanted, free = room.groups()
+        left = "" if free is None else f"; {free_text(int(free) if free.isdigit() else 1, free)}"
+        return f"needs {wanted} {name} on one node{left}"
+    if not (short := _DEVICE_SHORTAGE.search(text)):
+        return ""
+    count, figures = int(short[1]), (_DEVICE_SHORTAGE.search(one) for one in every)
+    free = [int(one[2]) for one in figures if one and one[2] and one[1] == short[1]]
+    need = f"needs {asked(count) or refusals.devices(count)}{' on one node' if count > 1 else ''}"
+    return f"{need}; {free_text(max(free))}" if free else need
 
 
 def _cause_on_nodes(message: str) -> PendingCause | None:

@@ -7,7 +7,7 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.ids import ObjectKey
 
-MOST = 3
+MOST, SHOWN = 3, 5
 SIMILARITY = 0.7
 
 
@@ -15,6 +15,13 @@ def not_found(command: str, subject: str, expected: str, known: Sequence[str], m
     """Return the error for a name that matches nothing, with the first of the `known` names."""
     message = f"expected {expected}: {in_short(known, most) or 'there is none'}"
     return UnusableInputError(InputProblem(command, subject, "-", message))
+
+
+def missing(kind: str, wanted: ObjectKey, similar: Sequence[str], asker: str = "") -> UnusableInputError:
+    """Return the error for an object that is not there, as kubectl words it. `asker` is the flag that names it."""
+    where = f" in namespace {wanted.namespace}" if wanted.namespace else ""
+    hint = f"; did you mean {in_short(similar, SHOWN)}?" if similar else ""
+    return UnusableInputError(InputProblem(asker, "", "", f'{kind.lower()} "{wanted.name}" not found{where}{hint}'))
 
 
 def near_keys(wanted: ObjectKey, keys: Collection[ObjectKey]) -> list[ObjectKey]:

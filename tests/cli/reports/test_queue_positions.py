@@ -49,17 +49,18 @@ def test_gangs_and_queues_list_groups_and_lone_pods_with_their_places() -> None:
 def test_the_tables_have_expected_starts_only_where_run_times_are_known(command: str) -> None:
     untimed = {"pods": {"run": {"hours": None}, "member": {"hours": None}}}
 
-    assert f"{after(5)} (in 5h)" in run(command)
+    assert f"{after(5)} (in 5h)" in run(command, output="wide")
+    assert "in 5h" in run(command)
     assert "EXPECTED START" not in run(command, change=untimed)
 
 
 @pytest.mark.parametrize(
     ("pod", "line"),
     [
-        ("lone", f"Position 2 of 3 in queue q; expected to start by {after(5)} (in 5h)\n"),
+        ("lone", f"expected to start by {after(5)} (in 5h); position 2 of 3 in queue q\n"),
         (
             "last",
-            "Position 3 of 3 in queue q; no expected start: the pods with known run times do not make room for it",
+            "no expected start: the pods with known run times do not make room for it; position 3 of 3 in queue q",
         ),
     ],
 )

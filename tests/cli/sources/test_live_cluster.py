@@ -203,7 +203,7 @@ def test_a_pod_of_the_cluster_is_explained(server: HttpFront) -> None:
 @pytest.mark.parametrize(
     ("words", "problem"),
     [
-        (["explain", "pod", "nobody"], "cluster: Pod default/nobody: -: expected a pod that is there"),
+        (["explain", "pod", "nobody"], 'pod "nobody" not found in namespace default'),
         (
             ["claims", "--context", "absent"],
             "cluster: kubeconfig: -: expected access to a cluster: there is no entry 'absent'",

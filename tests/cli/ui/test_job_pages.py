@@ -7,6 +7,7 @@ from functools import cache
 from importlib.resources import files
 
 import pytest
+from msgspec import to_builtins
 from msgspec.structs import replace
 
 from dra_bench.busy_cluster import busy_cluster
@@ -56,8 +57,22 @@ def test_a_page_has_the_values_of_dra_explain(name):
     assert all(
         reason["message"].rpartition("): ")[2] in text for group in said["nodes"][:10] for reason in group["reasons"]
     )
-    assert all(change in text for change in said["nearestMiss"]["changes"])
+    assert json.loads(json.dumps(to_builtins(shown.summary))) == said["wait"]
+    assert all(one["text"] in text for one in said["wait"]["remedies"])
+    assert said["wait"]["cause"][1:] in text
     assert shown.line.position == said["line"]["position"]
+
+
+def test_a_limit_does_not_hide_that_no_new_node_would_have_the_device():
+    text = part(example(), "/pods/speech/legacy-asr", "why")
+
+    assert "needs 1 NVIDIA V100; no node has such a device" in text
+    assert "No new node NodePool b200: no device matches" in text
+    assert "limits" not in text
+
+
+def test_the_line_has_plain_causes():
+    assert "needs 8 NVIDIA H100 on one node; at most 4 are free" in part(example(), "/jobs")
 
 
 def test_a_waiting_gang_shows_members_place_start_and_reservation():
@@ -190,7 +205,7 @@ def test_a_pod_that_waits_for_its_victim_has_a_page_and_a_nearest_miss():
     page = part(site, "/pods/default/urgent")
 
     assert "is promised to it" in page
-    assert "gives back its devices" in page
+    assert "Nearest miss" in page
     assert part(site, "/pods/default/urgent") == page
 
 

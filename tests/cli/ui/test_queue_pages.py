@@ -243,8 +243,14 @@ NO_CPU = "on 1: Insufficient cpu, needs 4 (2 free at most)"
 @pytest.mark.parametrize(
     ("reason", "clauses", "has_devices", "cause", "excerpt"),
     [
-        ("Unschedulable", [NO_MATCH, TOO_FEW, NO_CPU], True, "NotEnoughDevices", "(at most 1 free; 1 left out)"),
-        ("NoMatchingDevice", [NO_MATCH, NO_CPU, "reclaim: no"], True, "InsufficientResource", "(2 free at most)"),
+        (
+            "Unschedulable",
+            [NO_MATCH, TOO_FEW, NO_CPU],
+            True,
+            "NotEnoughDevices",
+            "4 devices on one node; at most 1 is free",
+        ),
+        ("NoMatchingDevice", [NO_MATCH, NO_CPU, "reclaim: no"], True, "InsufficientResource", "at most 2 are free"),
         ("Unschedulable", [NO_MATCH, NO_CPU], False, "NoMatchingDevice", "no device matches"),
         ("NoMatchingDevice", [NO_MATCH, "on 1: untolerated taint"], True, "Unschedulable", "untolerated taint"),
         (
@@ -254,7 +260,7 @@ NO_CPU = "on 1: Insufficient cpu, needs 4 (2 free at most)"
             "NodeReserved",
             "2 nodes: reserved for Pod a/b",
         ),
-        ("GangDoesNotFit", [NO_MATCH, TOO_FEW], True, "NotEnoughDevices", "1 left out)"),
+        ("GangDoesNotFit", [NO_MATCH, TOO_FEW], True, "NotEnoughDevices", "at most 1 is free"),
         ("Unschedulable", [NO_MATCH.replace('"x")', "..."), NO_CPU], False, "NoMatchingDevice", "no device matches"),
         ("OverLimit", [NO_CPU], True, "OverLimit", "(2 free at most)"),
         ("HostPortTaken", ["on 1: port"], True, "HostPortTaken", "on 1: port"),
@@ -265,6 +271,7 @@ def test_the_cause_is_the_shortage_on_nodes_that_could_serve(reason, clauses, ha
 
     assert found.reason == cause
     assert text.endswith(excerpt)
+    assert " " in found.title
 
 
 @pytest.mark.parametrize("seed", range(2))

@@ -65,7 +65,7 @@ def _listing(snapshot: Snapshot) -> Listing:
         pods = [pod for pod in pods if namespace in {None, pod.key.namespace}]
         return _of_pods(snapshot, cluster, f"Selector {arguments.selector.text}", pods, "")
     homes = [pod.key.namespace for pod in pods if pod.key.name == name]
-    pod = pod_called(name, pods, namespace or (homes[0] if len(homes) == 1 else snapshot.namespace), snapshot.source)
+    pod = pod_called(name, pods, namespace or (homes[0] if len(homes) == 1 else snapshot.namespace), "")
     return _single(f"Pod {pod.key}", *_explained(snapshot, pod))
 
 
@@ -82,7 +82,7 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     }
     table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:
-        warnings = [f"Warning: {text}" for pod in pods[:1] for text in warnings_about(snapshot, pod)]
+        warnings = [f"Warning: {text}" for pod in pods[:1] for text in warnings_about(cluster, pod)]
         return _single(title, item, [f"{title}: {summary}", *warnings, table])
     reported = (pod for pod in pending if written_reason([pod]))
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)

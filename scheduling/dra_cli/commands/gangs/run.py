@@ -5,13 +5,16 @@ import sys
 from collections.abc import Callable, Container, Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_cli.commands.listings import Listing, run_listing
 from dra_cli.emulation.ignored_input import other_schedulers
 from dra_cli.emulation.loaded_manifests import ManifestSubject
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
 from dra_cli.reports.fault_rows import faults_table
-from dra_cli.reports.gang_states import GangState, as_seen, gang_states, state_of_pods
-from dra_cli.reports.gang_tables import HEADERS, SHOWN, GangRecord, gang_record, gang_tables, subgroup_table
+from dra_cli.reports.gang_states import SHOWN, GangState, as_seen, gang_states, state_of_pods
+from dra_cli.reports.gang_tables import HEADERS, GangRecord, gang_record, gang_tables, subgroup_table
+from dra_cli.reports.job_summaries import job_summaries
 from dra_cli.reports.nodeclaim_progress import age_text
 from dra_cli.reports.queue_positions import SHOWN_PER_QUEUE, not_shown, position_columns, position_fields, positions_of
 from dra_cli.reports.queue_tables import first_of
@@ -30,6 +33,7 @@ from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
+ONLY_WIDE = frozenset({"PRIORITY", "TOPOLOGY", "RESERVED", "OWNER", "NODES"})
 UNDECIDED = f"{PENDING}: the scheduler has not decided yet. dra simulate shows whether the gang fits."
 
 
@@ -69,7 +73,7 @@ def _listing(snapshot: Snapshot) -> Listing:
         subgroups = (subgroup_table(one.state) for one in gangs if arguments.name)
         unnamed = (one.state for one in gangs if arguments.name or one.state.status not in {TAINTED, NOT_HEALTHY})
         faults = faults_table([each for one in unnamed for each in one.faults or ()])
-        return [*_gang_tables(gangs, snapshot.now), faults, *subgroups, *_other_blocks(waiting, snapshot)]
+        return [*_gang_tables(gangs, snapshot), faults, *subgroups, *_other_blocks(waiting, snapshot)]
 
     items = {name: _item(cluster, one) for name, one in found.items()}
     hints = [UNDECIDED] if any(one.state.status == PENDING and not one.first_pod for one in found.values()) else []
@@ -91,13 +95,21 @@ def _item(cluster: Cluster, one: _Listed) -> GangRecord:
     return record | ({"firstPod": one.first_pod} if one.first_pod else {}) | position_fields(one.place)
 
 
-def _gang_tables(gangs: Sequence[_Listed], now: str) -> tuple[Table, Table]:
-    groups, reasons = gang_tables([one.state for one in gangs])
-    headers, places = position_columns([position_fields(one.place) for one in gangs], now)
-    rows = (
-        (*row, *place, *_more_cells(one.state, now)) for row, place, one in zip(groups.rows, places, gangs, strict=True)
-    )
-    return Table(headers=(*HEADERS, *headers, "AGE", "OWNER", "NODES"), rows=tuple(rows), wide=2), reasons
+def _gang_tables(gangs: Sequence[_Listed], snapshot: Snapshot) -> tuple[Table, Table]:
+    """Return the groups and their reasons. Without `-o wide` they fit a terminal: fewer columns, and short texts."""
+    now, is_wide = snapshot.now, snapshot.arguments.output == "wide"
+    causes = {} if is_wide else job_summaries(snapshot).waiting
+    brief = (causes.get(one.state.key) if one.state.status not in {TAINTED, NOT_HEALTHY} else None for one in gangs)
+    states = [
+        replace(one.state, message=why.message) if why else one.state for one, why in zip(gangs, brief, strict=True)
+    ]
+    groups, reasons = gang_tables(states)
+    headers, places = position_columns([position_fields(one.place) for one in gangs], now, is_brief=not is_wide)
+    headers = (*HEADERS, *headers, "AGE", "OWNER", "NODES")
+    rows = ((*row, *at, *_more_cells(one, now)) for row, at, one in zip(groups.rows, places, states, strict=True))
+    shown = [number for number, header in enumerate(headers) if is_wide or header not in ONLY_WIDE]
+    narrowed = tuple(tuple(row[number] for number in shown) for row in rows)
+    return Table(headers=tuple(headers[number] for number in shown), rows=narrowed), reasons
 
 
 def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]:
@@ -105,7 +117,7 @@ def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]
     most, now = None if snapshot.arguments.output == "wide" else SHOWN_PER_QUEUE, snapshot.now
     by_queue = grouped_by(waiting, lambda one: one.state.queue if snapshot.cluster.queues else "")
     shown = [one for queue in sorted(by_queue) for one in by_queue[queue][:most]]
-    headers, places = position_columns([position_fields(one.place) for one in shown], now)
+    headers, places = position_columns([position_fields(one.place) for one in shown], now, is_brief=most is not None)
     rows = (
         (pod, state.queue, str(state.priority), state.status, *place, *_more_cells(state, now)[:2])
         for place, (state, _, pod) in zip(places, shown, strict=True)

@@ -17,6 +17,7 @@ from dra_scheduling.basics.resources import CPU, amount_text, in_base_units
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.fit.plugins.taint_toleration import untolerated
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.metadata.fractions import share_named
@@ -112,7 +113,7 @@ def smaller_job(trial: JobTrial) -> Iterator[Proposal]:
             text = f"request {amount_text(name, amount)} instead of {amount_text(name, wanted)} {name}{each}"
             yield Proposal(RemedyKind.SMALLER_REQUEST, text, change(amount))
     if (group := _plain_group(trial)) and (minimum := group.spec.min_member or 1) > 1:
-        lowered = partial(_with_minimum, group)
+        lowered = partial(_with_minimum, trial, group)
         if size := _largest(trial, range(1, minimum), lowered):
             text = f"lower the gang's minimum from {minimum} pods to {size}"
             yield Proposal(RemedyKind.SMALLER_GANG, text, lowered(size))
@@ -270,8 +271,14 @@ def _plain_group(trial: JobTrial) -> PodGroup | None:
     return group if isinstance(group, PodGroup) and not (group.spec.sub_groups or jobs.places(job)) else None
 
 
-def _with_minimum(group: PodGroup, size: int) -> Change:
-    return _of_group(group, min_member=size)
+def _with_minimum(trial: JobTrial, group: PodGroup, size: int) -> Change:
+    """Return the change of the group, and of the annotation that it was derived from."""
+    edits = list(_of_group(group, min_member=size).edits)
+    for one in filter(None, (trial.cluster.jobs.batch_job_of(trial.lead), *trial.pods)):
+        if MIN_MEMBER_ANNOTATION in (notes := one.metadata.annotations):
+            metadata = replace(one.metadata, annotations={**notes, MIN_MEMBER_ANNOTATION: str(size)})
+            edits.append(Edit(one, replace(one, metadata=metadata)))
+    return Change(edits)
 
 
 def _of_group(group: PodGroup, **fields: object) -> Change:

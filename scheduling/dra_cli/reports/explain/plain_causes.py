@@ -17,6 +17,7 @@ from dra_scheduling.jobs.remedies import UnservedResource, unserved_resource
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.gang_refusals import GangRefusal, ObstacleKind
 
+EACH_POD = "each pod"
 BY_OTHER_PODS = frozenset({NODE_RESERVED, "PodAntiAffinityMismatch", "ExistingPodsAntiAffinity"})
 """These pass too, although neither room nor devices end them."""
 
@@ -47,15 +48,16 @@ def nodes_cause(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup], who: st
     group = min(groups, key=distance)
     refusals = sorted(group.view.refusals, key=lambda one: not _is_lasting(cluster, pod, group, one))
     is_busy = is_only_busy(cluster, pod, group)
-    refusal = group.view.shortage if is_busy and group.view.shortage else refusals[0]
-    if refusal is group.view.shortage and (text := _device_shortage(group.view, groups)):
+    shortage = group.view.shortage
+    refusal = shortage if shortage and (is_busy or _is_lasting(cluster, pod, group, shortage)) else refusals[0]
+    if refusal is shortage and (text := _device_shortage(group.view, groups)):
         return f"{who} needs {text}"
     if (name := stored_shortage(refusal.message)) and (wanted := pod_requests(pod).get(name)):
         return f"{who} needs {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=is_busy)}"
     if refusal.reason == OUT_OF_BUDGET:
         return "the search for its devices has not found an answer in time"
     said = refusal.after_name or without_subject(fold([refusal])[0].message, has_one_request=True)
-    return f"no node takes {who}; the nearest is {group.view.node}: {said}"
+    return f"no node takes {'its pods' if who == EACH_POD else who}; the nearest is {group.view.node}: {said}"
 
 
 def gang_cause(refusal: GangRefusal, view: NodeView | None) -> str:

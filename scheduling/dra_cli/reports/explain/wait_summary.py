@@ -14,7 +14,14 @@ from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it,
 from dra_cli.reports.explain.job_rows import promise_text
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
-from dra_cli.reports.explain.plain_causes import gang_cause, is_only_busy, level_of, nodes_cause, unserved_resources
+from dra_cli.reports.explain.plain_causes import (
+    EACH_POD,
+    gang_cause,
+    is_only_busy,
+    level_of,
+    nodes_cause,
+    unserved_resources,
+)
 from dra_cli.reports.explain.position_rows import PositionRow
 from dra_cli.reports.explain.shared_cache import ExplainCache, explain_cache
 from dra_cli.reports.instance_type_tables import reasons_text
@@ -25,12 +32,12 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.job_placement import JobPlacement
+from dra_scheduling.jobs.families.family import GroupedBy
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.owners.owner_kinds import owner_kind
 from dra_scheduling.jobs.remedies import MissingQueue, UnservedResource, counted_evictions
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.state.assignments import Refused
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
@@ -73,7 +80,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
 def summary_in(
     snapshot: Snapshot, found: Explanation, siblings: Sequence[Pod] = (), effort: int = COMMAND_EFFORT
 ) -> WaitSummary:
-    """Return `wait_summary` with the mistakes that only a snapshot shows.
+    """Return `wait_summary` with the mistake that only a snapshot shows: a queue of another shard.
 
     A user who may not read what the scheduler decided from gets what it wrote.
     """
@@ -87,16 +94,18 @@ def summary_in(
     job = cluster.jobs.job_of(pod)
     if snapshot.shard and not job.manager and (mistake := snapshot.shard.scope.other_shard_of(job.queue)):
         remedy = mistake._replace(labelled=cluster.jobs.labelled_for(pod)).remedy
-        summary = WaitSummary(subject=summary.subject, cause=mistake.cause, start=UNTIL_MENDED, first_step=remedy)
-    return replace(summary, warnings=warnings_about(snapshot, pod))
+        return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=remedy)
+    return summary
 
 
-def warnings_about(snapshot: Snapshot, pod: Pod) -> tuple[str, ...]:
+def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
     """Return the mistakes in the pod's job that do not keep it from starting."""
-    owner, is_gang = pod.metadata.controller, snapshot.cluster.jobs.job_of(pod).is_gang
-    key = ObjectKey(pod.key.namespace, owner.name) if is_gang and owner and owner.kind == "Job" else None
-    job = snapshot.by_key(BatchJob).get(key) if key else None
-    return (str(mistake),) if job and (mistake := counted_evictions(job)) else ()
+    gang = cluster.jobs.job_of(pod)
+    job = cluster.jobs.batch_job_of(pod) if gang.is_gang and not gang.manager else None
+    # Kueue and workloads such as a JobSet have their own ways to restart.
+    above = job.metadata.controller if job else None
+    is_part = above is not None and owner_kind(above).grouped_by is GroupedBy.SPEC
+    return (str(mistake),) if job and not is_part and (mistake := counted_evictions(job)) else ()
 
 
 def wait_summary(
@@ -125,11 +134,12 @@ def wait_summary(
 
 def _named(cluster: Cluster, pod: Pod, summary: WaitSummary) -> WaitSummary:
     jobs, namespace = cluster.jobs, pod.key.namespace
-    member = jobs.membership(pod)
+    member, job = jobs.membership(pod), jobs.job_of(pod)
     return replace(
         summary,
-        subject=str(jobs.name_of(member.job if member else jobs.job_of(pod).key)),
-        cause=jobs.named(summary.cause, namespace),
+        subject=str(jobs.name_of(member.job if member else job.key)),
+        cause=jobs.named(summary.cause, namespace, job.fault.reason if job.fault else ""),
+        warnings=warnings_about(cluster, pod),
     )
 
 
@@ -192,7 +202,7 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
         return WaitSummary(subject="", cause=cause, start=_start(found.line))
     written = written_reason([found.pod])
     last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED
-    return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start=_start(found.line))
+    return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start="at the scheduler's next attempt")
 
 
 def _mistake(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup]) -> MissingQueue | UnservedResource | None:
@@ -209,7 +219,8 @@ def _cause(
     if found.reasons:
         own = reasons_text(found.reasons)
         return f"{nodes_cause(cluster, pod, groups, _who(trial))}. Besides, {own}" if is_hopeless else own
-    if refusal is not None and not isinstance(refusal, Refused):
+    is_of_pod = refusal and fitting is None and refusal.reasons and not refusal.reasons[0].nodes
+    if refusal is not None and (is_of_pod or not isinstance(refusal, Refused)):
         return refusal.message
     if fitting is None:
         return nodes_cause(cluster, pod, groups, _who(trial)) if groups else "the cluster has no nodes"
@@ -230,7 +241,7 @@ def _who(trial: JobTrial) -> str:
     are_equal = all(
         ([each.resources for each in one.spec.containers], one.spec.resource_claims) == wanted for one in pods
     )
-    return "each pod" if are_equal else f"pod {trial.lead.key.name}"
+    return EACH_POD if are_equal else f"pod {trial.lead.key.name}"
 
 
 def _start(line: PositionRow | None) -> str:

@@ -6,7 +6,7 @@ from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import CONTROLLERS
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import means
-from dra_cli.terminal.near_names import near_keys
+from dra_cli.terminal.near_names import missing, near_keys
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
@@ -62,11 +62,11 @@ class WorkloadIndex:
         found = [one for one in of_type if one.key.name == name and namespace in {None, one.key.namespace}]
         if len({one.key for one in found}) == 1:
             return found[0], list({pod.key: pod for one in found for pod in self._pods[one]}.values())
-        similar = found or self._near(ObjectKey(namespace or "", name), of_type) or of_type
-        such_as = f", such as {in_short(list(map(str, similar)), SHOWN)}" if similar else ""
-        message = f"expected {'one' if found else 'a'} workload that is there{such_as}"
-        subject = f"{of_type[0].kind if of_type else word} {ObjectKey(namespace or '', name)}"
-        raise UnusableInputError(InputProblem(self._source, subject, "-", message))
+        kind, key = of_type[0].kind if of_type else word, ObjectKey(namespace or "", name)
+        if not found:
+            raise missing(kind, key, list(map(str, self._near(key, of_type) or of_type)))
+        message = f"expected one workload that is there, such as {in_short(list(map(str, found)), SHOWN)}"
+        raise UnusableInputError(InputProblem(self._source, f"{kind} {key}", "-", message))
 
     def labels_around(self, subject: ManifestSubject) -> list[Mapping[str, str]]:
         """Return the labels of a group, of its pods, and of all that owns either."""

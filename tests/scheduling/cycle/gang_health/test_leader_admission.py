@@ -175,7 +175,7 @@ def test_explain_says_what_the_group_of_a_waiting_leader_lacks():
     run = waiting_leader()
 
     ended = dra(
-        "explain", "pod", "llm-0", "-f", "-", "-o", "table", text=as_list(map(write, run.played.api.objects.values()))
+        "explain", "pod", "llm-0", "-f", "-", "-o", "wide", text=as_list(map(write, run.played.api.objects.values()))
     )
 
     assert "0 placed and 1 pending: does not fit" in ended.out, ended

@@ -1,0 +1,160 @@
+"""The first lines of `dra explain`."""
+
+import json
+from random import Random
+
+import pytest
+
+from dra_cases.command import as_list, dra
+from dra_cases.stuck_jobs import FLAWS, sound_job
+from dra_cases.web_sites import site_of_files
+from dra_cli.reports.explain.explain_pod import explain_briefly
+from dra_cli.reports.explain.shared_cache import explain_cache
+from dra_cli.reports.explain.wait_summary import NOT_ALL_TRIED, summary_in
+
+SHARD = "kai.scheduler/node-pool"
+POLICY = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}
+
+
+def gang(*flaws, pods=2, gpus=4):
+    world = sound_job(4, pods, gpus, is_gang=True)
+    world.job["spec"]["podFailurePolicy"] = POLICY
+    for name in flaws:
+        FLAWS[name](world, Random(1))
+    return world
+
+
+def busy_gang():
+    """Each node has a pod, and those of the second rack take least."""
+    world = gang()
+    world.notes.update({"kai.scheduler/topology": "t", "kai.scheduler/topology-required-placement": "rack"})
+    for node, taken in {"n0": 4, "n1": 1, "n2": 1, "n3": 2}.items():
+        world.run(node, range(taken))
+    return world
+
+
+def said(world, *words, output="table"):
+    out = dra(*(words or ("explain", "job", "job")), "-f", "-", "-o", output, text=as_list(world.objects)).out
+    return [" ".join(line.split()) for line in out.splitlines()]
+
+
+def test_a_gang_gets_its_cause_its_nearest_rack_and_advice_for_all_its_pods():
+    title, why, start, *advice = said(busy_gang())
+
+    assert title == "Job default/job: 2 of 2 pods pending"
+    assert why == (
+        "Why: each pod needs 4 devices of class gpu.nvidia.com on one node; at most 3 are free. "
+        "All must be in one rack, and the nearest is r1"
+    )
+    assert start.startswith("Start: ")
+    # With 3 devices one pod would fit, and in no rack both.
+    assert advice == [
+        "Would help: wait for the end of Pod on-n2-0, Pod on-n3-0, which makes room in rack r1",
+        "Or: ask for 2 instead of 4 devices in ResourceClaimTemplate gpus",
+    ]
+
+
+def test_the_tables_name_no_derived_group_and_have_no_empty_column():
+    world = busy_gang()
+    lines = said(world, "explain", "pod", "job-0", output="wide")
+
+    assert lines[0] == "Pod default/job-0: pending, in Job default/job"
+    assert "NODES CLAIM REQUEST CLASS WANTED REACHABLE MATCH CLASS FREE MISSING EXCLUDED" in lines
+    assert not [line for line in lines if "pg-job" in line or line.startswith("REQUIRED")]
+    assert said(world, "gangs")[1].startswith("Job default/job team 2 0 2 ")
+
+
+def test_the_tables_have_a_verdict_for_each_rack_where_one_pod_fits():
+    assert len([line for line in said(gang("rack"), output="wide") if line.startswith(("r0 ", "r1 "))]) == 2
+
+
+def test_the_lasting_reason_comes_before_the_queues_limit_and_no_half_remedy_is_given():
+    _, why, start, advice = said(gang("limit", "selector"))
+
+    assert why.startswith("Why: each pod needs 4 V100; no node has such a device. Besides, queue team ")
+    assert start == "Start: not on the nodes as they are"
+    assert advice == "Would help: no single change that was tried lets it start"
+
+
+@pytest.mark.parametrize(
+    ("flaw", "remedy"),
+    [
+        ("extended resource", "extendedResourceName: nvidia.com/gpu on DeviceClass gpu.nvidia.com"),
+        ("no queue", "create"),
+    ],
+)
+def test_a_common_mistake_has_its_remedy_which_is_only_a_first_step_if_more_is_wrong(flaw, remedy):
+    alone, with_more = said(gang(flaw))[3], said(gang(flaw, "affinity"))[3]
+
+    assert (alone.split(":")[0], with_more.split(":")[0]) == ("Would help", "First step")
+    assert remedy in alone
+    assert remedy in with_more
+
+
+def test_no_victims_are_searched_for_a_job_without_a_queue():
+    world = gang("no queue", "busy", pods=1)
+
+    found = json.loads("".join(said(world, output="json")))
+
+    assert "default-queue" in found["wait"]["cause"]
+    assert found["job"]["preemption"] == ""
+
+
+def test_a_queue_of_another_shard_names_the_label_for_the_job():
+    world = gang()
+    for one in (world.queues["team"], *world.nodes[:2]):
+        one["metadata"].setdefault("labels", {})[SHARD] = "east"
+
+    assert f"First step: label Job job {SHARD}=east" in said(world)[:5]
+
+
+def test_a_gang_job_that_counts_evictions_as_failures_is_warned():
+    world = gang()
+    assert not [line for line in said(world) if line.startswith("Warning")]
+
+    del world.job["spec"]["podFailurePolicy"]
+
+    assert "podFailurePolicy" in said(world)[-1]
+
+
+def test_trials_end_with_their_effort_and_leave_the_cluster_as_it_was(tmp_path):
+    (path := tmp_path / "cluster.json").write_text(as_list(gang("cordon", "limit", "selector").objects))
+    snapshot = site_of_files("-f", path).snapshot
+    cluster = snapshot.cluster
+    found = explain_briefly(explain_cache(snapshot), cluster.pending()[0], snapshot.now, None)
+
+    def state():
+        nodes = [one.node for one in cluster.nodes.values()]
+        return cluster.pending(), nodes, list(cluster.claims.values()), list(cluster.jobs), dict(cluster.queues.objects)
+
+    before = state()
+
+    assert summary_in(snapshot, found, effort=5).no_remedy == NOT_ALL_TRIED
+    assert summary_in(snapshot, found).no_remedy != NOT_ALL_TRIED
+    assert state() == before
+
+
+def test_a_shard_has_only_the_devices_of_its_nodes():
+    world = gang()
+    world.nodes[0]["metadata"]["labels"][SHARD] = "east"
+    text = as_list(world.objects)
+
+    listed = json.loads(dra("devices", "--shard", "east", "-f", "-", text=text).out)
+    dump = dra("dump", "--shard", "east", "-f", "-", text=text).out
+
+    assert [one["node"] for one in listed] == ["n0"] * 4
+    assert "1 node, 0 of 4 devices" in dra("simulate", "-", "-o", "table", text=dump).out
+
+
+def test_a_moved_gang_without_pods_says_where_it_goes():
+    world = gang()
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "spec": {"minMember": 2, "queue": "team"}}
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "big", "uid": "u"}
+    hold = {"kind": "move", "id": "p", "node": "n1", "beneficiary": ["default", "pg-big-u", "PodGroup"]}
+    holds = {"apiVersion": "dra-scheduler.dev/v1alpha1", "kind": "HoldSet", "spec": {"holds": [hold]}}
+    world.others = [
+        group | {"metadata": {"name": "pg-big-u", "ownerReferences": [owner]}},
+        holds | {"metadata": {"name": "n1"}},
+    ]
+
+    assert "Job default/big moving to n1; waits for its Job to create the pods" in said(world, "gangs")
