@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.reports.explain.job_trial import Change, Edit, JobTrial
+from dra_cli.reports.explain.job_trial import Edit, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup
 from dra_cli.reports.explain.own_changes import Proposal, RemedyKind
 from dra_cli.reports.explain.plain_causes import is_only_busy, level_of, unserved_resources
@@ -34,11 +34,11 @@ def mended_mistakes(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Pr
     cluster = trial.cluster
     if missing := missing_queue(cluster, trial.lead):
         created = Edit(None, Queue(metadata=ObjectMeta(name=missing.queue)))
-        yield Proposal(RemedyKind.CREATE_QUEUE, f"create Queue {missing.queue}", Change([created]))
+        yield Proposal(RemedyKind.CREATE_QUEUE, f"create Queue {missing.queue}", TrialChange([created]))
     for one in unserved_resources(cluster, groups):
         if known := cluster.classes.classes.get(one.device_class):
             named = replace(known, spec=replace(known.spec, extended_resource_name=one.resource))
-            yield Proposal(RemedyKind.SERVE_RESOURCE, one.remedy, Change([Edit(known, named)]))
+            yield Proposal(RemedyKind.SERVE_RESOURCE, one.remedy, TrialChange([Edit(known, named)]))
 
 
 def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
@@ -62,7 +62,7 @@ def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
             texts.append(f"{path.removeprefix('$.')}.{field} of Queue {one.queue} to {value}")
     if queues:
         edits = [Edit(cluster.queues.objects[name], one) for name, one in queues.items()]
-        yield Proposal(RemedyKind.RAISE_LIMIT, f"raise {' and '.join(texts)}", Change(edits))
+        yield Proposal(RemedyKind.RAISE_LIMIT, f"raise {' and '.join(texts)}", TrialChange(edits))
 
 
 def _raised(queue: Queue, ceiling: Ceiling, field: str, value: int) -> Queue:
@@ -80,10 +80,10 @@ def uncordoned(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Proposa
     nodes = (trial.cluster.nodes[name].node for group in groups for name in group.names)
     cordoned = [one for one in nodes if one.spec.unschedulable and NODE_POOL_LABEL not in one.metadata.labels]
     edits = {one.name: Edit(one, _without_cordon(one)) for one in cordoned[:MOST_CORDONED]}
-    placed = trial.placement(Change(list(edits.values()))).assignments if edits else ()
+    placed = trial.placement(TrialChange(list(edits.values()))).assignments if edits else ()
     if used := sorted({one.node for one in placed} & edits.keys()):
         text = f"uncordon node{'s' if used[1:] else ''} {in_short(used, MOST_CORDONED)}"
-        yield Proposal(RemedyKind.UNCORDON, text, Change([edits[name] for name in used]))
+        yield Proposal(RemedyKind.UNCORDON, text, TrialChange([edits[name] for name in used]))
 
 
 def _without_cordon(node: Node) -> Node:
@@ -98,14 +98,14 @@ class Room(NamedTuple):
     jobs: dict[JobKey, list[Pod]]
 
     @property
-    def change(self) -> Change:
+    def change(self) -> TrialChange:
         """The end of all of them."""
-        return Change(ended=[pod for pods in self.jobs.values() for pod in pods])
+        return TrialChange(ended=[pod for pods in self.jobs.values() for pod in pods])
 
 
 def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
-    """Return jobs whose end makes room, and of which none is needless. The nodes that lack least come first."""
-    cluster, needed = trial.cluster, _needed(trial)
+    """Return a few jobs whose end makes room, on the nodes that lack least. Most effort is left for other remedies."""
+    cluster, needed, kept_effort = trial.cluster, _needed(trial), trial.effort * 2 // 3
     job = cluster.jobs.job_of(trial.lead)
     reserved = {one.node for one in cluster.holds.held_for(job.key)}
     usable = (one for one in groups if all(each.reason != NODE_RESERVED for each in one.view.refusals))
@@ -125,8 +125,11 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
     for name in sorted(filter(nearest.get, nearest), key=distance)[:MOST_DOMAINS]:
         # More nodes than pods, since rules across nodes and the queue's limit may need other jobs to end too.
         room = Room(name, _jobs_on(trial, nearest[name][: 2 * needed]))
-        if room.jobs and trial.fits(room.change):
-            return _without_needless(trial, room, list(reversed(room.jobs)))
+        if room.jobs and (placed := trial.placement(room.change).assignments):
+            used = _jobs_on(trial, sorted({one.node for one in placed}))
+            smaller = Room(name, {key: pods for key, pods in room.jobs.items() if key in used})
+            room = smaller if smaller.jobs and smaller != room and trial.fits(smaller.change) else room
+            return _without_needless(trial, room, list(reversed(room.jobs)), kept_effort)
     return None
 
 
@@ -151,15 +154,18 @@ def _jobs_on(trial: JobTrial, nodes: Sequence[str]) -> dict[JobKey, list[Pod]]:
     return found
 
 
-def _without_needless(trial: JobTrial, room: Room, keys: Sequence[JobKey]) -> Room:
-    """Return the room without those of these jobs that may go on. Most may, so they are tried by halves."""
+def _without_needless(trial: JobTrial, room: Room, keys: Sequence[JobKey], kept_effort: int) -> Room:
+    """Return the room without those of these jobs that may go on. They are tried by halves, down to `kept_effort`."""
+    if trial.effort < kept_effort:
+        return room
     smaller = Room(room.domain, {key: pods for key, pods in room.jobs.items() if key not in keys})
     if smaller.jobs and trial.fits(smaller.change):
         return smaller
     if len(keys) == 1:
         return room
     half = len(keys) // 2
-    return _without_needless(trial, _without_needless(trial, room, keys[:half]), keys[half:])
+    room = _without_needless(trial, room, keys[:half], kept_effort)
+    return _without_needless(trial, room, keys[half:], kept_effort)
 
 
 def _needed(trial: JobTrial) -> int:

@@ -19,7 +19,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, key_of
 
-PAGE_EFFORT, COMMAND_EFFORT = 1_200, 20_000
+PAGE_EFFORT, COMMAND_EFFORT = 500, 20_000
 """For all trials of one job, in pods that are placed. It is no time, so that every machine gives the same answer."""
 NODES_PER_EFFORT, STEPS_PER_EFFORT = 100, 200
 TRIAL_STEPS = 10_000
@@ -33,14 +33,14 @@ class Edit(NamedTuple):
     after: KubernetesObject
 
 
-class Change(NamedTuple):
+class TrialChange(NamedTuple):
     """Edits of objects, and running pods that would have ended."""
 
     edits: Sequence[Edit] = ()
     ended: Sequence[Pod] = ()
 
 
-NO_CHANGE = Change()
+NO_CHANGE = TrialChange()
 
 
 class JobTrial:
@@ -57,7 +57,7 @@ class JobTrial:
         """Whether trials were left out."""
         return self.effort <= 0
 
-    def placement(self, change: Change = NO_CHANGE, *, after_rivals: bool = False) -> JobPlacement:
+    def placement(self, change: TrialChange = NO_CHANGE, *, after_rivals: bool = False) -> JobPlacement:
         """Return the places of all pods, or the first refusal; neither if the effort is used up."""
         if self.is_spent:
             return JobPlacement()
@@ -76,11 +76,11 @@ class JobTrial:
                 found = JobPlacement(assignments=(*found.assignments, *one.assignments))
             return found
 
-    def fits(self, change: Change) -> bool:
+    def fits(self, change: TrialChange) -> bool:
         """Whether there would be room for the job."""
         return bool(self.placement(change).assignments)
 
-    def starts(self, change: Change = NO_CHANGE) -> bool:
+    def starts(self, change: TrialChange = NO_CHANGE) -> bool:
         """Whether there would be room for the job once those that may come first have taken theirs."""
         return bool(self.placement(change, after_rivals=True).assignments)
 

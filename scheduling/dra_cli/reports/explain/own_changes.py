@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from dra_cli.reports.explain.job_trial import Change, Edit, JobTrial
+from dra_cli.reports.explain.job_trial import Edit, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup
 from dra_cli.reports.explain.remedies import shortened_selector
 from dra_scheduling.allocation.solver.search_space import SearchSpace
@@ -58,7 +58,7 @@ class Proposal(NamedTuple):
 
     kind: RemedyKind
     text: str
-    change: Change
+    change: TrialChange
     jobs: tuple[str, ...] = ()
 
 
@@ -150,9 +150,9 @@ class _ClaimSource(NamedTuple):
     def devices(self) -> DeviceClaim:
         return self.claims[0].spec.devices
 
-    def changed(self, **fields: object) -> Change:
+    def changed(self, **fields: object) -> TrialChange:
         spec = ResourceClaimSpec(replace(self.devices, **fields))
-        return Change([Edit(one, replace(one, spec=spec)) for one in self.claims])
+        return TrialChange([Edit(one, replace(one, spec=spec)) for one in self.claims])
 
 
 class _Request(NamedTuple):
@@ -168,12 +168,12 @@ class _Request(NamedTuple):
             f"request {self.name} of {self.source.called}" if self.source.devices.requests[1:] else self.source.called
         )
 
-    def changed(self, **fields: object) -> Change:
+    def changed(self, **fields: object) -> TrialChange:
         exactly, every = replace(self.exactly, **fields), self.source.devices.requests
         requests = tuple(replace(one, exactly=exactly) if one.name == self.name else one for one in every)
         return self.source.changed(requests=requests)
 
-    def with_count(self, count: int) -> Change:
+    def with_count(self, count: int) -> TrialChange:
         return self.changed(count=count)
 
 
@@ -209,7 +209,7 @@ def _device_taints(trial: JobTrial, groups: Sequence[NodeGroup]) -> list[str]:
     return list(dict.fromkeys(taint.partition(":")[0].partition("=")[0] for taint in taints))
 
 
-def _largest(trial: JobTrial, amounts: range, change: Callable[[int], Change]) -> int:
+def _largest(trial: JobTrial, amounts: range, change: Callable[[int], TrialChange]) -> int:
     """Return the largest amount that was found to have room, 0 if not even the smallest has."""
     if not amounts or not trial.fits(change(amounts[0])):
         return 0
@@ -231,7 +231,7 @@ def _only_container(spec: PodSpec, name: str) -> Container | None:
     return asking[0] if len(asking) == 1 else None
 
 
-def _with_request(trial: JobTrial, name: str, amount: int) -> Change:
+def _with_request(trial: JobTrial, name: str, amount: int) -> TrialChange:
     """Return the change of those pods that ask for as much as the explained one."""
     quantity, lead = Quantity(amount * (NANO_PER_MILLI if name == CPU else NANO_PER_UNIT)), trial.lead.spec
 
@@ -250,9 +250,9 @@ def _with_request(trial: JobTrial, name: str, amount: int) -> Change:
     return _of_specs(trial, edit)
 
 
-def _of_specs(trial: JobTrial, edit: Callable[[PodSpec], PodSpec]) -> Change:
+def _of_specs(trial: JobTrial, edit: Callable[[PodSpec], PodSpec]) -> TrialChange:
     edited: Iterator[tuple[Pod, PodSpec]] = ((pod, edit(pod.spec)) for pod in trial.pods)
-    return Change([Edit(pod, replace(pod, spec=spec)) for pod, spec in edited if spec != pod.spec])
+    return TrialChange([Edit(pod, replace(pod, spec=spec)) for pod, spec in edited if spec != pod.spec])
 
 
 def _tolerating(keys: Sequence[str], spec: PodSpec) -> PodSpec:
@@ -271,15 +271,15 @@ def _plain_group(trial: JobTrial) -> PodGroup | None:
     return group if isinstance(group, PodGroup) and not (group.spec.sub_groups or jobs.places(job)) else None
 
 
-def _with_minimum(trial: JobTrial, group: PodGroup, size: int) -> Change:
+def _with_minimum(trial: JobTrial, group: PodGroup, size: int) -> TrialChange:
     """Return the change of the group, and of the annotation that it was derived from."""
     edits = list(_of_group(group, min_member=size).edits)
     for one in filter(None, (trial.cluster.jobs.batch_job_of(trial.lead), *trial.pods)):
         if MIN_MEMBER_ANNOTATION in (notes := one.metadata.annotations):
             metadata = replace(one.metadata, annotations={**notes, MIN_MEMBER_ANNOTATION: str(size)})
             edits.append(Edit(one, replace(one, metadata=metadata)))
-    return Change(edits)
+    return TrialChange(edits)
 
 
-def _of_group(group: PodGroup, **fields: object) -> Change:
-    return Change([Edit(group, replace(group, spec=replace(group.spec, **fields)))])
+def _of_group(group: PodGroup, **fields: object) -> TrialChange:
+    return TrialChange([Edit(group, replace(group, spec=replace(group.spec, **fields)))])
