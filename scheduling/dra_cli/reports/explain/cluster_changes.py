@@ -127,7 +127,9 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
         room = Room(name, _jobs_on(trial, nearest[name][: 2 * needed]))
         if room.jobs and (placed := trial.placement(room.change).assignments):
             used = _jobs_on(trial, sorted({one.node for one in placed}))
-            smaller = Room(name, {key: pods for key, pods in room.jobs.items() if key in used})
+            # These jobs may have pods in another domain too.
+            room = room._replace(domain=next((one for one in domains if placed[0].node in domains[one]), name))
+            smaller = Room(room.domain, {key: pods for key, pods in room.jobs.items() if key in used})
             room = smaller if smaller.jobs and smaller != room and trial.fits(smaller.change) else room
             return _without_needless(trial, room, list(reversed(room.jobs)), kept_effort)
     return None
