@@ -11,6 +11,7 @@ import msgspec
 from dra_cli.manifests.load import Manifest
 from dra_cli.terminal.kind_words import means
 from dra_cli.terminal.near_names import missing, near_keys
+from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF, REGISTRY
@@ -21,6 +22,7 @@ CLUSTER_SCOPED = frozenset(kind.name for kind in REGISTRY if not kind.is_namespa
 NAME_SPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "dra-scheduler.dev")
 # Longer than the server's, which tries again where a name is taken: here, no name depends on the others.
 SUFFIX_LENGTH = 10
+SHOWN = 5
 T = TypeVar("T", bound=KubernetesObject)
 
 
@@ -102,4 +104,4 @@ def pod_called(name: str, pods: Iterable[Pod], namespace: str, source: str) -> P
         key = ObjectKey(namespace, bare)
     if key in found:
         return found[key]
-    raise missing("Pod", key, [str(one) for one in near_keys(key, found)], source)
+    raise missing("Pod", key, in_short([str(one) for one in near_keys(key, found)], SHOWN), source)

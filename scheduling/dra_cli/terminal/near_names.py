@@ -7,7 +7,7 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.ids import ObjectKey
 
-MOST, SHOWN = 3, 5
+MOST = 3
 SIMILARITY = 0.7
 
 
@@ -17,11 +17,16 @@ def not_found(command: str, subject: str, expected: str, known: Sequence[str], m
     return UnusableInputError(InputProblem(command, subject, "-", message))
 
 
-def missing(kind: str, wanted: ObjectKey, similar: Sequence[str], asker: str = "") -> UnusableInputError:
+def missing(kind: str, wanted: ObjectKey, similar: str, asker: str = "") -> UnusableInputError:
     """Return the error for an object that is not there, as kubectl words it. `asker` is the flag that names it."""
     where = f" in namespace {wanted.namespace}" if wanted.namespace else ""
-    hint = f"; did you mean {in_short(similar, SHOWN)}?" if similar else ""
-    return UnusableInputError(InputProblem(asker, "", "", f'{kind.lower()} "{wanted.name}" not found{where}{hint}'))
+    hint = f"; did you mean {similar}?" if similar else ""
+    if asker:
+        # Among the problems of files, each line has the same four parts.
+        return UnusableInputError(
+            InputProblem(asker, f"{kind} {wanted}", "-", f"expected a {kind.lower()} that is there{hint}")
+        )
+    return UnusableInputError(InputProblem("", "", "", f'{kind.lower()} "{wanted.name}" not found{where}{hint}'))
 
 
 def near_keys(wanted: ObjectKey, keys: Collection[ObjectKey]) -> list[ObjectKey]:

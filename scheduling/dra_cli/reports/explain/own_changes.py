@@ -213,8 +213,9 @@ def _largest(trial: JobTrial, amounts: range, change: Callable[[int], TrialChang
     """Return the largest amount that was found to have room, 0 if not even the smallest has."""
     if not amounts or not trial.fits(change(amounts[0])):
         return 0
-    while len(amounts) > 1:
-        middle = len(amounts) // 2
+    while amounts[1:] and not trial.is_spent:
+        # An amount may be too large for `len`.
+        middle = ((amounts[-1] - amounts[0]) // amounts.step + 1) // 2
         amounts = amounts[middle:] if trial.fits(change(amounts[middle])) else amounts[:middle]
     return amounts[0]
 

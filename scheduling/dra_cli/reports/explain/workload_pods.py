@@ -64,7 +64,7 @@ class WorkloadIndex:
             return found[0], list({pod.key: pod for one in found for pod in self._pods[one]}.values())
         kind, key = of_type[0].kind if of_type else word, ObjectKey(namespace or "", name)
         if not found:
-            raise missing(kind, key, list(map(str, self._near(key, of_type) or of_type)))
+            raise missing(kind, key, in_short(list(map(str, self._near(key, of_type) or of_type)), SHOWN))
         message = f"expected one workload that is there, such as {in_short(list(map(str, found)), SHOWN)}"
         raise UnusableInputError(InputProblem(self._source, f"{kind} {key}", "-", message))
 

@@ -122,12 +122,12 @@ def test_a_pod_that_is_not_decided_has_a_story_too(name: str, pod: str, outcome:
 def test_an_unknown_pod_is_an_error_of_input() -> None:
     ended = dra("simulate", case("pods-are-packed"), "--explain", "nobody")
     assert (ended.code, ended.out) == (2, "")
-    assert ended.problems == ['--explain: pod "nobody" not found in namespace default']
+    assert ended.problems == ["--explain: Pod default/nobody: -: expected a pod that is there"]
 
 
 def test_a_pod_of_another_namespace_is_pointed_at() -> None:
     ended = dra("simulate", case("pods-are-packed"), "--explain", "elsewhere/a")
-    assert ended.problems == ['--explain: pod "a" not found in namespace elsewhere; did you mean default/a?']
+    assert ended.problems == ["--explain: Pod elsewhere/a: -: expected a pod that is there; did you mean default/a?"]
 
 
 def trace(name: str, file: str = "trace.jsonl") -> list[dict[str, object]]:
