@@ -8,7 +8,9 @@ from typing import NamedTuple
 
 from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
 from dra_scheduling.jobs.families.built_in import ignores_evictions
+from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob
@@ -42,7 +44,8 @@ def unserved_resource(resource: str, classes: Iterable[DeviceClass]) -> Unserved
     domain, _, kind = resource.partition("/")
     unnamed = [one.metadata.name for one in classes if not one.spec.extended_resource_name]
     meant = [name for name in unnamed if name == f"{kind}.{domain}"]
-    meant = meant or [name for name in unnamed if name.partition(".")[0] == kind]
+    vendor = domain.partition(".")[0]
+    meant = meant or [name for name in unnamed if name.partition(".")[0] == kind and vendor in name.split(".")]
     return UnservedResource(resource, meant[0] if len(meant) == 1 else "")
 
 
@@ -116,3 +119,12 @@ class CountedEvictions(NamedTuple):
 def counted_evictions(job: BatchJob) -> CountedEvictions | None:
     """Return the mistake of a Job that is a gang, None if no eviction can use up its retries."""
     return None if ignores_evictions(job) else CountedEvictions(job.metadata.name)
+
+
+def job_at_risk(jobs: JobIndex, member: Pod, job: BatchJob) -> CountedEvictions | None:
+    """Return the mistake of the Job of a gang's member, if the user can mend it and nothing restarts the Job."""
+    kind = job.metadata.controller.kind if job.metadata.controller else ""
+    # Other operators write the Job's spec themselves, and a JobSet may restart a Job that has failed.
+    is_at_risk = kind in {"", "CronJob"} or (kind == "JobSet" and not jobs.comes_back(member))
+    # Under Kueue only faulty pods are evicted, and only while their Job has retries for them.
+    return counted_evictions(job) if is_at_risk and not jobs.job_of(member).manager else None

@@ -305,7 +305,10 @@ class SchedulerRole:
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
         other_shard = no_other_shard if self._scope is None else self._scope.other_shard_of
-        decisions = for_people(self._cluster, decisions, other_shard)
+        try:
+            decisions = for_people(self._cluster, decisions, other_shard)
+        except Exception:  # noqa: BLE001  a defect in the wording must not keep a decision from being carried out
+            log("scheduler").exception("could not shorten the messages")
         beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, monotonic())
         unmarked = self._group_sampler.unmarked(decisions) | beyond_limits
         self._call(self._decided, decisions, unmarked, self._reasons(decisions))

@@ -8,7 +8,7 @@ from dra_cli.commands.check.podgroups import awaits_derived_group
 from dra_cli.emulation.workload_pods import Workload
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.pod_replacements import batch_job_of
-from dra_scheduling.jobs.remedies import CountedEvictions, counted_evictions
+from dra_scheduling.jobs.remedies import CountedEvictions, counted_evictions, job_at_risk
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob
@@ -25,16 +25,10 @@ def counting_jobs(
     for pod in pods:
         if pod.is_finished or (job := batch_job_of(pod, left)) is None:
             continue
-        gang = jobs.job_of(pod)
-        # Under Kueue only faulty pods are evicted, and only while their Job has retries for them.
-        if not (gang.is_gang or awaits_derived_group(jobs, pod)) or gang.manager:
-            continue
-        del left[key_of(job)]
-        kind = job.metadata.controller.kind if job.metadata.controller else ""
-        # Other operators write the Job's spec themselves, and a JobSet may restart a Job that has failed.
-        is_at_risk = kind in {"", "CronJob"} or (kind == JOB_SET and not jobs.comes_back(pod))
-        if is_at_risk and (mistake := counted_evictions(job)) is not None:
-            yield key_of(job), mistake
+        if jobs.job_of(pod).is_gang or awaits_derived_group(jobs, pod):
+            del left[key_of(job)]
+            if mistake := job_at_risk(jobs, pod, job):
+                yield key_of(job), mistake
 
 
 def job_set_remarks(workload: Workload) -> Remarks:

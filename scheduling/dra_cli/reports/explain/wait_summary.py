@@ -32,10 +32,8 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.job_placement import JobPlacement
-from dra_scheduling.jobs.families.family import GroupedBy
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.owners.owner_kinds import owner_kind
-from dra_scheduling.jobs.remedies import MissingQueue, UnservedResource, counted_evictions
+from dra_scheduling.jobs.remedies import MissingQueue, UnservedResource, job_at_risk
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
@@ -100,12 +98,8 @@ def summary_in(
 
 def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
     """Return the mistakes in the pod's job that do not keep it from starting."""
-    gang = cluster.jobs.job_of(pod)
-    job = cluster.jobs.batch_job_of(pod) if gang.is_gang and not gang.manager else None
-    # Kueue and workloads such as a JobSet have their own ways to restart.
-    above = job.metadata.controller if job else None
-    is_part = above is not None and owner_kind(above).grouped_by is GroupedBy.SPEC
-    return (str(mistake),) if job and not is_part and (mistake := counted_evictions(job)) else ()
+    job = cluster.jobs.batch_job_of(pod) if cluster.jobs.job_of(pod).is_gang else None
+    return (str(mistake),) if job and (mistake := job_at_risk(cluster.jobs, pod, job)) else ()
 
 
 def wait_summary(

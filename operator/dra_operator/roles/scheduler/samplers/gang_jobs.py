@@ -3,9 +3,7 @@
 from dra_operator.api.events import ReportEvent, warning
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.jobs.families.family import GroupedBy
-from dra_scheduling.jobs.owners.owner_kinds import owner_kind
-from dra_scheduling.jobs.remedies import counted_evictions
+from dra_scheduling.jobs.remedies import job_at_risk
 
 NO_POLICY = "EvictionsCountAsFailures"
 REMEMBERED = 20_000
@@ -20,16 +18,14 @@ class GangJobSampler:
         """The UIDs of the Jobs, the oldest first."""
 
     def decided(self, decisions: Decisions) -> None:
-        """Check the Jobs of these pods. Kueue and workloads such as a JobSet have their own ways to restart."""
+        """Check the Jobs of these pods."""
         for pod in (one.pod for one in decisions.outcomes):
             gang = self._jobs.group_of(pod)
-            job = self._jobs.batch_job_of(pod) if gang and gang.is_gang and not gang.manager else None
+            job = self._jobs.batch_job_of(pod) if gang and gang.is_gang else None
             if job is None or job.metadata.uid in self._seen:
                 continue
             self._seen[job.metadata.uid] = None
             if len(self._seen) > REMEMBERED:
                 del self._seen[next(iter(self._seen))]
-            owner = job.metadata.controller
-            is_part = owner is not None and owner_kind(owner).grouped_by is GroupedBy.SPEC
-            if not is_part and (mistake := counted_evictions(job)):
+            if mistake := job_at_risk(self._jobs, pod, job):
                 self._report_event(warning(job, NO_POLICY, str(mistake)))
