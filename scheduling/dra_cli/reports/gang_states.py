@@ -23,7 +23,7 @@ from dra_scheduling.cycle.status.group_status import (
     group_report,
 )
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey, MemberGroup
-from dra_scheduling.jobs.job_names import JobName
+from dra_scheduling.jobs.job_names import WorkloadName
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.crds.holds import MOVE
@@ -57,7 +57,7 @@ class GangState(msgspec.Struct, frozen=True, kw_only=True):
     priority: int | None
     status: str
     message: str
-    workload: JobName | None = None
+    workload: WorkloadName | None = None
     """What its group was made for, if anything."""
     owner: str = ""
     placed: int = 0

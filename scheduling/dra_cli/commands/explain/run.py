@@ -150,7 +150,9 @@ def _shown(snapshot: Snapshot, found: Explanation, workload: _Workload | None) -
     if snapshot.arguments.output != "wide":
         blocks += [*found.ignored, *([] if found.source is None else [str(found.source)])]
     else:
-        blocks += [*([workload.table, pod_title(found)] if workload else []), *detail_blocks(found, cluster.jobs.named)]
+        if workload is not None:
+            blocks.extend((workload.table, pod_title(found)))
+        blocks += detail_blocks(found, cluster.jobs.named)
     return explanation_as_json(found, summary), blocks
 
 

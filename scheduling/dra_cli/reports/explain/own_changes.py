@@ -24,6 +24,7 @@ from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import Container, NodeAffinity, Pod, PodSpec, claim_keys
+from dra_scheduling.model.workloads import BatchJob
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Quantity
 
 MOST_OF_A_KIND = 3
@@ -275,8 +276,9 @@ def _plain_group(trial: JobTrial) -> PodGroup | None:
 def _with_minimum(trial: JobTrial, group: PodGroup, size: int) -> TrialChange:
     """Return the change of the group, and of the annotation that it was derived from."""
     edits = list(_of_group(group, min_member=size).edits)
-    for one in filter(None, (trial.cluster.jobs.batch_job_of(trial.lead), *trial.pods)):
-        if MIN_MEMBER_ANNOTATION in (notes := one.metadata.annotations):
+    marked: list[BatchJob | Pod | None] = [trial.cluster.jobs.batch_job_of(trial.lead), *trial.pods]
+    for one in marked:
+        if one is not None and MIN_MEMBER_ANNOTATION in (notes := one.metadata.annotations):
             metadata = replace(one.metadata, annotations={**notes, MIN_MEMBER_ANNOTATION: str(size)})
             edits.append(Edit(one, replace(one, metadata=metadata)))
     return TrialChange(edits)
