@@ -30,9 +30,12 @@ def manifest(api_version: str, kind: str, name: str, metadata: Json | None = Non
 
 def policies() -> Iterator[Json]:
     """Yield the classes, the topology and the queues."""
-    for name, kind in ((DRIVER, "gpu"), ("mig.nvidia.com", "mig")):
+    for name, kind, more in (
+        (DRIVER, "gpu", {"extendedResourceName": "nvidia.com/gpu"}),
+        ("mig.nvidia.com", "mig", {}),
+    ):
         expression = f'device.driver == "{DRIVER}" && device.attributes["{DRIVER}"].type == "{kind}"'
-        yield manifest(RESOURCE, "DeviceClass", name, spec={"selectors": [{"cel": {"expression": expression}}]})
+        yield manifest(RESOURCE, "DeviceClass", name, spec={"selectors": [{"cel": {"expression": expression}}], **more})
     for name, value in (("sweep", 25), ("train", 50), ("build", 100), ("inference", 125)):
         yield manifest("scheduling.k8s.io/v1", "PriorityClass", name, value=value)
     levels = [{"nodeLabel": RACK}, {"nodeLabel": "kubernetes.io/hostname"}]
