@@ -67,7 +67,9 @@ class JobTrial:
             for pod in change.ended:
                 trial.evict(pod, EvictedAs.GONE)
             for key in rivals:
-                self._place(trial, key)
+                # The line also has pods that are being bound, and the change may have ended these.
+                if (rival := self.cluster.pod(key)) is not None and self.cluster.is_pending(rival):
+                    self._place(trial, key)
             found = JobPlacement()
             for key in self._leads:
                 one = self._place(trial, key)
