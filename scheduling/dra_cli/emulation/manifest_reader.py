@@ -6,7 +6,7 @@ from contextlib import contextmanager, suppress
 from enum import Enum, auto
 
 from dra_cli.emulation.absent_owners import absent_owners
-from dra_cli.emulation.admission import Policies, registered_node
+from dra_cli.emulation.admission import HOSTNAME, Policies, registered_node
 from dra_cli.emulation.gang_labels import is_custom_workload
 from dra_cli.emulation.loaded_manifests import ManifestSubject, UnknownField, subject_of
 from dra_cli.emulation.operators.child_manifests import Copies, UnknownPodsError
@@ -28,11 +28,15 @@ from dra_scheduling import wire
 from dra_scheduling.jobs.opt_in import OptIn
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.crds.podgroups import PriorityClass
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.podgroups import PodGroup, PriorityClass
+from dra_scheduling.model.eviction_events import EvictionEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.workloads import (
     BatchJob,
@@ -46,6 +50,7 @@ from dra_scheduling.wire import InvalidObjectError, KubernetesObject, UnknownKin
 
 CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
 """The kinds that the scheduler reads and that also create pods."""
+_PLAIN_KINDS = (ResourceClaim, ResourceSlice, BindRequest, PodGroup, EvictionEvent, HoldSet, NodeClaim)
 _STORED = Manifest(file="cluster", raw={})
 Faults = tuple[WireFault, ...]
 
@@ -111,10 +116,7 @@ class ManifestReader:
 
     def take_stored(self, value: KubernetesObject) -> None:
         """Take in an object of a cluster. Most are of kinds that would only be written and read again."""
-        is_plain = (
-            isinstance(value, Pod) and value.status.phase and not any(one.ephemeral for one in value.spec.volumes)
-        )
-        if not (value.metadata.uid and (is_plain or isinstance(value, ResourceClaim | ResourceSlice))):
+        if not (value.metadata.uid and _is_plain(value)):
             self.take_written(Manifest(file=_STORED.file, raw=wire.write(value)))
         elif self._is_new(subject_of(value), _STORED):
             self.values.append(value)
@@ -254,6 +256,15 @@ class ManifestReader:
             message = f"expected one definition, and {before.file} holds another one"
             self.problems.append(InputProblem(manifest.file, str(subject), "$", message))
         return before is manifest
+
+
+def _is_plain(value: KubernetesObject) -> bool:
+    """Whether the reader neither changes a stored object nor learns anything from it."""
+    if isinstance(value, Pod):
+        return bool(value.status.phase) and not any(one.ephemeral for one in value.spec.volumes)
+    if isinstance(value, Node):
+        return HOSTNAME in value.metadata.labels and "pods" in value.status.allocatable
+    return isinstance(value, _PLAIN_KINDS)
 
 
 def _called(raw: Mapping[str, object]) -> str:

@@ -52,12 +52,21 @@ class SimulatedApi:
 
     def put(self, value: KubernetesObject) -> None:
         """Create or replace an object."""
-        self.objects[type(value), key_of(value)] = value
-        for _, uid in consumer_keys(value) if isinstance(value, ResourceClaim) else ():
-            self._held.setdefault(uid, set()).add(key_of(value))
+        self._keep(value)
         self._scheduler.observe(ObjectChanged(value), self.time)
         for watcher in self.watchers:
             watcher(value, exists=True)
+
+    def store(self, value: KubernetesObject) -> None:
+        """Create an object that the scheduler has already."""
+        self._keep(value)
+        for watcher in self.watchers:
+            watcher(value, exists=True)
+
+    def _keep(self, value: KubernetesObject) -> None:
+        self.objects[type(value), key_of(value)] = value
+        for _, uid in consumer_keys(value) if isinstance(value, ResourceClaim) else ():
+            self._held.setdefault(uid, set()).add(key_of(value))
 
     def remove(self, value: KubernetesObject) -> None:
         """Delete an object."""

@@ -137,7 +137,10 @@ class SimulatedCluster:
         watchers: Sequence[Watcher],
         now: str,
         scheduler_of: Callable[[SchedulerSettings, CycleReporter], Scheduler] = _scheduler_of_files,
+        *,
+        is_warm: bool = False,
     ) -> None:
+        """With `is_warm`, the scheduler takes over a `WarmCluster` of these objects."""
         self._reporter = _Reporter(watchers, now)
         self._scheduler = scheduler_of(settings, self._reporter)
         self._reporter.cluster = self.cluster = self._scheduler.cluster
@@ -150,7 +153,9 @@ class SimulatedCluster:
         self.disrupt: Callable[[Sequence[Step]], None] | None = None
         """Makes the writes that remove nodes, where the settings ask for them."""
         for value in objects:
-            self.api.put(value)
+            (self.api.store if is_warm else self.api.put)(value)
+        if is_warm:
+            self._scheduler.observe_known(self.api.objects.values(), self.api.time)
         self._scheduler.observe(LeadershipChanged(is_leading=True), self.api.time)
         self._made: dict[str, None] = {}
         self._tries: Counter[str] = Counter()

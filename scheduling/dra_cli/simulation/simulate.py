@@ -1,8 +1,9 @@
 """`dra simulate`: schedules all pending pods of the input, and plans nodes for those that do not fit."""
 
 import argparse
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import Enum, auto
+from functools import partial
 from math import inf
 
 from msgspec.structs import replace
@@ -23,13 +24,14 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.settings.table import SchedulingOptions
 from dra_scheduling.state.assignments import Assignment, Nominated
-from dra_scheduling.wire import KubernetesObject, key_of
+from dra_scheduling.wire import KubernetesObject
 
 
 class Whose(Enum):
@@ -56,20 +58,26 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
     profile: str | None = None,
     *,
     seconds: float | None = None,
-    passed_over: Iterable[Pod] = (),
+    passed_over: Iterable[Pod] | Callable[[Cluster], Iterable[Pod]] = (),
+    warm: WarmCluster | None = None,
 ) -> Simulation:
     """Return what the scheduler decides about the pending pods of the manifests, and the nodes it plans for the rest.
 
     `features` and `profile` take the place of those in its settings. Evictions are carried out for so many `seconds`:
     infinity until nothing changes any more, None not at all. The pending pods that are `passed_over` are skipped.
+    A `warm` cluster with the same settings saves the work for the objects that it has already, and is used up.
 
     Searches end by steps alone, by no clock, so that the same input has the same outcome on every machine.
     """
     if nodes is Nodes.LAUNCHED:
         manifests = with_immediate_volumes(manifests)
     settings = settings_of(manifests, features, profile)
-    played = SimulatedCluster(_objects(manifests, whose), settings, watchers, manifests.now, _scheduler)
-    played.pass_over(passed_over)
+    objects = tuple(_objects(manifests, whose))
+    if warm:
+        warm.replace_all(objects)
+    scheduler_of = partial(_scheduler, warm=warm)
+    played = SimulatedCluster(objects, settings, watchers, manifests.now, scheduler_of, is_warm=warm is not None)
+    played.pass_over(passed_over(played.cluster) if callable(passed_over) else passed_over)
     if seconds is None:
         played.plan()
     if nodes is Nodes.LAUNCHED:
@@ -121,8 +129,8 @@ def cluster_of(
     return cluster
 
 
-def _scheduler(settings: SchedulerSettings, reporter: CycleReporter) -> Scheduler:
-    return Scheduler(settings, reporter=reporter)
+def _scheduler(settings: SchedulerSettings, reporter: CycleReporter, warm: WarmCluster | None = None) -> Scheduler:
+    return Scheduler(settings, reporter=reporter, warm=warm)
 
 
 def _objects(manifests: LoadedManifests, whose: Whose) -> Iterator[KubernetesObject]:
@@ -134,7 +142,7 @@ def _objects(manifests: LoadedManifests, whose: Whose) -> Iterator[KubernetesObj
 
 
 def _number_of(kind: type[KubernetesObject], objects: Iterable[KubernetesObject]) -> int:
-    return len({key_of(value) for value in objects if isinstance(value, kind)})
+    return len({(one.metadata.namespace, one.metadata.name) for one in objects if isinstance(one, kind)})
 
 
 def _published(specs: Iterable[ResourceSlice]) -> frozenset[DeviceID]:

@@ -8,10 +8,12 @@ urgent pods can overtake and a lost Lease does not wait for a plan.
 """
 
 from collections.abc import Iterable
+from itertools import filterfalse
 from typing import Any, Protocol
 
 import msgspec
 
+from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle import steps
 from dra_scheduling.cycle.background.searches import NO_BACKGROUND, Background
@@ -23,6 +25,7 @@ from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerS
 from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.cycle.steps import Cycle
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
+from dra_scheduling.cycle.warm_cluster import WarmCluster, is_settled
 from dra_scheduling.cycle.wiring import Wiring
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
@@ -85,10 +88,12 @@ class Scheduler:
         state: SchedulerState | None = None,
         rules: tuple[Rule[Any], ...] = RULES,
         background: Background = NO_BACKGROUND,
+        warm: WarmCluster | None = None,
     ) -> None:
         """`objects` and `state` are those of an earlier scheduler that this one goes on for.
 
-        Settings with `patience_seconds` need `deadlines` and a `background`.
+        Settings with `patience_seconds` need `deadlines` and a `background`. A `warm` cluster must have the same
+        settings and the usual rules, and `observe_known` is to follow.
         """
         self.settings, self._reporter = settings, reporter
         self._is_leading = state is not None and state.is_leading
@@ -103,6 +108,7 @@ class Scheduler:
             deadlines=deadlines,
             reporter=reporter,
             background=background,
+            warm=warm,
         )
         self.cluster, self._hooks = self._loop.cluster, self._loop.hooks
 
@@ -121,6 +127,14 @@ class Scheduler:
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this event alone
             self._reporter.not_observed(event, error)
 
+    def observe_known(self, objects: Iterable[KubernetesObject], now: float) -> None:
+        """Let the parts take note of the objects of a warm cluster, as if these had just been listed."""
+        self._advance(now)
+        for value in filterfalse(is_settled, objects):
+            change = ObservedChange(value, None, is_removed=False, now=now)
+            for part in self._hooks.after_change:
+                part.after_change(change, ClusterEvent.NOTHING)
+
     def decide(self, now: float, steps: int = UNLIMITED) -> Decisions:
         """Return what is to be written next. After about so many search steps it returns; the next call goes on.
 
@@ -135,10 +149,10 @@ class Scheduler:
         return self._run(Cycle(now, steps, loop.most_pods))
 
     def pass_over(self, pods: Iterable[Pod]) -> None:
-        """Take pending pods out of the queue until they change, except those of jobs with a reservation."""
+        """Take pending pods out of the queue until they change. After any, reservations stay as they are for good."""
         for pod in pods:
-            if self.cluster.jobs.job_of(pod).key not in self.cluster.reservations.terms:
-                self._loop.pods.queue.withdraw(pod.metadata.uid)
+            self._loop.pods.queue.withdraw(pod.metadata.uid)
+            self._loop.reservations.stop_reviews()
 
     def next_time(self) -> float | None:
         """Return when there is something to decide if nothing happens, None for never; a time in the past is now."""

@@ -38,6 +38,7 @@ from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.cycle.timers import CooldownTimers, SearchDeadlines
+from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.victims.settings import EvictionMode
@@ -58,6 +59,7 @@ class Wiring:
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
         background: Background,
+        warm: WarmCluster | None = None,
     ) -> None:
         known, eviction = SchedulerState() if state is None else state, settings.eviction
         grace = settings.staleness_seconds if eviction.mode is EvictionMode.ON else None
@@ -67,8 +69,8 @@ class Wiring:
         self.plan: Generator[int, None, Decisions] | None = None
         """The plan for new nodes that is being made. It may take several calls of `decide`."""
 
-        self.cooldown = CooldownTimers(settings.cooldown_seconds)
-        self.cluster = cluster = settings.new_cluster(self.cooldown, rules)
+        self.cooldown: CooldownTimers = warm.cooldown if warm else CooldownTimers(settings.cooldown_seconds)
+        self.cluster = cluster = warm.cluster if warm else settings.new_cluster(self.cooldown, rules)
         cluster.jobs.kept_queues.remembered.update(known.kept_queues)
         for value in (*objects, *known.leaders.objects):
             cluster.apply(value)
@@ -106,6 +108,8 @@ class Wiring:
             self.timed_step,
             pods.queue.arrived_by,
         )
+        if warm:
+            preemption.occupants = warm.occupants
         reserve_after = settings.reservation_seconds
         self.reservations = Reservations(
             cluster,

@@ -238,6 +238,10 @@ class Reservations(LoopPart):
             # The shares are not to be read during a trial.
             self._reserved.closed_to(pod)
 
+    def stop_reviews(self) -> None:
+        """Neither make nor move reservations any more. This is for a simulation that gives only some jobs a turn."""
+        self._busy_until, self._is_starting = inf, False
+
     def next_time(self) -> float | None:
         """Return when a pod has waited long enough, or a review is due."""
         due = 0.0 if self._reserved.terms.keys() - self._jobs.keys() else self._due
