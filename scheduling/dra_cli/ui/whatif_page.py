@@ -2,18 +2,20 @@
 
 import argparse
 import re
+import time
+from collections import Counter
 from collections.abc import Iterator
 
 from dra_cli.simulation.whatif.question_and_answer import PASTED, PodProspect, WhatIfAnswer, WhatIfQuestion
 from dra_cli.simulation.whatif.runner import WhatIfRunner, budget_for
-from dra_cli.simulation.whatif.sample_manifests import SAMPLES, sample_text
+from dra_cli.simulation.whatif.sample_manifests import SAMPLES, queue_sample, sample_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.label_selectors import DNS_LABEL
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem
 from dra_cli.ui.page_contract import Later, PageRequest, Rendering
 from dra_scheduling.model.kinds import KIND_OF
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import Node, Pod
 
 MOST_BYTES = 256 * 2**10
 MOST_ROWS = 100
@@ -25,22 +27,41 @@ PROSPECTS = {
     PodProspect.UNSEEN: ("Not scheduled", "plain", "would not be placed by this scheduler"),
 }
 """The badge of each prospect, its tone, and its words in the verdict."""
+CHANGES = {one: PROSPECTS[one][2] for one in PodProspect} | {PodProspect.WAITS: "would no longer start"}
+"""The same words for a pod whose prospect the manifest changes."""
+QUEUE_SAMPLE = "queue"
+SAMPLE_TITLES = {name: one.title for name, one in SAMPLES.items()} | {QUEUE_SAMPLE: "Queue with twice the quota"}
+PREPARED_PODS, PREPARE_SECONDS = 2_000, 10.0
+"""A cluster of so many pods is built ahead of any question, and brought up to date this often while it changes."""
 _RUNNER = WhatIfRunner()
+
+
+class _Preparation:
+    """Keeps the runner's copy of a large cluster close to the snapshot."""
+
+    def __init__(self, snapshot: Snapshot) -> None:
+        self._snapshot, self._due = snapshot, 0.0
+        snapshot.watchers.append(self.update)
+
+    def update(self, *_change: object) -> None:
+        snapshot = self._snapshot
+        if time.monotonic() >= self._due and len(snapshot.by_key(Pod)) >= PREPARED_PODS and not snapshot.is_partial:
+            self._due = time.monotonic() + PREPARE_SECONDS
+            _RUNNER.prepare(_flags(snapshot), snapshot.objects)
 
 
 def whatif_page(snapshot: Snapshot, request: PageRequest) -> Rendering | Later:
     """Return the form, and after a POST the answer above it."""
     form, objects = request.form, snapshot.objects
-    sample = SAMPLES.get(request.query.get("sample", ""))
-    text = sample_text(sample, snapshot, request.queue) if sample else ""
-    text = text if form is None else form.get("manifest", "")
+    snapshot.kept(_Preparation).update()
+    text = _sample(snapshot, request) if form is None else form.get("manifest", "")
     namespace = (form or {}).get("namespace", "").strip() or request.namespace or snapshot.namespace
     seconds = snapshot.arguments.what_if_seconds or budget_for(len(objects))
     values = {
         "text": text,
         "target": namespace,
         "seconds": seconds,
-        "samples": SAMPLES,
+        "samples": SAMPLE_TITLES,
         "prospects": PROSPECTS,
         "most_rows": MOST_ROWS,
         "unseen": sorted(KIND_OF[kind].plural for kind in snapshot.unseen if kind in KIND_OF),
@@ -55,11 +76,21 @@ def whatif_page(snapshot: Snapshot, request: PageRequest) -> Rendering | Later:
         return shown(None)
     if problems := tuple(_form_problems(text, namespace)):
         return shown(WhatIfAnswer(problems=problems))
-    flags = argparse.Namespace(**{name: one for name, one in vars(snapshot.arguments).items() if not callable(one)})
     question = WhatIfQuestion(
-        text=text, namespace=namespace, now=snapshot.now, arguments=flags, schedules_waiting="line" in form
+        text=text, namespace=namespace, now=snapshot.now, arguments=_flags(snapshot), schedules_waiting="line" in form
     )
     return Later(lambda: shown(_RUNNER.answer(question, objects, seconds)))
+
+
+def _sample(snapshot: Snapshot, request: PageRequest) -> str:
+    name = request.query.get("sample", "")
+    if name == QUEUE_SAMPLE:
+        return queue_sample(snapshot, request.queue)
+    return sample_text(SAMPLES[name], snapshot, request.queue) if name in SAMPLES else ""
+
+
+def _flags(snapshot: Snapshot) -> argparse.Namespace:
+    return argparse.Namespace(**{name: one for name, one in vars(snapshot.arguments).items() if not callable(one)})
 
 
 def _form_problems(text: str, namespace: str) -> Iterator[InputProblem]:
@@ -79,10 +110,12 @@ def _verdict(answer: WhatIfAnswer) -> tuple[str, str]:
     parts = [
         f"{everyone if len(found) == 1 else f'{answer.count(one):,} of {total:,} pods'} {PROSPECTS[one][2]}."
         for one in found
-    ] or ["The manifest creates no pods."]
+    ]
+    changed = Counter(one.after for one in answer.others)
+    parts += (f"{counted(changed[one], 'waiting pod')} {CHANGES[one]}." for one in CHANGES if changed[one])
     if answer.victims:
         parts.append(f"{counted(len(answer.victims), 'running pod')} would be evicted.")
-    if answer.others:
-        parts.append(f"The outcome changes for {counted(len(answer.others), 'waiting pod')}.")
-    tones = {PROSPECTS[one][1] for one in found}
+    elif not total:
+        parts.append("No running pod would be evicted." if parts else "No pod would start or be evicted for it.")
+    tones = {PROSPECTS[one][1] for one in found or changed} | ({"warn"} if answer.victims else set())
     return " ".join(parts), next((tone for tone in ("bad", "warn", "info", "good") if tone in tones), "info")

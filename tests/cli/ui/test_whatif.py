@@ -3,17 +3,23 @@
 import html
 import json
 import os
-import pickle
+import random
 import re
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextlib import closing
+from itertools import count, islice
+from multiprocessing import Pipe
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
 from dra_builders import manifests
+from dra_builders.gpu_worlds import GPU_CLASS, gpu_classes, gpu_manifests, queue
+from dra_builders.gpu_worlds import NOW as SECONDS
+from dra_builders.queue_lines import line_world
 from dra_cases.web_sites import NOW, site_of_files, site_of_objects
 from dra_cli.__main__ import main
 from dra_cli.emulation.complete import complete
@@ -24,11 +30,16 @@ from dra_cli.simulation.simulate import settings_of
 from dra_cli.simulation.whatif.manifest_effect import MOST_TRIES, answers
 from dra_cli.simulation.whatif.pasted_manifest import beside, pasted_objects
 from dra_cli.simulation.whatif.question_and_answer import PodProspect, WhatIfDepth, WhatIfQuestion
-from dra_cli.simulation.whatif.runner import BUSY, MOST_ASKERS, REPLACED, WORKER, WhatIfRunner
-from dra_cli.simulation.whatif.sample_manifests import SAMPLES, sample_text
+from dra_cli.simulation.whatif.runner import BUSY, MOST_ASKERS, REPLACED, WhatIfRunner
+from dra_cli.simulation.whatif.sample_manifests import SAMPLES, queue_sample, sample_text
+from dra_cli.simulation.whatif.worker_protocol import BEGUN, Ask
 from dra_cli.terminal.problems import UnusableInputError
+from dra_controlplane.waiting import wait_until
 from dra_scheduling.basics.features import DEFAULT_FEATURES
-from dra_scheduling.model.pods import Node
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.wire import key_of, write
 
 GPU = "nvidia.com/gpu"
 MARKUP = "</textarea><script>alert(1)</script>"
@@ -176,6 +187,120 @@ def test_ahead_of_the_line_a_reservation_still_holds():
 
     assert (ahead.depth, ahead.pods[0].prospect) == (WhatIfDepth.AHEAD, PodProspect.WAITS)
     assert "reserved" in ahead.pods[0].message
+
+
+def in_queues(line):
+    """The cluster of a line of `queue_lines`, whose claims ask for the class that queues count."""
+    text = text_of(*gpu_classes(), *gpu_manifests(line_world(line)))
+    world = complete(load_text("cluster.json", text.replace('ClassName": "a"', f'ClassName": "{GPU_CLASS}"')))
+    return site_of_objects(world.objects, "--now", time_of(SECONDS))
+
+
+def changed_queue(site, name, **gpu):
+    """The Queue as `kubectl get` prints it, with other terms."""
+    raw = write(site.snapshot.by_key(Queue)["", name])
+    raw["spec"]["resources"]["gpu"] |= gpu
+    return raw
+
+
+def test_a_larger_quota_says_who_would_start_and_who_would_be_evicted():
+    site = in_queues("2 | a q0 w0; b q0 | b1=2 | a1=2")
+
+    found = answer(site, changed_queue(site, "a", quota=2))
+
+    assert [(one.queue, one.field, one.before, one.after) for one in found.queues] == [
+        ("a", "spec.resources.gpu.quota", "0", "2")
+    ]
+    assert [(one.before, one.after) for one in found.others] == [(PodProspect.WAITS, PodProspect.EVICTS)]
+    assert [(one.queue, one.reason, one.preemptor) for one in found.victims] == [
+        ("b", "Reclaim", str(found.others[0].pod))
+    ]
+
+
+def test_a_smaller_quota_lets_another_queue_reclaim():
+    site = in_queues("2 | a q2; b q2 w0 | b1=2 | a1=2")
+
+    found = answer(site, changed_queue(site, "b", quota=0))
+
+    assert [one.queue for one in found.victims] == ["b"]
+
+
+@pytest.mark.parametrize(
+    ("terms", "limit", "verdict"),
+    [
+        ("l1", -1, "1 waiting pod would start now. No running pod would be evicted."),
+        ("", 1, "1 waiting pod would no longer start. No running pod would be evicted."),
+        ("l3", 4, "No pod would start or be evicted for it."),
+    ],
+)
+def test_the_page_says_what_another_limit_changes(terms, limit, verdict):
+    site = in_queues(f"2 | a q1 {terms} | | a1=2")
+
+    page = site.get("/what-if", {"manifest": text_of(changed_queue(site, "a", limit=limit))})
+
+    assert (verdict in page.html, "spec.resources.gpu.limit" in page.html) == (True, True)
+
+
+def test_an_edited_copy_of_a_queue_is_validated_despite_its_uid():
+    site = in_queues("2 | a q1 | |")
+
+    with pytest.raises(UnusableInputError) as raised:
+        answer(site, changed_queue(site, "a", quota=-5))
+
+    assert [(one.object, one.path) for one in raised.value.problems] == [("Queue a", "$.spec.resources.gpu.quota")]
+
+
+def test_in_a_long_line_only_the_first_jobs_of_a_changed_queue_get_a_turn():
+    side = int(MOST_TRIES**0.5) + 1
+    queues = queue("a", {"quota": 2, "limit": 0}), queue("b", {"quota": 2})
+    waiting = [pod("mine"), *(pod(f"old-{number}") for number in range(side))]
+    for one in waiting:
+        one["metadata"]["labels"] = {"kai.scheduler/queue": "a" if one is waiting[0] else "b"}
+    site = cluster(node("a"), *(node(f"cpu-{number}", 0) for number in range(side)), *queues, *waiting)
+
+    (found,) = all_answers(site, text_of(changed_queue(site, "a", limit=2)))
+
+    assert (found.depth, found.tried, [(one.pod.name, one.after) for one in found.others]) == (
+        WhatIfDepth.AHEAD,
+        1,
+        [("mine", PodProspect.STARTS)],
+    )
+    assert all_answers(site, text_of(changed_queue(site, "b", quota=0)))[0].tried == MOST_TRIES // (side + 1)
+
+
+def test_the_sample_queue_changes_only_quota_and_limit_and_has_an_effect(example):
+    found = all_answers(example, typed(example.get("/what-if?sample=queue")))[-1]
+
+    assert {one.field.rpartition(".")[2] for one in found.queues} <= {"quota", "limit"}
+    assert (bool(found.queues), bool(found.others), bool(found.victims), found.notes) == (True, True, True, ())
+
+
+def test_without_queues_the_sample_creates_the_default_queue():
+    site = cluster(node("a"))
+
+    assert ("name: default-queue" in (text := queue_sample(site.snapshot)), all_answers(site, text)[-1].notes) == (
+        True,
+        (),
+    )
+
+
+def test_the_dra_nodes_of_the_example_serve_a_job_with_an_extended_resource(example):
+    job = manifests.workload("Job", "new", 1, containers=pod("any", 8)["spec"]["containers"], priority=100)
+    job["metadata"]["labels"] = {"kai.scheduler/queue": "language"}
+
+    (row,) = next(iter(all_answers(example, text_of(job)))).pods
+
+    assert (row.prospect, row.node[:1], row.devices.count("gpu-")) == (PodProspect.EVICTS, "h", 8)
+
+
+def test_a_job_that_would_wait_gets_cause_start_and_remedy():
+    job = manifests.workload("Job", "new", 1, containers=pod("any", 4)["spec"]["containers"])
+
+    page = cluster(node("a")).get("/what-if", {"manifest": text_of(job)})
+
+    card = page.html.partition("would wait</h2>")[2].partition("<details>")[0]
+    assert re.findall(r"<dt>(.*?)</dt>", card)[:2] == ["Start", "Would help"]
+    assert (GPU in card, "2 instead of 4" in card) == (True, True)
 
 
 TEMPLATE = manifests.template("gpus", manifests.request("gpu", "gpu.nvidia.com"))
@@ -334,9 +459,104 @@ def test_only_a_few_questions_wait(tmp_path):
         assert [first.failure, *(one.result().failure for one in done)] == [BUSY, *[""] * MOST_ASKERS]
 
 
-def test_the_child_ends_quietly_when_its_parent_is_gone():
-    asked = replace(question(cluster(), ""), text=text_of(pod("new")))
+def endless(folder):
+    """The real worker, whose questions note their process ID and give one answer. That of "endless" never ends."""
+    program = f"""
+import os, signal
+from dra_cli.simulation.whatif import question_and_answer, worker
+def answers(question, warm):
+    open({str(folder)!r} + f"/{{os.getpid()}}", "w").close()
+    yield question_and_answer.WhatIfAnswer(waiting=len(warm.objects), notes=(str(os.getppid()),))
+    warm.objects.clear()
+    if question.text == "greedy":
+        raise MemoryError
+    if question.text == "endless":
+        signal.pause()
+worker.main(answers)
+"""
+    return [sys.executable, "-c", program]
 
-    ended = subprocess.run(WORKER, input=pickle.dumps((asked, 1)) + b"[{", capture_output=True, check=False)
 
-    assert (ended.returncode, ended.stdout, ended.stderr) == (1, b"", b"")
+def test_the_worker_outlasts_questions_that_are_stopped_or_fail(tmp_path):
+    runner, site = WhatIfRunner(endless(tmp_path), wait_seconds=0.01), cluster(node("a"))
+    times = count(SECONDS)
+
+    def ask(text):
+        asked = question(site_of_objects([], "--now", time_of(next(times))), text)
+        return runner.answer(asked, site.snapshot.objects, NEVER)
+
+    with closing(runner), ThreadPoolExecutor() as threads:
+        first, greedy = ask("quick"), ask("greedy")
+        stopped = threads.submit(ask, "endless")
+        wait_until(lambda: len(list(tmp_path.iterdir())) == 3, "the endless question to begin")
+
+        assert (first.waiting, ask("quick")) == (1, first)
+        assert "too much memory" in greedy.notes[0]
+        assert REPLACED in {stopped.result().failure, *stopped.result().notes}
+        assert "budget of 0.2 s" in repr(runner.answer(question(site, "endless"), site.snapshot.objects, 0.2))
+        ask("quick")
+        assert_all_ended(tmp_path)
+
+
+def test_the_worker_and_its_question_end_quietly_when_the_parent_is_gone(tmp_path):
+    asked, (theirs, ours) = question(cluster(), "endless"), Pipe(duplex=False)
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+
+    with theirs, subprocess.Popen(endless(tmp_path), stdin=theirs.fileno(), **pipes) as worker:
+        with ours:
+            ours.send({})
+            ours.send(Ask(asked, NEVER))
+            assert (worker.stdout.readline(), worker.stdout.readline()[:1]) == (BEGUN + b"\n", b"{")
+
+        # The question shares standard error, which is closed only once both have ended.
+        assert (worker.stdout.read(), worker.stderr.read(), worker.wait()) == (b"", b"", 1)
+
+
+@pytest.fixture(scope="module")
+def runner():
+    with closing(WhatIfRunner()) as one:
+        yield one
+
+
+def assert_as_fresh(runner, site, text):
+    fast = runner.answer(question(site, text), site.snapshot.objects, NEVER)
+    assert fast == all_answers(site, text)[-1]
+    return fast
+
+
+def history(seed):
+    """Yield a cluster again and again while its scheduler binds, evicts and reserves, and pods and nodes change."""
+    dice = random.Random(seed)
+    line = "4+4+4+4 | a q6; b q2; c q8 | a1=2x2@0,1 b1-2=1@0 b3=2@1 b4=4@2 b5=3@3 | b6=4x2 a2=2"
+    world = in_queues(line).snapshot
+    played = SimulatedCluster(world.objects, world.settings, (), world.now)
+    api = played.api
+    while True:
+        yield site_of_objects(api.objects.values(), "--now", time_of(api.time))
+        played.run_for(dice.choice((1, 40, 900)))
+        if running := [one for one in api.of(Pod) if one.spec.node_name]:
+            api.delete(dice.choice(running))
+        one = dice.choice(api.of(Node))
+        api.put(replace(one, spec=replace(one.spec, unschedulable=dice.random() < 0.3)))
+
+
+def test_the_worker_answers_as_a_fresh_simulation_does_while_the_cluster_changes(runner):
+    seen = set()
+
+    for step, site in enumerate(islice(history(seed=0), 4)):
+        workload = sample_text(SAMPLES["pod" if step % 2 else "job"], site.snapshot, "c")
+        for text in (workload, text_of(changed_queue(site, "b", quota=14))):
+            found = assert_as_fresh(runner, site, text)
+            seen |= {one.prospect for one in found.pods} | {one.after for one in found.others}
+
+    assert seen >= {PodProspect.STARTS, PodProspect.EVICTS}
+
+
+def test_the_worker_answers_as_a_fresh_simulation_does_in_the_example(runner):
+    site = site_of_files("--example")
+    text, snapshot = sample_text(SAMPLES["job"], site.snapshot), site.snapshot
+    runner.prepare(snapshot.arguments, snapshot.objects)
+    cordoned = snapshot.by_key(Node)["", "h200-c5"]
+    snapshot.change(Node, key_of(cordoned), replace(cordoned, spec=replace(cordoned.spec, unschedulable=True)))
+
+    assert assert_as_fresh(runner, site, text).pods

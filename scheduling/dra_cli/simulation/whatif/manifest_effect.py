@@ -2,17 +2,23 @@
 
 from argparse import Namespace
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from functools import partial
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from dra_cli.emulation.ignored_input import ignored_parts
 from dra_cli.emulation.instance_catalogue import Catalogue
-from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
+from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.manifests.load import RawManifests
 from dra_cli.reports.instance_type_tables import claims_table
 from dra_cli.reports.simulation_result import devices_text
 from dra_cli.simulation.simulate import manifests_of, simulate
+from dra_cli.simulation.whatif.changed_queues import queue_changes, replaced_queues
+from dra_cli.simulation.whatif.forks import Fork
+from dra_cli.simulation.whatif.pasted_waits import wait_summaries
 from dra_cli.simulation.whatif.question_and_answer import (
     PASTED,
     OtherPod,
@@ -23,11 +29,16 @@ from dra_cli.simulation.whatif.question_and_answer import (
     WhatIfQuestion,
     WhatIfVictim,
 )
+from dra_cli.terminal.output import Table
 from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.cluster import in_scheduling_order
 from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.inventory import nominees_of
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
@@ -39,31 +50,42 @@ MOST_TRIES = 50_000
 SHOWN = 5
 
 
-def answers(question: WhatIfQuestion, loaded: RawManifests) -> Iterator[WhatIfAnswer]:
+def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | None = None) -> Iterator[WhatIfAnswer]:
     """Yield answers, each more complete than the one before, since the budget may end at any time.
 
-    Raises `UnusableInputError`.
+    With a `warm` cluster each simulation runs in a copy of this process. Raises `UnusableInputError`.
     """
-    manifests = _manifests(question, loaded)
+    stored, replaced = replaced_queues(loaded)
+    manifests = _manifests(question, replace(loaded, stored=stored))
     if problems := [one for one in manifests.problems if one.file == PASTED]:
         raise UnusableInputError(*problems)
-    own, waiting, schedulers = [], [], manifests.settings.scheduler_names
-    for pod in manifests.of(Pod):
-        if manifests.files.get(subject_of(pod)) == PASTED:
-            own.append(pod)
-        elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in schedulers:
-            waiting.append(pod)
-    if own and waiting:
-        yield _Played(manifests, own, waiting).answer(WhatIfDepth.AHEAD, len(waiting))
-        if len(waiting) * len(manifests.of(Node)) > MOST_TRIES and not question.schedules_waiting:
+    own, waiting = _own_and_waiting(manifests)
+    changes = tuple(queue_changes(replaced, manifests.of(Queue)))
+    # A workload often comes with a copy of its queue.
+    queues = {one.queue for one in changes} if own else {key.name for key in _pasted(manifests, Queue)}
+    known = WhatIfAnswer(waiting=len(waiting), queues=changes)
+
+    def with_it(passed_over: Sequence[Pod] = ()) -> Callable[[], _Result]:
+        return _begun(lambda: _Played(manifests, own, passed_over, queues, warm).result(), warm)
+
+    def without_it(passed_over: Sequence[Pod] = ()) -> Callable[[], _Result]:
+        bare = RawManifests(stored=loaded.stored)
+        return _begun(lambda: _Played(_manifests(question, bare), (), passed_over, queues, warm).result(), warm)
+
+    is_long = len(waiting) * len(manifests.of(Node)) > MOST_TRIES
+    if waiting and (own or (queues and is_long)):
+        ahead, before = with_it(waiting), without_it(waiting) if queues and is_long else None
+        yield _answer(replace(known, depth=WhatIfDepth.AHEAD), ahead(), before() if before else None)
+        if is_long and not question.schedules_waiting:
             return
-    played = _Played(manifests, own)
-    if not waiting and not played.simulation.evictions:
-        yield played.answer(WhatIfDepth.COMPARED, 0)
+    played = with_it()()
+    if not waiting and not played.victims:
+        yield _answer(known, played)
         return
-    yield played.answer(WhatIfDepth.IN_LINE, len(waiting))
-    before = _Played(_manifests(question, RawManifests(stored=loaded.stored)), ())
-    yield played.answer(WhatIfDepth.COMPARED, len(waiting), before)
+    # Without pods of its own, all that a manifest does shows only in the comparison.
+    if own:
+        yield _answer(replace(known, depth=WhatIfDepth.IN_LINE), played)
+    yield _answer(known, played, without_it()())
 
 
 def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifests:
@@ -71,31 +93,99 @@ def _manifests(question: WhatIfQuestion, loaded: RawManifests) -> LoadedManifest
     return manifests_of(loaded, Namespace(**flags))
 
 
-class _Played:
-    """One simulation. `own` are the pods of the manifest."""
+def _pasted(manifests: LoadedManifests, kind: type[Pod | Queue]) -> set[ObjectKey]:
+    return {one.key for one, file in manifests.files.items() if file == PASTED and one.kind == KIND_NAMES[kind]}
 
-    def __init__(self, manifests: LoadedManifests, own: Sequence[Pod], passed_over: Sequence[Pod] = ()) -> None:
+
+def _own_and_waiting(manifests: LoadedManifests) -> tuple[list[Pod], list[Pod]]:
+    """Return the pods of the manifest, and those that wait already."""
+    pasted = _pasted(manifests, Pod)
+    own, waiting, schedulers = [], [], manifests.settings.scheduler_names
+    for pod in manifests.of(Pod):
+        if pod.key in pasted:
+            own.append(pod)
+        elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in schedulers:
+            waiting.append(pod)
+    return own, waiting
+
+
+class _Result(NamedTuple):
+    """A simulation as plain values. `others` has prospect and message of the pods that wait already."""
+
+    pods: tuple[PastedPods, ...]
+    others: Mapping[ObjectKey, tuple[PodProspect, str]]
+    own: frozenset[ObjectKey]
+    victims: tuple[WhatIfVictim, ...]
+    spared: dict[str, int]
+    node_claims: Table
+    nominees: Sequence[Collection[ObjectKey]]
+    """The pods of each row of `node_claims`."""
+    notes: tuple[str, ...]
+
+
+def _begun(play: Callable[[], _Result], warm: WarmCluster | None) -> Callable[[], _Result]:
+    """Return a function that waits for the result. A simulation uses the warm cluster up, so it gets a copy."""
+    return play if warm is None else Fork(lambda: (play(),)).result
+
+
+def _answer(known: WhatIfAnswer, played: _Result, before: _Result | None = None) -> WhatIfAnswer:
+    """Return what is due to the manifest. Without the result from `before` it, that is what its own pods cause."""
+    others = tuple(
+        OtherPod(pod=key, before=earlier, after=now[0], message=now[1])
+        for key, (earlier, _) in (before.others if before else {}).items()
+        if (now := played.others.get(key)) and now[0] is not earlier
+    )
+    served, names = played.own | {one.pod for one in others}, set(map(str, played.own))
+    anyway = {one.pod for one in (before or played).victims}
+    claims = zip(played.node_claims.rows, played.nominees, strict=True)
+    return replace(
+        known,
+        pods=played.pods,
+        victims=tuple(one for one in played.victims if one.preemptor in names or one.pod not in anyway),
+        spared=played.spared,
+        node_claims=replace(played.node_claims, rows=tuple(row for row, pods in claims if not served.isdisjoint(pods))),
+        others=others,
+        tried=len(played.others),
+        notes=played.notes,
+    )
+
+
+class _Played:
+    """One simulation. `own` are the pods of the manifest. Of those `passed_over`, the first in `queues` get a turn."""
+
+    def __init__(
+        self,
+        manifests: LoadedManifests,
+        own: Sequence[Pod],
+        passed_over: Sequence[Pod],
+        queues: AbstractSet[str],
+        warm: WarmCluster | None,
+    ) -> None:
         self._manifests, self._own = manifests, own
-        self.simulation = found = simulate(manifests, passed_over=passed_over)
+        self.simulation = found = simulate(manifests, passed_over=partial(_skipped, passed_over, queues), warm=warm)
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}
 
-    def answer(self, depth: WhatIfDepth, waiting: int, before: "_Played | None" = None) -> WhatIfAnswer:
-        found, own = self.simulation, {pod.key for pod in self._own}
-        others = () if before is None else tuple(self._changes(before, own))
-        served, names = own | {one.pod for one in others}, set(map(str, own))
-        claims = [claim for claim in found.node_claims if any(one.key in served for one in nominees_of(claim))]
+    def result(self) -> _Result:
+        found, own = self.simulation, frozenset(pod.key for pod in self._own)
+        names = set(map(str, own))
         searches = [one for one in found.choices if one.victims and names.intersection(one.pods)]
-        return WhatIfAnswer(
-            depth=depth,
-            waiting=waiting,
+        result = _Result(
             pods=self._pods(),
-            victims=tuple(self._victims(before, own)),
+            others={
+                key: (_prospect(one), f"on node {one.node}" if isinstance(one, Assignment) else one.message)
+                for key, one in self.outcomes.items()
+                if key not in own
+            },
+            own=own,
+            victims=tuple(self._victims()),
             spared=searches[-1].spared if searches else {},
-            node_claims=claims_table(claims, Catalogue(found.cluster)),
-            others=others,
+            node_claims=claims_table(found.node_claims, Catalogue(found.cluster)),
+            nominees=[[one.key for one in nominees_of(claim)] for claim in found.node_claims],
             notes=tuple(_notes(self._manifests, self._own, found.cluster)),
         )
+        waits = wait_summaries(found, self._own, self._manifests.settings.eviction)
+        return result._replace(pods=tuple(replace(row, wait=waits.get(row.pod)) for row in result.pods))
 
     def _pods(self) -> tuple[PastedPods, ...]:
         cluster = self.simulation.cluster
@@ -120,25 +210,33 @@ class _Played:
             counts[same] += 1
         return tuple(replace(row, more=counts[same] - 1) for same, row in rows.items())
 
-    def _victims(self, before: "_Played | None", own: Collection[ObjectKey]) -> Iterator[WhatIfVictim]:
+    def _victims(self) -> Iterator[WhatIfVictim]:
         cluster = self.simulation.cluster
-        anyway = {one.pod.key for one in (before or self).simulation.evictions}
         for one in self.simulation.evictions:
-            if one.preemptor in own or one.pod.key not in anyway:
-                yield WhatIfVictim(
-                    pod=one.pod.key,
-                    node=one.pod.spec.node_name,
-                    queue=cluster.jobs.job_of(one.pod).queue if cluster.queues else "",
-                    reason=one.reason,
-                    preemptor=str(one.preemptor or ""),
-                )
+            yield WhatIfVictim(
+                pod=one.pod.key,
+                node=one.pod.spec.node_name,
+                queue=cluster.jobs.job_of(one.pod).queue if cluster.queues else "",
+                reason=one.reason,
+                preemptor=str(one.preemptor or ""),
+            )
 
-    def _changes(self, before: "_Played", own: Collection[ObjectKey]) -> Iterator[OtherPod]:
-        for key, earlier in before.outcomes.items():
-            outcome = self.outcomes.get(key)
-            if outcome is not None and key not in own and _prospect(outcome) is not _prospect(earlier):
-                message = f"on node {outcome.node}" if isinstance(outcome, Assignment) else outcome.message
-                yield OtherPod(pod=key, before=_prospect(earlier), after=_prospect(outcome), message=message)
+
+def _skipped(waiting: Sequence[Pod], queues: AbstractSet[str], cluster: Cluster) -> Sequence[Pod]:
+    """Return the waiting pods but for the first jobs in or below these queues, as many as `MOST_TRIES` allows."""
+    if not queues:
+        return waiting
+    jobs: dict[JobKey, list[Pod]] = {}
+    for pod in in_scheduling_order(waiting):
+        job = cluster.jobs.job_of(pod)
+        if not queues.isdisjoint(cluster.queues.path(job.queue)):
+            jobs.setdefault(job.key, []).append(pod)
+    first: set[ObjectKey] = set()
+    for pods in jobs.values():
+        if first and (len(first) + len(pods)) * len(cluster.nodes) > MOST_TRIES:
+            break
+        first.update(pod.key for pod in pods)
+    return [pod for pod in waiting if pod.key not in first]
 
 
 def _prospect(outcome: Assignment | PodCondition | None) -> PodProspect:

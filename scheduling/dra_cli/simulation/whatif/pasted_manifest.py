@@ -1,6 +1,6 @@
 """Reads a pasted manifest, and checks that it could be created beside the objects of a cluster."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from msgspec.structs import replace
@@ -9,27 +9,30 @@ from dra_cli.emulation.complete import complete
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import CONTROLLERS
 from dra_cli.emulation.simulated_settings import simulated_settings
-from dra_cli.manifests.load import RawManifests, load_text
-from dra_cli.manifests.names_and_uids import Names
+from dra_cli.manifests.load import Manifest, RawManifests, load_text
+from dra_cli.manifests.names_and_uids import Names, metadata_of
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfQuestion
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import KubernetesObject, UnknownKindError, read
 
 MOST_PASTED_PODS = 10_000
 _NEVER_SHARED = (Pod, PodGroup, ResourceClaim, Node, *CONTROLLERS)
-"""Of the other kinds, a manifest often repeats what the cluster has: a template, a class, a queue."""
+"""Of the other kinds, a manifest often repeats what the cluster has: a template, a class."""
 
 
 def pasted_objects(question: WhatIfQuestion) -> RawManifests:
     """Return the objects of the text. Raises `UnusableInputError` for all that is wrong in any cluster."""
     text = question.text.encode(errors="replace").decode("utf-8-sig").replace("\r\n", "\n")
     loaded, settings = load_text(PASTED, text), simulated_settings(**given_settings(question.arguments))
+    loaded = replace(loaded, manifests=tuple(map(_as_written, loaded.manifests)))
     alone = complete(loaded, question.namespace, settings=settings, most_pods=MOST_PASTED_PODS)
     if alone.problems:
         raise UnusableInputError(*alone.problems)
@@ -39,12 +42,19 @@ def pasted_objects(question: WhatIfQuestion) -> RawManifests:
 
 
 def beside(loaded: RawManifests, namespace: str, stored: Sequence[KubernetesObject]) -> RawManifests:
-    """Return the cluster with the pasted objects that it lacks. Raises `UnusableInputError` if a name is taken."""
-    cluster, names = _Existing(stored), Names(namespace)
+    """Return the cluster with the pasted objects that it lacks, and Queues that are to replace its own.
+
+    Raises `UnusableInputError` if another name is taken.
+    """
+    named = [one.raw for one in map(Names(namespace).complete, loaded.manifests)]
+    cluster = _Existing(stored, {str(metadata_of(raw).get("name")) for raw in named})
     new, problems = [], list[InputProblem]()
-    for manifest in loaded.manifests:
-        raw = names.complete(manifest).raw
-        if not cluster.has_equal(raw):
+    for manifest, raw in zip(loaded.manifests, named, strict=True):
+        if isinstance(queue := cluster.namesake(raw), Queue):
+            # Its age decides among equal queues.
+            metadata = {**metadata_of(raw), "creationTimestamp": queue.metadata.creation_timestamp}
+            new.append(replace(manifest, raw={**raw, "metadata": metadata}))
+        elif not cluster.has_equal(raw):
             new.append(manifest)
             problems += cluster.clashes(raw)
     if problems:
@@ -52,25 +62,37 @@ def beside(loaded: RawManifests, namespace: str, stored: Sequence[KubernetesObje
     return replace(loaded, manifests=tuple(new), stored=stored)
 
 
-class _Existing:
-    """The names and UIDs that are taken. A JobSet, for one, is known only as the owner of other objects."""
+def _as_written(manifest: Manifest) -> Manifest:
+    """Return an edited copy of a Queue without its UID, with which it would count as validated by a server."""
+    if manifest.raw.get("kind") != KIND_NAMES[Queue] or "uid" not in (metadata := metadata_of(manifest.raw)):
+        return manifest
+    return replace(manifest, raw={**manifest.raw, "metadata": {key: metadata[key] for key in metadata if key != "uid"}})
 
-    def __init__(self, stored: Sequence[KubernetesObject]) -> None:
-        self._objects = {subject_of(value): value for value in stored}
+
+class _Existing:
+    """Which UIDs and `names` are taken. A JobSet, for one, is known only as the owner of other objects."""
+
+    def __init__(self, stored: Sequence[KubernetesObject], names: Container[str]) -> None:
+        self._objects = {subject_of(value): value for value in stored if value.metadata.name in names}
         self._uids = {value.metadata.uid for value in stored} - {""}
         self._owners = {
             ManifestSubject(owner.kind, ObjectKey(value.metadata.namespace, owner.name))
             for value in stored
             for owner in value.metadata.owner_references
+            if owner.name in names
         }
 
+    def namesake(self, raw: Mapping[str, object]) -> KubernetesObject | None:
+        value = value_of(raw)
+        return None if value is None else self._objects.get(subject_of(value))
+
     def has_equal(self, raw: Mapping[str, object]) -> bool:
-        value = _value_of(raw)
+        value = value_of(raw)
         there = None if value is None or isinstance(value, _NEVER_SHARED) else self._objects.get(subject_of(value))
         return there is not None and value is not None and _bare(there) == _bare(value)
 
     def clashes(self, raw: Mapping[str, object]) -> Iterator[InputProblem]:
-        metadata, value = raw.get("metadata"), _value_of(raw)
+        metadata, value = raw.get("metadata"), value_of(raw)
         if not isinstance(metadata, Mapping):
             return
         key = ObjectKey(str(metadata.get("namespace", "")), str(metadata.get("name", "")))
@@ -83,7 +105,8 @@ class _Existing:
             yield InputProblem(PASTED, str(subject), "$.metadata.uid", message)
 
 
-def _value_of(raw: Mapping[str, object]) -> KubernetesObject | None:
+def value_of(raw: Mapping[str, object]) -> KubernetesObject | None:
+    """Return a valid manifest as an object, None if the scheduler does not read its kind."""
     with suppress(UnknownKindError):
         return read(raw)
     return None

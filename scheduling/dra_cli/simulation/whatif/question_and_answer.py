@@ -5,6 +5,7 @@ from enum import Enum
 
 import msgspec
 
+from dra_cli.reports.explain.wait_summary import WaitSummary
 from dra_cli.terminal.output import Table
 from dra_cli.terminal.problems import InputProblem
 from dra_deprecated.old_members import OldAttribute, OldKeywords
@@ -46,7 +47,7 @@ class WhatIfDepth(Enum):
     """How much has been played."""
 
     AHEAD = "ahead"
-    """The pasted pods were scheduled ahead of the jobs that wait already, which were skipped."""
+    """The pasted pods and the first jobs of changed queues were scheduled. Other waiting jobs were skipped."""
     IN_LINE = "in-line"
     """All were scheduled in queue order, as in `dra simulate`."""
     COMPARED = "compared"
@@ -64,6 +65,8 @@ class PastedPods(msgspec.Struct, frozen=True, kw_only=True):
     node_claim: str = ""
     devices: str = ""
     message: str = ""
+    wait: WaitSummary | None = None
+    """Why they wait, and what would help. Only the first few workloads have it."""
 
 
 class WhatIfVictim(msgspec.Struct, frozen=True, kw_only=True):
@@ -85,6 +88,15 @@ class OtherPod(msgspec.Struct, frozen=True, kw_only=True):
     message: str
 
 
+class QueueChange(msgspec.Struct, frozen=True, kw_only=True):
+    """A field of a Queue that the manifest replaces, with its value `before` and `after`."""
+
+    queue: str
+    field: str
+    before: str
+    after: str
+
+
 class WhatIfAnswer(msgspec.Struct, frozen=True, kw_only=True):
     """What the manifest changes. With `problems` or a `failure` nothing else is known.
 
@@ -96,6 +108,9 @@ class WhatIfAnswer(msgspec.Struct, frozen=True, kw_only=True):
     depth: WhatIfDepth = WhatIfDepth.COMPARED
     waiting: int = 0
     """The pods that wait already."""
+    tried: int = 0
+    """Those of them that had a turn."""
+    queues: tuple[QueueChange, ...] = ()
     pods: tuple[PastedPods, ...] = ()
     victims: tuple[WhatIfVictim, ...] = ()
     spared: dict[str, int] = msgspec.field(default_factory=dict)

@@ -1,28 +1,26 @@
-"""Runs what-ifs in child processes, one at a time. A thread would slow every page, and could not be stopped."""
+"""Runs what-ifs in a child process, one at a time. A thread would slow every page, and could not be stopped."""
 
-import os
-import pickle
-import subprocess
 import sys
 import threading
-import time
+from argparse import Namespace
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import IO
 
 import msgspec
 
 from dra_cli.simulation.whatif.question_and_answer import OUT_OF_MEMORY, WhatIfAnswer, WhatIfQuestion
+from dra_cli.simulation.whatif.worker_link import Progress, WorkerLink
+from dra_cli.simulation.whatif.worker_protocol import Ask
+from dra_cli.sources.scheduler_flags import given_settings
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.wire import KubernetesObject, write
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.wire import KubernetesObject
 
 WORKER = (sys.executable, "-P", "-m", "dra_cli.simulation.whatif.worker")
 LEAST_SECONDS, OBJECTS_A_SECOND = 30, 500
 WAIT_SECONDS = 10.0
 """A newer question waits so many seconds, and then stops the running one, whose asker has mostly left."""
 MOST_ASKERS = 4
-CHUNK, PAUSE = 100, 0.002
-"""After so many objects, the thread that writes them leaves the interpreter to the pages for so many seconds."""
 BUSY = "Several what-ifs are waiting, and only one runs at a time. Try again in a moment."
 REPLACED = "A newer what-if has stopped this one, since only one runs at a time."
 BY_HAND = "dra dump | dra simulate - FILE has no limit."
@@ -34,17 +32,31 @@ def budget_for(objects: int) -> int:
 
 
 class WhatIfRunner:
-    """The runner of what-ifs, for any thread. `command` starts the child process."""
+    """The runner of what-ifs, for any thread. `command` starts the worker, which stays for further questions."""
 
     @old_arguments(patience="wait_seconds")
     def __init__(self, command: Sequence[str] = WORKER, wait_seconds: float = WAIT_SECONDS) -> None:
         self._command, self._wait_seconds = command, wait_seconds
         self._askers = threading.Semaphore(MOST_ASKERS)
         self._slot = threading.Lock()
-        self._running: _Child | None = None
+        self._running: Progress | None = None
+        self._worker: WorkerLink | None = None
+
+    def prepare(self, arguments: Namespace, objects: Sequence[KubernetesObject]) -> None:
+        """Have the cluster built or brought up to date before the next question, unless the worker is busy."""
+        if not self._slot.acquire(blocking=False):
+            return
+        # A worker that fails is started again only for a question, whose answer then says so.
+        try:
+            with suppress(OSError):
+                worker = self._worker = self._worker or WorkerLink(self._command, given_settings(arguments))
+                if not (worker.has_ended or worker.is_behind):
+                    worker.update(objects)
+        finally:
+            self._slot.release()
 
     def answer(self, question: WhatIfQuestion, objects: Sequence[KubernetesObject], seconds: float) -> WhatIfAnswer:
-        """Return the most complete answer that is found within so many seconds. The child has ended by then."""
+        """Return the most complete answer that is found within so many seconds. The work on it is stopped then."""
         if not self._askers.acquire(blocking=False):
             return WhatIfAnswer(failure=BUSY)
         try:
@@ -52,11 +64,10 @@ class WhatIfRunner:
             while not self._slot.acquire(timeout=self._wait_seconds):
                 # One that has begun in the meantime gets its time, too.
                 if running is not None and running is self._running:
-                    running.stop(REPLACED)
+                    running.leave(REPLACED)
                 running = self._running
             try:
-                self._running = _Child(self._command)
-                return self._running.answer(question, objects, seconds)
+                return self._answer(question, objects, seconds)
             except OSError as error:
                 return WhatIfAnswer(failure=f"The process for the simulation could not be started: {error.strerror}.")
             finally:
@@ -65,55 +76,40 @@ class WhatIfRunner:
         finally:
             self._askers.release()
 
+    def close(self) -> None:
+        """End the worker. The next question starts another."""
+        worker, self._worker = self._worker, None
+        if worker is not None:
+            worker.close()
 
-class _Child:
-    def __init__(self, command: Sequence[str]) -> None:
-        # In a session of its own it does not get the terminal's Ctrl-C, and ends quietly with its input.
-        self._process = subprocess.Popen(  # noqa: S603  no user's text is in the command
-            command,
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            env={**os.environ, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))},
-            start_new_session=True,
-        )
-        self._why = ""
-
-    def stop(self, why: str) -> None:
-        self._why = self._why or why
-        self._process.kill()
-
-    def answer(self, question: WhatIfQuestion, objects: Sequence[KubernetesObject], seconds: float) -> WhatIfAnswer:
-        process, last = self._process, b""
-        late = f"The simulation was stopped at its budget of {seconds:g} s (--what-if-seconds). {BY_HAND}"
-        timer = threading.Timer(seconds, self.stop, (late,))
-        feeder = threading.Thread(target=_feed, args=(process.stdin, question, objects), daemon=True)
-        timer.daemon = True
-        with suppress(BrokenPipeError), process:
-            timer.start()
-            feeder.start()
-            try:
-                for line in process.stdout or ():
-                    last = line if line.endswith(b"\n") else last
-                process.wait()
-            finally:
-                timer.cancel()
-                process.kill()
-                feeder.join()
-        if process.returncode == OUT_OF_MEMORY:
-            self._why = f"The simulation was stopped because it took too much memory. {BY_HAND}"
-        why = self._why or f"The simulation failed with exit code {process.returncode}; see the output of dra ui."
-        if not last:
-            return WhatIfAnswer(failure=why)
-        found = msgspec.json.decode(last, type=WhatIfAnswer)
-        return msgspec.structs.replace(found, notes=(why, *found.notes)) if process.returncode else found
+    def _answer(self, question: WhatIfQuestion, objects: Sequence[KubernetesObject], seconds: float) -> WhatIfAnswer:
+        settings = given_settings(question.arguments)
+        if self._worker and (self._worker.has_ended or self._worker.settings != settings):
+            self.close()
+        worker = self._worker = self._worker or WorkerLink(self._command, settings)
+        worker.update(objects)
+        progress = self._running = worker.ask(Ask(question, seconds))
+        is_late = not progress.is_over.wait(min(seconds, threading.TIMEOUT_MAX))
+        if is_late:
+            progress.leave(f"The simulation was stopped at its budget of {seconds:g} s (--what-if-seconds). {BY_HAND}")
+        found = _found(progress)
+        if is_late and not progress.has_begun:
+            # It may be stuck, and then no later question would get its turn.
+            self.close()
+        elif progress.code is None:
+            worker.stop()
+        return found
 
 
-def _feed(pipe: IO[bytes], question: WhatIfQuestion, objects: Sequence[KubernetesObject]) -> None:
-    # A child that finds the manifest wrong does not wait for the cluster.
-    with suppress(BrokenPipeError):
-        pickle.dump((question, len(objects)), pipe)
-        for start in range(0, len(objects), CHUNK):
-            pipe.write(msgspec.json.encode([write(value) for value in objects[start : start + CHUNK]]) + b"\n")
-            time.sleep(PAUSE)
-        pipe.write(b"\n")
-        pipe.flush()
+def _found(progress: Progress) -> WhatIfAnswer:
+    code, last = progress.code, progress.last
+    why = progress.why or f"The simulation failed with exit code {code}; see the output of dra ui."
+    if code == OUT_OF_MEMORY:
+        why = f"The simulation was stopped because it took too much memory. {BY_HAND}"
+    if not last:
+        return WhatIfAnswer(failure=why)
+    found = msgspec.json.decode(last, type=WhatIfAnswer)
+    return found if code == 0 else msgspec.structs.replace(found, notes=(why, *found.notes))
+
+
+keep_old_names(__name__)

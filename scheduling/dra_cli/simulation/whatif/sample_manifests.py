@@ -2,14 +2,23 @@
 
 import json
 import re
+from io import StringIO
+from itertools import chain
 from typing import NamedTuple
 
-from dra_cli.sources.snapshots import Snapshot
-from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
-from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PriorityClass
-from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.slices import DeviceClass
+from msgspec.structs import replace
 
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.kubectl_yaml import write_yaml
+from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PriorityClass
+from dra_scheduling.model.crds.queues import NO_LIMIT, Queue, QueueResource, QueueResources
+from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.provisioning import nominated_nodeclaim
+from dra_scheduling.wire import write
+
+LEAST_GPUS = 8.0
 TEMPLATE = """\
 apiVersion: resource.k8s.io/v1
 kind: ResourceClaimTemplate
@@ -105,6 +114,28 @@ def sample_text(sample: SampleManifest, snapshot: Snapshot, queue: str = "") -> 
     indent = " " * (head.splitlines()[-1].index("spec:") + 2)
     template = TEMPLATE.format(device_class=_scalar([*gpus, *classes, "gpu.nvidia.com"][0]), count=sample.devices)
     return template + head + "".join(indent + line for line in spec.splitlines(keepends=True))
+
+
+def queue_sample(snapshot: Snapshot, queue: str = "") -> str:
+    """Return this Queue, or else that of the newest pod without a place, with twice its quota and limit of GPUs."""
+    cluster, queues = snapshot.cluster, {key.name: one for key, one in snapshot.by_key(Queue).items()}
+    waiting = (pod for pod in cluster.pending() if nominated_nodeclaim(cluster, pod) is None)
+    newest = sorted(waiting, key=lambda pod: pod.metadata.creation_timestamp, reverse=True)
+    names = chain((cluster.jobs.job_of(pod).queue for pod in newest), sorted(queues))
+    name = queue or next(filter(queues.__contains__, names), DEFAULT_QUEUE)
+    old = queues.get(name, Queue(ObjectMeta(name=name)))
+    resources = old.spec.resources or QueueResources()
+    gpu = resources.gpu or QueueResource(limit=NO_LIMIT, over_quota_weight=1)
+    quota, limit = (one if one == NO_LIMIT else max(2 * one, LEAST_GPUS) for one in (gpu.quota, gpu.limit))
+    spec = replace(old.spec, resources=replace(resources, gpu=replace(gpu, quota=quota, limit=limit)))
+    metadata = ObjectMeta(name=name, labels=old.metadata.labels, annotations=old.metadata.annotations)
+    text = StringIO()
+    write_yaml(json.loads(json.dumps(write(Queue(metadata, spec))), parse_float=_number), text)
+    return text.getvalue()
+
+
+def _number(text: str) -> float:
+    return int(number) if (number := float(text)).is_integer() else number
 
 
 def _scalar(name: str) -> str:
