@@ -30,6 +30,7 @@ EXPLAINED = {
     "gpus-8": REFUSED + "needs 8 matching free devices (at most 3 free)",
     "b200": REFUSED + "no device matches its selectors",
 }
+UNLIMITED = {name: {"quota": -1, "limit": -1, "overQuotaWeight": 1} for name in ("cpu", "memory")}
 CREATED = "2026-01-01T10:00:00Z"
 RUNNING = {"phase": "Running", "startTime": CREATED, "conditions": [{"type": "Ready", "status": "True"}]}
 
@@ -84,12 +85,11 @@ def _settings(nodes: int) -> Iterator[Json]:
     levels = [{"nodeLabel": label} for label in (ZONE, RACK, manifests.HOSTNAME)]
     topology = {"apiVersion": "kai.scheduler/v1alpha1", "kind": "Topology", "metadata": {"name": "default"}}
     yield _stored(topology | {"spec": {"levels": levels}})
-    others = {name: {"quota": -1, "limit": -1, "overQuotaWeight": 1} for name in ("cpu", "memory")}
     for number in range(DEPARTMENTS):
-        yield _stored(queue(f"department-{number}", {"quota": nodes * DEVICES // DEPARTMENTS, "resources": others}))
+        yield _stored(queue(f"department-{number}", {"quota": nodes * DEVICES // DEPARTMENTS, "resources": UNLIMITED}))
     for number in range(TEAMS):
         terms = {"quota": nodes * DEVICES // TEAMS, "parent": f"department-{number % DEPARTMENTS}"}
-        yield _stored(queue(team(number), terms | {"resources": others}))
+        yield _stored(queue(team(number), terms | {"resources": UNLIMITED}))
         yield _stored(manifests.namespace(team(number)))
         for template in ("gpus-1", *EXPLAINED):
             yield _stored(manifests.template(template, _request(template)), team(number))

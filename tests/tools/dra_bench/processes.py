@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -25,6 +26,22 @@ def cost(pid: int) -> Cost:
     status = Path(f"/proc/{pid}/status").read_text()
     peak = next(line for line in status.splitlines() if line.startswith("VmHWM:"))
     return Cost(cpu, int(peak.split()[1]) / 1024)
+
+
+def children_of(pid: int) -> list[int]:
+    """Return the processes that this one has started, and that are still there."""
+    found = []
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError):
+            if int(stat.read_text().rpartition(")")[2].split()[1]) == pid:
+                found.append(int(stat.parent.name))
+    return found
+
+
+def family_cpu(pid: int) -> float:
+    """Return the CPU seconds of a running process and of its descendants that have ended."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return sum(map(int, fields[USER_TICKS - 2 : USER_TICKS + 2])) / TICKS
 
 
 def resident_mib(pid: int) -> float:

@@ -17,11 +17,13 @@ import yaml
 
 from dra_apiserver.http_front import HttpFront
 from dra_bench import busy_cluster as busy
-from dra_bench.processes import cost
+from dra_bench.processes import children_of, cost, family_cpu
 from dra_bench.report import Say, Table
+from dra_bench.world import DEVICES
 from dra_browser.chromium_program import MISSING, find_chromium
 from dra_browser.served_view import ServedView
 from dra_builders import manifests
+from dra_builders.gpu_worlds import queue
 from dra_controlplane.waiting import wait_until
 
 NODES = 5_000
@@ -128,10 +130,12 @@ def measure(say: Say, size: int = NODES) -> list[PageCost]:
                 "start, until the first page", [_Try(time.perf_counter() - began, cost(view.process.pid).cpu, 0)]
             )
             results = [start]
-            for one in chain(_pages(visitor), _delays(visitor), _what_if(visitor)):
+            for one in chain(_pages(visitor), _delays(visitor), _what_ifs(visitor, nodes)):
                 say(f"{one.name}: {one.longest_seconds:.2f} s at most")
                 results.append(one)
             say(f"the view took {cost(view.process.pid).peak_mib:,.0f} MiB at most")
+            for worker in children_of(view.process.pid):
+                say(f"the worker of what-ifs took {cost(worker).peak_mib:,.0f} MiB at most")
     return results
 
 
@@ -156,26 +160,44 @@ def _delays(visitor: _Visitor) -> Iterator[PageCost]:
         yield _summed("a change, until Chromium shows it", tries)
 
 
-def _what_if(visitor: _Visitor) -> Iterator[PageCost]:
-    job = manifests.workload("Job", "pasted", 16, resourceClaims=[manifests.from_template("gpu", "gpus-8")])
-    job["metadata"] |= {"namespace": "team-39", "labels": {"kai.scheduler/queue": "team-39"}}
-
-    def ask() -> PageCost:
-        began = time.perf_counter()
-        answer = visitor.view.ask("what-if", {"manifest": yaml.safe_dump(job)})
-        seconds = time.perf_counter() - began
-        outcome = "" if 'id="pods"' in answer.text else " (no answer)"
-        return PageCost(f"what-if of 16 pods with 8 GPUs{outcome}", seconds, seconds, None, len(answer.content) / 1000)
-
+def _what_ifs(visitor: _Visitor, nodes: int) -> Iterator[PageCost]:
+    """The first question may have to wait for the worker's cluster. Each of the others follows a change."""
+    terms = {"quota": 2 * nodes * DEVICES // busy.TEAMS, "parent": "department-7", "resources": busy.UNLIMITED}
+    questions = {
+        "first what-if, of a pod with 1 GPU": _pasted_job(1, "gpus-1"),
+        "what-if of a pod with 1 GPU": _pasted_job(1, "gpus-1"),
+        "what-if of 16 pods with 8 GPUs": _pasted_job(16, "gpus-8"),
+        "what-if of a pod that would wait": _pasted_job(1, "b200"),
+        "what-if of a queue with twice the quota": queue("team-39", terms),
+    }
     tries = []
     with ThreadPoolExecutor(1) as pool:
-        asked = pool.submit(ask)
-        for path in cycle(("", "devices", "queues", "jobs")):
-            tries.append(visitor.page(path))
-            if wait([asked], timeout=1).done:
-                break
-    yield asked.result()
+        for name, pasted in questions.items():
+            visitor.after_change("what-if")
+            asked = pool.submit(_what_if, visitor.view, name, pasted)
+            for path in cycle(("", "devices", "queues", "jobs")):
+                tries.append(visitor.page(path))
+                if wait([asked], timeout=1).done:
+                    break
+            yield asked.result()
     yield _summed("overview, devices, queues and jobs meanwhile", tries)
+
+
+def _pasted_job(pods: int, template: str) -> busy.Json:
+    job = manifests.workload("Job", "pasted", pods, resourceClaims=[manifests.from_template("gpu", template)])
+    job["metadata"] |= {"namespace": "team-39", "labels": {"kai.scheduler/queue": "team-39"}}
+    return job
+
+
+def _what_if(view: ServedView, name: str, pasted: busy.Json) -> PageCost:
+    def cpu() -> float:
+        return sum(map(family_cpu, children_of(view.process.pid)))
+
+    before, began = cpu(), time.perf_counter()
+    answer = view.ask("what-if", {"manifest": yaml.safe_dump(pasted)})
+    seconds = time.perf_counter() - began
+    outcome = "" if 'id="verdict"' in answer.text else " (no answer)"
+    return PageCost(name + outcome, seconds, seconds, cpu() - before, len(answer.content) / 1000)
 
 
 def _summed(name: str, tries: Sequence[_Try]) -> PageCost:
