@@ -101,6 +101,8 @@ def test_without_the_role_only_gangs_wait(site: World, grouper: RunningOperator)
     grouper.run()
     wait_bound(site, 5)
 
+    site.told("gang", "EvictionsCountAsFailures", "podFailurePolicy")
+    assert site.events("plain", "EvictionsCountAsFailures") == ()
     assert [one["metadata"]["name"] for one in groups(site)] == [f"pg-gang-{gang['metadata']['uid']}"]
     assert not any(pod["metadata"].get("annotations") for pod in site.mirror.items(PODS, site.namespace))
 

@@ -122,7 +122,7 @@ def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     yield from _causes(cluster, outcome, own)
     for remark in remarks[RemarkKind.NEW_NODE][-1:]:
         yield from _of_new_nodes(remark.text, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS])
-    yield from (Clause(_in_part(one.text, Keep.OTHER_CAUSE)) for one in remarks[RemarkKind.HELD])
+    yield from (Clause(_in_part(one.text, Keep.CAUSE)) for one in remarks[RemarkKind.HELD])
     reserved = (Form(Keep.DETAIL, one.text) for one in remarks[RemarkKind.RESERVED])
     yield Clause([*_start(cluster, outcome.pod), *reserved])
     # A resource that nobody serves is not freed by any eviction.
