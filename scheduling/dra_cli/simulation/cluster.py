@@ -177,6 +177,10 @@ class SimulatedCluster:
         """Skip these pending pods. Their queues still ask for them, and what is held for them stays held."""
         self._scheduler.pass_over(pods)
 
+    def freeze(self, pods: Iterable[Pod]) -> None:
+        """Skip these pending pods even if they have a reservation, and spend no time on reviews of reservations."""
+        self._scheduler.freeze(pods)
+
     def plan(self, horizon: float = BATCH_SECONDS) -> None:
         """Let the loop decide until nothing has changed for so many seconds. Nobody is bound or evicted."""
         self._is_binding = False

@@ -149,7 +149,13 @@ class Scheduler:
         return self._run(Cycle(now, steps, loop.most_pods))
 
     def pass_over(self, pods: Iterable[Pod]) -> None:
-        """Take pending pods out of the queue until they change. After any, reservations stay as they are for good."""
+        """Take pending pods out of the queue until they change, except those of jobs with a reservation."""
+        for pod in pods:
+            if self.cluster.jobs.job_of(pod).key not in self.cluster.reservations.terms:
+                self._loop.pods.queue.withdraw(pod.metadata.uid)
+
+    def freeze(self, pods: Iterable[Pod]) -> None:
+        """Take any pending pods out of the queue until they change. If there is one, all reservations stay for good."""
         for pod in pods:
             self._loop.pods.queue.withdraw(pod.metadata.uid)
             self._loop.reservations.stop_reviews()

@@ -88,6 +88,7 @@ def manifests_of(one: Submission) -> Iterator[Json]:
             "spec": spec | {"restartPolicy": "Never"},
         }
         job = {"parallelism": one.pods, "completions": one.pods, "backoffLimit": 20, "template": template}
+        job["podFailurePolicy"] = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}
         yield manifest("batch/v1", "Job", one.name, meta, spec=job)
 
 

@@ -24,9 +24,9 @@ spec:
         - {name: Parent, type: string, jsonPath: .spec.parentQueue}
         - {name: Priority, type: integer, jsonPath: .spec.priority}
         - {name: GPU-Quota, type: number, jsonPath: .spec.resources.gpu.quota}
-        - {name: Fair-Share, type: string, jsonPath: .status.fairShare.gpu}
-        - {name: Allocated, type: string, jsonPath: .status.allocated.gpu}
-        - {name: Requested, type: string, jsonPath: .status.requested.gpu}
+        - {name: Fair-Share, type: string, jsonPath: .status.gpus.fairShare}
+        - {name: Allocated, type: string, jsonPath: .status.gpus.allocated}
+        - {name: Requested, type: string, jsonPath: .status.gpus.requested}
         - {name: Valid, type: string, jsonPath: '.status.conditions[?(@.type=="Valid")].status'}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Children, type: string, jsonPath: .status.childQueues, priority: 1}
@@ -166,6 +166,13 @@ spec:
                   description: Up to here the queue may reclaim from others.
                   type: object
                   additionalProperties: *quantity
+                gpus:
+                  description: The figures for GPUs as rounded decimals, for people. Programs read the quantities.
+                  type: object
+                  properties:
+                    fairShare: {type: string}
+                    allocated: {type: string}
+                    requested: {type: string}
                 conditions:
                   description: Valid, Orphan and OverQuota.
                   type: array

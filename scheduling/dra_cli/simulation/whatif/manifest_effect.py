@@ -162,7 +162,7 @@ class _Played:
         warm: WarmCluster | None,
     ) -> None:
         self._manifests, self._own = manifests, own
-        self.simulation = found = simulate(manifests, passed_over=partial(_skipped, passed_over, queues), warm=warm)
+        self.simulation = found = simulate(manifests, frozen=partial(_skipped, passed_over, queues), warm=warm)
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}
 
