@@ -41,6 +41,9 @@ _NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch
 _NEARNESS = _OF_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(_NOT_WANTED, -2)
 """Nodes that only lack room say more about a wait than any number of nodes that are not for the pod."""
 _STEPS = re.compile(r" (after|in) \d+ (?:search )?steps|\d+ search steps")
+_REPORTED = re.compile(
+    r" by evicting (?P<victims>(?P<first>.+?)(?P<others>(?:,| and) .+)?) \(\w+\), but DRA_EVICTION is "
+)
 
 
 class Keep(IntEnum):
@@ -69,7 +72,8 @@ def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf
         # Thousands of equal pods are refused at once.
         job = jobs.job_of(one.pod)
         own = job.key if job.is_gang or job.key in cluster.reservations.terms else job.key.namespace
-        key = one.message, own, jobs.labelled_for(one.pod) if other_shard(job.queue) else ""
+        # The message has only the most frequent reasons, and the nearest one may be another.
+        key = one.message, one.reasons, own, jobs.labelled_for(one.pod) if other_shard(job.queue) else ""
         if key not in known:
             known[key] = wait_message(cluster, one, other_shard)
         conditions.append(replace(one, message=known[key]))
@@ -127,10 +131,7 @@ def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     yield Clause([*_start(cluster, outcome.pod), *reserved])
     # A resource that nobody serves is not freed by any eviction.
     for remark in remarks[RemarkKind.VICTIMS] if unserved is None or len(own) > 1 + bool(outcome.gang) else ():
-        for *shorter, whole in read_failures(remark.text):
-            # What protects the pods may end in a long error. With the verdict before it, too little would be left.
-            forms = (Form(Keep.EVICTIONS, one, may_cut=place == 1) for place, one in enumerate(shorter))
-            yield Clause([*forms, Form(Keep.REST, whole)])
+        yield from _of_victims(remark.text)
     yield from (Clause([Form(Keep.OTHER_CAUSE, one.text)]) for one in remarks[RemarkKind.HINT])
     yield Clause([Form(Keep.ESSENTIAL, unserved.remedy)] if unserved else _POINTER)
 
@@ -173,6 +174,21 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
     for one in reasons:
         lead = "" if one.message == text else NO_NEW_NODE_LEAD
         yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
+
+
+def _of_victims(text: str) -> Iterator[Clause]:
+    if reported := _REPORTED.search(text):
+        # With DRA_EVICTION=report nothing else names the victims.
+        lead = "with DRA_EVICTION=on it would evict "
+        first = shortened(lead + reported["first"], LONGEST_CLAUSE) + (" and others" if reported["others"] else "")
+        yield Clause(
+            [Form(Keep.ESSENTIAL, first), Form(Keep.CAUSE, lead + reported["victims"]), Form(Keep.DETAIL, text)]
+        )
+        return
+    for *shorter, whole in read_failures(text):
+        # What protects the pods may end in a long error. With the verdict before it, too little would be left.
+        forms = (Form(Keep.EVICTIONS, one, may_cut=place == 1) for place, one in enumerate(shorter))
+        yield Clause([*forms, Form(Keep.REST, whole)])
 
 
 def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:

@@ -9,7 +9,10 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_cli.reports.wait_causes import cause_of
 from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
+from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, one_line
 from dra_scheduling.basics.short_texts import Clause, Form, fitted, shortened
+from dra_scheduling.cycle.decisions import decided
+from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.wait_messages import for_people
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_names import job_name
@@ -19,6 +22,7 @@ from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read
 
 UID = "10a9e307-7abb-4571-a575-0ee6bac12b96"
@@ -69,6 +73,37 @@ def test_a_pod_behind_a_gang_names_its_job_however_little_room_is_left():
     world.put(*objects({"pods": {"late": {"gpus": 1}}}))
 
     assert f"on 2: reserved for Job {name}, except for jobs that end by 20" in says(world)["late"]
+
+
+@pytest.mark.parametrize(("length", "victims"), [(2, 1), (20, 4), (50, 4)])
+def test_the_mode_report_names_a_victim_however_long_the_names_are(length, victims):
+    low = {f"{'v' * length}-{one}": {"gpus": 4 // victims, "runs": {"n1": 1}} for one in range(victims)}
+    every = objects_of({"nodes": {"n1": {"gpus": 4}}, "pods": {**low, "high": {"gpus": 4, "priority": 90}}})
+    world = VictimWorld(every, SchedulerSettings(eviction=EvictionSettings(mode=EvictionMode.REPORT)))
+
+    message = says(world)["high"]
+
+    assert "by evicting default/vv" in world.says["high"]
+    assert len(message) <= 250
+    assert "needs 4 matching free" in message
+    assert "default/vv" in message
+    assert "DRA_EVICTION" in message
+    assert message.count("default/vv") == victims or " and others" in message
+
+
+def test_pods_whose_rarest_reasons_differ_do_not_share_a_message():
+    world = VictimWorld(objects_of({"nodes": NODES, "pods": {"a": {"gpus": 5}, "b": {"gpus": 5}}}))
+    often = [FoldedReason(reason="UntoleratedTaint", message=f"taint {one}", nodes=9) for one in range(SHOWN_REASONS)]
+    refused = []
+    for one, name in zip((one for each in world.run() for one in each.conditions), ("cpu", "memory"), strict=True):
+        reasons = (*often, FoldedReason(reason="InsufficientResource", message=f"Insufficient {name}", nodes=1))
+        refused.append(replace(one, message=one_line(reasons, 99), reasons=reasons, remarks=()))
+
+    first, second = for_people(world.scheduler.cluster, decided(*refused)).conditions
+
+    assert refused[0].message == refused[1].message
+    assert "Insufficient cpu" in first.message
+    assert "Insufficient memory" in second.message
 
 
 def test_the_remedy_for_an_unserved_resource_names_the_class_and_starts_the_pod():
