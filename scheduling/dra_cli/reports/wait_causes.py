@@ -128,9 +128,8 @@ def cause_of(
     if not found:
         # What follows the cause is about victims and reservations.
         is_brief = not clauses and (cause is _GANG or reason in {OVER_LIMIT, OVER_QUOTA})
-        return _NO_NODE if unmatched and cause is _NO_MATCH else cause, message.split("; ", maxsplit=1)[
-            0
-        ] if is_brief else message
+        text = message.partition("; ")[0] if is_brief else message
+        return _NO_NODE if unmatched and cause is _NO_MATCH else cause, text
     first, nodes, text = found[0]
     text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {_bare(first, text)}"
     return cause if cause is _NEW_NODE else first, text

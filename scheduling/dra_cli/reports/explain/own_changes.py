@@ -25,11 +25,18 @@ from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import Container, NodeAffinity, Pod, PodSpec, claim_keys
 from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.nodeclaims.conditions import DRIVERS_TAINT
+from dra_scheduling.nodeclaims.initialization import EPHEMERAL, READINESS_PREFIX
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Quantity
 
 MOST_OF_A_KIND = 3
-OF_KUBERNETES = ("node.kubernetes.io/", "karpenter.sh/")
-"""Taints of nodes that are broken, cordoned or about to go. Nobody is advised to tolerate these."""
+NOT_TO_TOLERATE = (
+    *("node.kubernetes.io/", "karpenter.sh/", "ToBeDeletedByClusterAutoscaler", READINESS_PREFIX, DRIVERS_TAINT),
+    *(key for key, _ in EPHEMERAL),
+    *("node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master", "CriticalAddonsOnly"),
+)
+"""How the taints begin of nodes that are starting, broken, cordoned, about to go, or kept for the cluster itself."""
+KUEUE_GATES = "kueue.x-k8s.io/"
 GIBIBYTE, MEBIBYTE = 1 << 30, 1 << 20
 
 
@@ -64,8 +71,9 @@ class Proposal(NamedTuple):
 
 
 def without_gates(trial: JobTrial) -> Iterator[Proposal]:
-    """Yield the removal of the scheduling gates."""
-    if gates := sorted({gate.name for pod in trial.pods for gate in pod.spec.scheduling_gates}):
+    """Yield the removal of the scheduling gates. Not of Kueue's: the job would run without quota."""
+    gates = sorted({gate.name for pod in trial.pods for gate in pod.spec.scheduling_gates})
+    if gates and not any(name.startswith(KUEUE_GATES) for name in gates):
         text = f"remove the scheduling gate{'s' if gates[1:] else ''} {', '.join(gates)}"
         yield Proposal(RemedyKind.REMOVE_GATES, text, _of_specs(trial, partial(replace, scheduling_gates=())))
 
@@ -75,7 +83,7 @@ def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[P
     pod, nodes = trial.lead, trial.cluster.nodes
     taints = (untolerated(nodes[group.view.node].node.spec.taints, pod) for group in groups)
     keys = dict.fromkeys(tuple(sorted({one.key for one in some})) for some in taints)
-    usable = (some for some in keys if some and not any(key.startswith(OF_KUBERNETES) for key in some))
+    usable = (some for some in keys if some and not any(key.startswith(NOT_TO_TOLERATE) for key in some))
     for some in islice(usable, MOST_OF_A_KIND):
         text = f"let its pods tolerate the taint{'s' if some[1:] else ''} {', '.join(some)}"
         yield Proposal(RemedyKind.TOLERATE_TAINT, text, _of_specs(trial, partial(_tolerating, some)))

@@ -91,6 +91,31 @@ def test_a_common_mistake_has_its_remedy_which_is_only_a_first_step_if_more_is_w
     assert remedy in with_more
 
 
+@pytest.mark.parametrize(
+    ("key", "is_advised"),
+    [
+        ("example.com/own", True),
+        ("dra-scheduler.dev/drivers-not-ready", False),
+        ("node.cloudprovider.kubernetes.io/uninitialized", False),
+        ("ToBeDeletedByClusterAutoscaler", False),
+        ("node-role.kubernetes.io/control-plane", False),
+    ],
+)
+def test_nobody_is_advised_to_tolerate_a_node_that_starts_goes_or_runs_the_cluster(key, is_advised):
+    world = gang()
+    for node in world.nodes:
+        node.setdefault("spec", {})["taints"] = [{"key": key, "effect": "NoSchedule"}]
+
+    assert (f"Would help: let its pods tolerate the taint {key}" in said(world)) == is_advised
+
+
+def test_nobody_is_advised_to_remove_a_gate_of_kueue():
+    world = gang(pods=1)
+    world.spec["schedulingGates"] = [{"name": "kueue.x-k8s.io/admission"}]
+
+    assert not [line for line in said(world) if "remove the scheduling gate" in line]
+
+
 def test_no_victims_are_searched_for_a_job_without_a_queue():
     world = gang("no queue", "busy", pods=1)
 
