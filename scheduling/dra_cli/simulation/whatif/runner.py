@@ -9,7 +9,7 @@ from contextlib import suppress
 import msgspec
 
 from dra_cli.simulation.whatif.question_and_answer import OUT_OF_MEMORY, WhatIfAnswer, WhatIfQuestion
-from dra_cli.simulation.whatif.worker_link import Progress, WorkerLink
+from dra_cli.simulation.whatif.worker_link import QuestionProgress, WorkerLink
 from dra_cli.simulation.whatif.worker_protocol import Ask
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_deprecated.old_members import old_arguments
@@ -39,7 +39,7 @@ class WhatIfRunner:
         self._command, self._wait_seconds = command, wait_seconds
         self._askers = threading.Semaphore(MOST_ASKERS)
         self._slot = threading.Lock()
-        self._running: Progress | None = None
+        self._running: QuestionProgress | None = None
         self._worker: WorkerLink | None = None
 
     def prepare(self, arguments: Namespace, objects: Sequence[KubernetesObject]) -> None:
@@ -101,7 +101,7 @@ class WhatIfRunner:
         return found
 
 
-def _found(progress: Progress) -> WhatIfAnswer:
+def _found(progress: QuestionProgress) -> WhatIfAnswer:
     code, last = progress.code, progress.last
     why = progress.why or f"The simulation failed with exit code {code}; see the output of dra ui."
     if code == OUT_OF_MEMORY:

@@ -25,7 +25,7 @@ from dra_cli.simulation.whatif.forks import Fork, ForkEndedError
 from dra_cli.simulation.whatif.manifest_effect import answers
 from dra_cli.simulation.whatif.pasted_manifest import beside, pasted_objects
 from dra_cli.simulation.whatif.question_and_answer import PASTED, WhatIfAnswer, WhatIfQuestion
-from dra_cli.simulation.whatif.worker_protocol import BEGUN, ENDED, Ask, Put, Remove, Signal, WorkerRequest
+from dra_cli.simulation.whatif.worker_protocol import BEGUN, ENDED, Ask, Forget, Put, Signal, WorkerRequest
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.wire import read
@@ -82,7 +82,7 @@ class _Worker:
             case Put(objects):
                 for raw in msgspec.json.decode(objects):
                     self._warm.put(read(raw))
-            case Remove(names):
+            case Forget(names):
                 for kind, key in names:
                     self._warm.remove(kind, key)
             case Signal.COMPLETE:

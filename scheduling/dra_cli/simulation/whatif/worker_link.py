@@ -13,14 +13,14 @@ from queue import SimpleQueue
 
 import msgspec
 
-from dra_cli.simulation.whatif.worker_protocol import BEGUN, ENDED, Ask, Put, Remove, Signal, WorkerRequest
+from dra_cli.simulation.whatif.worker_protocol import BEGUN, ENDED, Ask, Forget, Put, Signal, WorkerRequest
 from dra_scheduling.wire import KubernetesObject, key_of, write
 
 CHUNK, PAUSE = 100, 0.002
 """After so many objects, the thread that writes them leaves the interpreter to the pages for so many seconds."""
 
 
-class Progress:
+class QuestionProgress:
     """How far a question is: its `last` answer as JSON, and once it is over, the exit `code` or `why` it was left."""
 
     def __init__(self) -> None:
@@ -54,7 +54,7 @@ class WorkerLink:
         self._sent: dict[int, KubernetesObject] = {}
         """The worker's objects by identity: they are frozen, so one that has changed is another."""
         self._work = SimpleQueue[Callable[[], Iterator[WorkerRequest]] | None]()
-        self._open = deque[Progress]()
+        self._open = deque[QuestionProgress]()
         self._lock = threading.Lock()
         self.has_ended = False
         self._reader = threading.Thread(target=self._read, daemon=True)
@@ -70,9 +70,9 @@ class WorkerLink:
         """Have the worker's cluster become these objects."""
         self._work.put(lambda: self._changes(objects))
 
-    def ask(self, request: Ask) -> Progress:
+    def ask(self, request: Ask) -> QuestionProgress:
         """Return the progress of a question about the last objects."""
-        progress = Progress()
+        progress = QuestionProgress()
         with self._lock:
             self._open.append(progress)
             self._work.put(lambda: iter((request,)))
@@ -94,7 +94,7 @@ class WorkerLink:
         new = [one for one in objects if id(one) not in sent]
         gone = {(type(sent[one]), key_of(sent[one])) for one in sent.keys() - self._sent.keys()}
         if gone and (gone := gone.difference((type(one), key_of(one)) for one in new)):
-            yield Remove(sorted(gone, key=lambda one: (one[0].__name__, one[1])))
+            yield Forget(sorted(gone, key=lambda one: (one[0].__name__, one[1])))
         for start in range(0, len(new), CHUNK):
             yield Put(msgspec.json.encode([write(value) for value in new[start : start + CHUNK]]))
             time.sleep(PAUSE)

@@ -21,7 +21,7 @@ class Put(NamedTuple):
     objects: bytes
 
 
-class Remove(NamedTuple):
+class Forget(NamedTuple):
     """Objects that are gone."""
 
     names: Sequence[tuple[type[KubernetesObject], ObjectKey]]
@@ -43,4 +43,4 @@ class Signal(Enum):
     """End the last question, if it still runs."""
 
 
-WorkerRequest = Put | Remove | Ask | Signal
+WorkerRequest = Put | Forget | Ask | Signal
