@@ -23,7 +23,7 @@ from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 
@@ -80,6 +80,9 @@ class JobSummaries:
         self._unfinished = Counter[str]()
         self._device_totals: dict[JobKey, int] = {}
         self._uncounted: set[JobKey] = set()
+        self._uncounted_namespaces: set[str] = set()
+        """Their waiting jobs are uncounted, too. To look for these at each change would cost with the line's length."""
+        self._loose_claims: set[ObjectKey] = set()
         self._counted_in: ChargeBook | None = None
         self._stale_pods, self._stale_jobs = set(self._cluster.placements.pods), set(self._cluster.jobs.groups)
         snapshot.watchers += (self._note, self._note_devices)
@@ -114,6 +117,9 @@ class JobSummaries:
         """Return the sum of `devices_of` for each job that has any. Counting all jobs takes too long for a page."""
         if (book := self._cluster.charges.book()) is not self._counted_in:
             self._counted_in, self._uncounted = book, set(self.by_key)
+        if self._uncounted_namespaces:
+            self._uncounted.update(one for one in self.waiting if one.namespace in self._uncounted_namespaces)
+            self._uncounted_namespaces.clear()
         while self._uncounted:
             key = self._uncounted.pop()
             exchange(self._device_totals, key, self.devices_of(key).total() or None)
@@ -131,6 +137,9 @@ class JobSummaries:
             self._stale_jobs.update(filter(None, (before, now)))
             if job is not None:
                 known[job.key] = job
+        if self._loose_claims:
+            self._stale_jobs.update(self._waiting_with(self._loose_claims))
+            self._loose_claims.clear()
         is_many = len(self._stale_jobs) > MOST_INSERTED
         while self._stale_jobs:
             stale = self._stale_jobs.pop()
@@ -138,6 +147,12 @@ class JobSummaries:
             exchange(self.troubles, stale, self._troubles(stale) or None)
         if is_many:
             self._order = sorted(self.by_key)
+
+    def _waiting_with(self, claims: set[ObjectKey]) -> Iterator[JobKey]:
+        namespaces = {one.namespace for one in claims}
+        for key in (one for one in self.waiting if one.namespace in namespaces):
+            if any(not claims.isdisjoint(claim_keys(pod).values()) for pod in self.pods_of(key)):
+                yield key
 
     def _troubles(self, key: JobKey) -> tuple[JobTrouble, ...]:
         cluster, summary = self._cluster, self.by_key.get(key)
@@ -167,21 +182,22 @@ class JobSummaries:
         if len(self._stale_jobs) > 2 * (len(self.by_key) + len(groups)) + MOST_INSERTED:
             self._stale_jobs.intersection_update(self.by_key.keys() | groups.keys())
 
-    def _note_devices(self, kind: type, _key: ObjectKey, before: object, now: object) -> None:
+    def _note_devices(self, kind: type, key: ObjectKey, before: object, now: object) -> None:
         if kind is DeviceClass:
             self._uncounted.update(self.by_key)
         elif kind is ResourceClaimTemplate:
-            self._uncounted.update(self.waiting)
+            self._uncounted_namespaces.add(key.namespace)
         for claim in (one for one in (before, now) if isinstance(one, ResourceClaim)):
             names = [one.name for one in claim.status.reserved_for] + [
                 one.name for one in claim.metadata.owner_references
             ]
-            self._uncounted.update(
-                filter(None, (self.of_pod.get(ObjectKey(claim.key.namespace, one)) for one in names))
-            )
+            jobs = set(filter(None, (self.of_pod.get(ObjectKey(key.namespace, one)) for one in names)))
+            self._uncounted |= jobs
+            # Why a job waits is worded from its claims.
+            self._stale_jobs.update(filter(self.waiting.__contains__, jobs))
             if not names:
                 # A claim that pods name has no owner, and knows its pods only once they are placed.
-                self._uncounted.update(one for one in self.waiting if one.namespace == claim.key.namespace)
+                self._loose_claims.add(key)
 
     def _set(self, key: JobKey, now: JobSummary | None, *, keeps_order: bool) -> None:
         before = exchange(self.by_key, key, now)

@@ -14,13 +14,15 @@ from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 from dra_cli.reports import queue_positions as line_columns
 from dra_cli.reports.job_summaries import job_summaries
 from dra_cli.reports.wait_causes import cause_of
-from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup, QueuePosition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import key_of, read
@@ -291,6 +293,30 @@ def test_the_jobs_after_any_changes_are_those_of_a_fresh_look(example, seed):
         }
         assert job_summaries(site.snapshot).device_totals() == {key: one for key, one in totals.items() if one}
         assert set(job_summaries(site.snapshot).queues) == set(job_summaries(fresh.snapshot).queues)
+
+
+def test_why_a_job_waits_is_worded_again_when_a_claim_without_an_owner_comes(example):
+    site, key = copy_of(example), ObjectKey("speech", "legacy-asr-gpu")
+    claim = site.snapshot.by_key(ResourceClaim)[key]
+    site.snapshot.change(ResourceClaim, key, None)
+    assert "needs 1 NVIDIA V100" not in site.get("/jobs").html
+
+    site.snapshot.add([replace(claim, metadata=replace(claim.metadata, owner_references=()))])
+
+    assert "needs 1 NVIDIA V100" in site.get("/jobs").html
+
+
+def test_a_waiting_job_is_counted_again_when_its_template_changes(example):
+    site, key = copy_of(example), JobKey("language", "llm-long-context")
+    for claim in [one for one in site.snapshot.by_key(ResourceClaim) if one.name.startswith(key.name)]:
+        site.snapshot.change(ResourceClaim, claim, None)
+    for pod in job_summaries(site.snapshot).pods_of(key):
+        site.snapshot.add([replace(pod, status=replace(pod.status, resource_claim_statuses=()))])
+    assert key in job_summaries(site.snapshot).device_totals()
+
+    site.snapshot.change(ResourceClaimTemplate, ObjectKey(*key[:2]), None)
+
+    assert key not in job_summaries(site.snapshot).device_totals()
 
 
 def test_nodes_to_come_are_those_of_dra_nodeclaims_and_the_gate_opens_with_the_driver(example, capsys):
