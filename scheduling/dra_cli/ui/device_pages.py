@@ -16,7 +16,7 @@ from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.devices.ledger import held_by
-from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import CONTROLLER, Hold
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
@@ -36,6 +36,7 @@ class HoldLine(NamedTuple):
     until: str = ""
     job: tuple[str, str, str] | None = None
     pod: ObjectKey | None = None
+    job_name: str = ""
 
 
 class PodLine(NamedTuple):
@@ -44,12 +45,13 @@ class PodLine(NamedTuple):
     key: ObjectKey
     job: Job | None
     state: str
+    job_name: str = ""
 
 
 POD_KEYS: SortKeys[PodLine] = {
     "pod": lambda one: str(one.key),
     "state": lambda one: one.state,
-    "job": lambda one: one.job.key.name if one.job else None,
+    "job": lambda one: one.job_name,
     "queue": lambda one: one.job.queue if one.job else None,
 }
 HOLDER_KEYS: SortKeys[DeviceHolder] = {
@@ -163,7 +165,8 @@ def _pod_line(snapshot: Snapshot, key: ObjectKey) -> PodLine:
     if (pod := snapshot.cluster.pod(key)) is None:
         return PodLine(key, None, "gone")
     phase = "Starting" if pod.spec.node_name and pod.status.phase == "Pending" else pod.status.phase
-    return PodLine(key, snapshot.cluster.jobs.job_of(pod), "Terminating" if pod.metadata.is_deleting else phase)
+    job, state = snapshot.cluster.jobs.job_of(pod), "Terminating" if pod.metadata.is_deleting else phase
+    return PodLine(key, job, state, snapshot.cluster.jobs.name_of(job.key).name)
 
 
 def _names(hold: Hold, device: DeviceID) -> bool:
@@ -171,12 +174,14 @@ def _names(hold: Hold, device: DeviceID) -> bool:
 
 
 def _hold_lines(snapshot: Snapshot, holds: Iterable[Hold]) -> Iterator[HoldLine]:
+    jobs = snapshot.cluster.jobs
     for hold in holds:
         if what := what_is_held(hold):
             who = hold.beneficiary
             is_job = who.kind != CONTROLLER and bool(who.name) and not snapshot.is_partial
             until = "" if hold.until is None else time_of(hold.until)
-            yield HoldLine(hold.key.name, what, why_it_is_held(hold), until, who if is_job else None)
+            why, name = jobs.named(why_it_is_held(hold)), jobs.name_of(JobKey(*who)).name
+            yield HoldLine(hold.key.name, what, why, until, who if is_job else None, job_name=name)
 
 
 def _binds(snapshot: Snapshot, entry: DeviceEntry) -> Iterator[HoldLine]:

@@ -2,9 +2,10 @@
 
 from collections import Counter
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import NamedTuple, TypeVar
 
-from dra_cli.reports.device_census import DeviceEntry
+from dra_cli.reports.device_census import FREE, DeviceEntry
 from dra_cli.reports.device_racks import node_racks
 from dra_cli.reports.device_report import device_report
 from dra_cli.reports.job_summaries import JobSummary, job_summaries
@@ -95,7 +96,8 @@ def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
         lambda one: f"{one.where} {one.detail}",
     )
     devices = (one for node in device_report(snapshot).nodes.values() for one in node.entries if one.device)
-    search("device", "Devices", devices, _device_text, _device, lambda one: " ".join(one.faults + one.notes))
+    device = partial(_device, is_partial=snapshot.is_partial)
+    search("device", "Devices", devices, _device_text, device, lambda one: " ".join(one.faults + one.notes))
     search("claim", "ResourceClaims", claims, _whole_name, lambda key: _claim(claims[key]))
     search("nodeclaim", "NodeClaims", cluster.inventory.claims.values(), lambda one: one.name.casefold(), _nodeclaim)
     return Rendering("search.html", {"results": results, "only": only})
@@ -122,8 +124,9 @@ def _pod(pod: Pod) -> SearchHit:
     return SearchHit(pod.key, pod.key.name, pod.key.namespace, state)
 
 
-def _device(one: DeviceEntry) -> SearchHit:
-    detail = ", ".join((one.model or one.driver, one.state, *one.faults, *one.notes))
+def _device(one: DeviceEntry, *, is_partial: bool) -> SearchHit:
+    state = "free, or in use by others" if is_partial and one.state == FREE else one.state
+    detail = ", ".join((one.model or one.driver, state, *one.faults, *one.notes))
     return SearchHit((one.driver, one.pool, one.device), one.device, one.node or one.pool, detail)
 
 

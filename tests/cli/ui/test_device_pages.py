@@ -16,10 +16,18 @@ from dra_cli.reports.device_census import added_counts
 from dra_cli.reports.device_racks import node_racks
 from dra_cli.reports.device_report import device_report
 from dra_cli.sources.snapshots import Snapshot
-from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec, ResourceClaimAllocation
 from dra_scheduling.model.crds.holds import Beneficiary, Hold, HoldSet, HoldSetSpec, ReservedRoom
-from dra_scheduling.model.crds.podgroups import QUEUE_LABEL, Topology, TopologyLevel, TopologySpec
+from dra_scheduling.model.crds.podgroups import (
+    POD_GROUP_ANNOTATION,
+    QUEUE_LABEL,
+    PodGroup,
+    PodGroupSpec,
+    Topology,
+    TopologyLevel,
+    TopologySpec,
+)
 from dra_scheduling.model.crds.queues import Queue, QueueSpec
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintRuleSpec, DeviceTaintSelector
 from dra_scheduling.model.ids import DeviceID
@@ -314,6 +322,23 @@ def test_an_empty_cluster_says_what_is_missing(target):
 
     assert site.get(target).status == 404
     assert "No devices" in text(site, "/devices")
+
+
+@pytest.mark.parametrize("target", ["/nodes/n", "/claims/default/p", f"/devices/{DRIVER}/n/gpu-0"])
+def test_a_job_has_the_name_of_its_workload_and_not_that_of_the_group_made_for_it(target):
+    (pod, claim), group = running("p", "n", 0), "pg-train-01234567-0123-0123-0123-0123456789ab"
+    pod = replace(pod, metadata=replace(pod.metadata, annotations={POD_GROUP_ANNOTATION: group}))
+    owner = OwnerReference(api_version="batch/v1", kind="Job", name="train", uid="u")
+    made = PodGroup(ObjectMeta(name=group, namespace="default", owner_references=(owner,)), PodGroupSpec())
+    who = Beneficiary("default", group, "PodGroup")
+    hold = Hold(
+        kind="move", id="n", node="n", reason=f"for PodGroup default/{group}", beneficiary=who, is_whole_node=True
+    )
+
+    shown = text(site_of(*gpu_node("n"), pod, claim, made, HoldSet(ObjectMeta(name="n"), HoldSetSpec((hold,)))), target)
+
+    assert "train" in shown
+    assert "pg-" not in shown
 
 
 def test_markup_stays_text_on_every_page():

@@ -16,6 +16,7 @@ from dra_cli.ui.sharing.user_sites import MOST_SITES, UserSites
 from dra_cli.ui.web_site import PageNotice
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.other_podgroups import VolcanoPodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.eviction_events import EvictionEvent
 from dra_scheduling.model.kinds import KIND_OF
@@ -108,6 +109,24 @@ def test_a_tenant_sees_their_jobs_why_they_wait_and_their_own_plots(example) -> 
     assert "In use by you" not in page(sites, tenant("speech"), "/")
     assert "needs to see the whole cluster" in page(sites, tenant("speech"), "/what-if", FORM)
     assert sites.of(Visitor("admin", ReadRights(frozenset(KIND_OF)))) is site
+
+
+def test_a_tenant_is_not_told_that_hidden_devices_are_free_or_do_not_exist(example) -> None:
+    site, sites, _ = example
+    found = page(sites, tenant("speech", Node, ResourceSlice), "/search?q=h100-a1+gpu-7")
+
+    assert "NVIDIA H100, used" in site.get("/search?q=h100-a1+gpu-7").html
+    assert "NVIDIA H100, free, or in use by others" in found
+    assert "No devices that you may see" in page(sites, tenant("speech"), "/")
+
+
+@pytest.mark.parametrize(("kind", "is_needed"), [(Queue, True), (EvictionEvent, False), (VolcanoPodGroup, False)])
+def test_nothing_is_tried_for_a_user_who_lacks_objects_that_the_scheduler_decides_by(example, kind, is_needed) -> None:
+    _, sites, _ = example
+    user = Visitor("somebody", ReadRights(frozenset(KIND_OF.keys() - {kind})))
+
+    assert ("Would help" not in page(sites, user, "/jobs/language/llm-long-context/PodGroup")) is is_needed
+    assert ("needs to see the whole cluster" in page(sites, user, "/what-if")) is is_needed
 
 
 def test_a_tenant_who_comes_after_the_events_have_expired_learns_why_if_they_may_list_events() -> None:

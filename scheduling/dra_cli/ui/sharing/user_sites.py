@@ -15,7 +15,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.eviction_events import EvictionEvent
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.kinds import KIND_OF, SCHEDULER
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
@@ -99,10 +99,14 @@ class UserSites:
         asked = {kind for kind, api in KIND_OF.items() if not api.is_namespaced} | self.scope.kinds
         own.now = whole.now
         own.unseen = whole.unseen | (asked - rights.everywhere - {kind for kind, _ in rights.local})
-        needed = (kind for kind, api in KIND_OF.items() if not may_be_missing(api))
-        own.is_partial = whole.is_partial or not rights.everywhere.issuperset(needed)
+        own.is_partial = whole.is_partial or any(map(self._is_needed, KIND_OF.keys() - rights.everywhere))
         site.notices = visitor_notices(self._whole.notices, rights, own.unseen)
         return site
+
+    def _is_needed(self, kind: Kind) -> bool:
+        """Whether advice and what-ifs would be about another cluster without this kind."""
+        api, is_in_use = KIND_OF[kind], kind in self.scope.kinds or bool(self._whole.snapshot.by_key(kind))
+        return not may_be_missing(api) or (is_in_use and SCHEDULER in api.roles)
 
     def _add(self, rights: ReadRights) -> _Kept:
         whole, site = self._whole.snapshot, self._dressed(self._empty(), rights)
