@@ -113,7 +113,7 @@ def cause_of(
     holds on most nodes, which may be of another model. So the cause is the shortage on most nodes, unless the cluster
     has no devices at all that the pod could use: `has_devices` is asked about that where the message leaves it open.
     """
-    cause = _BY_REASON.get(reason) or PendingCause(reason, _TITLES.get(reason) or _in_words(reason))
+    cause = _BY_REASON.get(reason) or PendingCause(reason, reason_title(reason))
     is_open = cause in {_NO_NODE, _NO_MATCH, _NEW_NODE}
     if is_open and (awaited := stored_nomination(message)):
         return _NEW_NODE if awaited in {WaitFor.NODE_CLAIM, WaitFor.NODES_OF_GANG} else _VICTIMS, message
@@ -135,8 +135,9 @@ def cause_of(
     return cause if cause is _NEW_NODE else first, text
 
 
-def _in_words(reason: str) -> str:
-    return _WORD_START.sub(lambda one: f" {one[0].lower()}", reason)
+def reason_title(reason: str) -> str:
+    """Return the reason of a condition in words."""
+    return _TITLES.get(reason) or _WORD_START.sub(lambda one: f" {one[0].lower()}", reason)
 
 
 def _bare(cause: PendingCause, text: str) -> str:

@@ -14,6 +14,7 @@ from dra_cli.reports.explain.request_counts import count_cells, without_requests
 from dra_cli.reports.instance_type_tables import SERVES, price_text
 from dra_cli.reports.job_summaries import FAULTY_DEVICE, job_summaries
 from dra_cli.reports.volume_claims import volume_rows
+from dra_cli.reports.wait_causes import reason_title
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_pages import queue_test
@@ -93,6 +94,7 @@ def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, na
         "name": summary.name if summary else report.key.name,
         "kind": summary.kind if summary else report.key.kind.partition(".")[0],
         "cause": whole.cause if whole else None,
+        "reason_title": reason_title,
         "troubles": _troubles(snapshot, report),
         "report": report,
         "pod": pod,
@@ -120,7 +122,9 @@ def _verdicts(snapshot: Snapshot, request: PageRequest, report: JobReport) -> di
     if (found := report.explanation) is None:
         return {}
     node = request.query.get("node", "").strip()
-    groups = [one for one in found.nodes if node in one.names] if node else found.nodes
+    nearest = found.nearest_miss.node if found.nearest_miss else ""
+    groups = [one for one in found.nodes if not node or node in one.names]
+    groups.sort(key=lambda one: not one.fits and nearest not in one.names)
     types = [one for one in found.supply.groups if not one.view.is_foreign] if found.supply else []
     requests = next((one.view.requests for one in found.nodes if one.view.requests), ())
 

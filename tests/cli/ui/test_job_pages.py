@@ -141,6 +141,11 @@ def test_one_node_can_be_asked_and_lists_those_like_it():
     assert "no node nowhere" in part(site, "/pods/team-00/large-00000?node=nowhere", "verdicts")
 
 
+def test_the_nearest_miss_is_the_first_verdict_and_a_reason_is_no_code():
+    assert "Verdict l40s-d1 and 1 like it Nearest miss" in part(example(), "/pods/speech/legacy-asr", "verdicts")
+    assert part(example(), "/jobs/language/llm-pretrain/PodGroup", "status").startswith("Device tainted: ")
+
+
 def test_a_large_cluster_is_not_searched_for_victims():
     site = busy(2)
     service = next(one for one in site.snapshot.of(Pod) if one.spec.node_name and not one.spec.resource_claims)
