@@ -240,7 +240,7 @@ _INSTRUCTIONS: dict[str, Callable[..., object]] = {
     r"lower the gang's minimum from \d+ pods to (\d+)": _shrink,
     f"remove the selector .*V100. from {_TEMPLATE}": lambda world: world.request.pop("selectors"),
     f"remove the constraint on {CLASS}/numa from {_TEMPLATE}": lambda world: world.claim.pop("constraints"),
-    rf"tolerate the taint (\S+) in {_TEMPLATE}": lambda world, key: world.request.update(
+    rf"tolerate the taint (\S+) in {_TEMPLATE}, unless it marks a fault": lambda world, key: world.request.update(
         tolerations=[{"key": key, "operator": "Exists"}]
     ),
 }

@@ -146,7 +146,8 @@ def other_devices(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Prop
     for key in _device_taints(trial, groups)[:MOST_OF_A_KIND]:
         for request in _requests(trial):
             change = request.changed(tolerations=(*request.exactly.tolerations, Toleration(key, "Exists")))
-            yield Proposal(RemedyKind.TOLERATE_DEVICE_TAINT, f"tolerate the taint {key} in {request.called}", change)
+            text = f"tolerate the taint {key} in {request.called}, unless it marks a fault"
+            yield Proposal(RemedyKind.TOLERATE_DEVICE_TAINT, text, change)
 
 
 class _ClaimSource(NamedTuple):
