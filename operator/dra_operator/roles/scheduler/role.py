@@ -44,13 +44,14 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
 from dra_operator.watch.writer import Writer
 from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
 from dra_scheduling.cycle.scheduler import Scheduler, SchedulingLoop
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings, scheduler_settings
-from dra_scheduling.cycle.status.wait_messages import for_people
+from dra_scheduling.cycle.status.wait_messages import OtherShardOf, for_people
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
@@ -89,6 +90,15 @@ def steady_wall_clock() -> Clock:
         return offset + read_at
 
     return read
+
+
+def with_short_messages(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf) -> Decisions:
+    """Return the decisions with the texts for people, or as they are if the wording fails."""
+    try:
+        return for_people(cluster, decisions, other_shard)
+    except Exception:  # noqa: BLE001  a defect in the wording must not keep a decision from being carried out
+        log("scheduler").exception("could not shorten the messages")
+        return decisions
 
 
 class SchedulerRole:
@@ -305,10 +315,7 @@ class SchedulerRole:
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
         other_shard = no_other_shard if self._scope is None else self._scope.other_shard_of
-        try:
-            decisions = for_people(self._cluster, decisions, other_shard)
-        except Exception:  # noqa: BLE001  a defect in the wording must not keep a decision from being carried out
-            log("scheduler").exception("could not shorten the messages")
+        decisions = with_short_messages(self._cluster, decisions, other_shard)
         beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, monotonic())
         unmarked = self._group_sampler.unmarked(decisions) | beyond_limits
         self._call(self._decided, decisions, unmarked, self._reasons(decisions))

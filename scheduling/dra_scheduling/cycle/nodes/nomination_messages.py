@@ -1,5 +1,6 @@
 """The texts of pod conditions and Events about NodeClaims."""
 
+import re
 from enum import Enum
 from typing import TypeVar
 
@@ -17,6 +18,11 @@ from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Uns
 NOMINATED = "Nominated"
 R = TypeVar("R", bound=Refused)
 TIED_TO_PLAN = "WaitingForPlannedPods"
+_POOL_AND_TYPES = re.compile(r" \(NodePool [^()]*\)(?=, which is not launched yet: )")
+_NOT_LAUNCHED = re.compile(r" was not launched, another one is made after a pause: (.+)")
+_BACKED_OFF = re.compile(
+    r" failed to launch[a-z ]*? lately(?:(?: in|,) \S+ \([-\w]+\))*+(?:, tried again at \S+)? \((.+)\)$"
+)
 
 
 class WaitFor(Enum):
@@ -31,6 +37,17 @@ class WaitFor(Enum):
 def stored_nomination(message: str) -> WaitFor | None:
     """Return what a pod waits for, given its stored condition; None if it is not nominated."""
     return next((one for one in WaitFor if message.startswith(f"{one.value} ")), None)
+
+
+def providers_answer(message: str) -> str:
+    """Return the provider's words in a message about a failed launch, or nothing."""
+    found = _NOT_LAUNCHED.search(message) or _BACKED_OFF.search(message)
+    return found[1] if found else ""
+
+
+def without_pool_and_types(message: str) -> str:
+    """Return a nomination with more room for the provider's words at its end. Any other message stays as it is."""
+    return _POOL_AND_TYPES.sub("", message, count=1)
 
 
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:

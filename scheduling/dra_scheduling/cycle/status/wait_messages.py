@@ -19,10 +19,12 @@ from dra_scheduling.basics.short_texts import SHORTEST_PART, Clause, Form, fitte
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
+from dra_scheduling.cycle.nodes.nomination_messages import providers_answer, without_pool_and_types
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.jobs.remedies import MissingQueue, QueueInOtherShard, UnservedResource, unserved_resource
+from dra_scheduling.jobs.sources.kueue_workloads import SHORT_REMARKS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
@@ -97,16 +99,22 @@ def wait_message(cluster: Cluster, outcome: PodCondition, other_shard: OtherShar
         return shortened(str(mistake), LONGEST_MESSAGE)
     named = partial(cluster.jobs.named, namespace=pod.metadata.namespace, reason=reason)
     if not isinstance(outcome, Refused):
-        return shortened(named(outcome.message), LONGEST_MESSAGE)
+        text = named(outcome.message)
+        return text if len(text) <= LONGEST_MESSAGE else shortened(without_pool_and_types(text), LONGEST_MESSAGE)
     clauses = _with_room_for_the_end(list(_clauses(cluster, _reworded(outcome, named))))
     return fitted(clauses, LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons))
+
+
+def without_steps(text: str) -> str:
+    """Return a text of the loop without its counts of search steps."""
+    return _STEPS.sub(lambda one: " within the search limit" if one[1] else "at the search limit", text)
 
 
 def _reworded(outcome: Refused, named: Callable[[str], str]) -> Refused:
     """Return the outcome in the user's names and without steps. That comes first: a text that is cut hides them."""
 
     def plain(text: str) -> str:
-        return _STEPS.sub(lambda one: " within the search limit" if one[1] else "at the search limit", named(text))
+        return without_steps(named(text))
 
     gang = outcome.gang
     return replace(
@@ -132,7 +140,8 @@ def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     # A resource that nobody serves is not freed by any eviction.
     for remark in remarks[RemarkKind.VICTIMS] if unserved is None or len(own) > 1 + bool(outcome.gang) else ():
         yield from _of_victims(remark.text)
-    yield from (Clause([Form(Keep.OTHER_CAUSE, one.text)]) for one in remarks[RemarkKind.HINT])
+    for remark in remarks[RemarkKind.HINT]:
+        yield Clause([Form(Keep.CAUSE, SHORT_REMARKS.get(remark.text, remark.text)), Form(Keep.DETAIL, remark.text)])
     yield Clause([Form(Keep.ESSENTIAL, unserved.remedy)] if unserved else _POINTER)
 
 
@@ -143,7 +152,7 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
         gang, reasons = replace(gang, job=job, gave_up=gang.gave_up and "reached its limit"), reasons[1:]
         if not reasons or gang.obstacle.kind is not ObstacleKind.NODES:
             brief = replace(gang, domain=None, placed=0).text()
-            yield Clause([*_in_part(brief, Keep.ESSENTIAL), Form(Keep.CAUSE, gang.text())])
+            yield Clause([*_in_part(brief, Keep.ESSENTIAL), Form(Keep.FIGURES, gang.text())])
             return
         # Which member the nodes refuse is a detail, and its name is long.
         lead = replace(gang, obstacle=replace(gang.obstacle, detail="", member="")).text()
@@ -173,7 +182,12 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
     main = next((one for one in reasons if one.reason != NOT_PLANNED), reasons[-1] if reasons else None)
     for one in reasons:
         lead = "" if one.message == text else NO_NEW_NODE_LEAD
-        yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
+        if one is main and (answer := providers_answer(one.message)):
+            # It ends the text, which a cut would lose, and nothing else says what to mend.
+            brief = f"{'' if lead else NO_NEW_NODE_LEAD}a launch failed: {answer}"
+            yield Clause([*_in_part(brief, Keep.CAUSE), Form(Keep.DETAIL, one.message)], lead)
+        else:
+            yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
 
 
 def _of_victims(text: str) -> Iterator[Clause]:
@@ -203,6 +217,9 @@ def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
 
 def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     """Return a reason without and with the claim, class and selector that it is about."""
+    if reason.reason in _NOT_WANTED and rank is Keep.ESSENTIAL:
+        # The pod's own terms give way to why it gets no new node.
+        return [Form(rank, reason.message.partition(": ")[0]), Form(Keep.FIGURES, reason.message, may_cut=True)]
     bare, without_selector = refusals.shorter_texts(reason.message, reason.asides)
     return [*_in_part(bare, rank), Form(max(rank, Keep.WORDING), without_selector), Form(Keep.REST, reason.message)]
 

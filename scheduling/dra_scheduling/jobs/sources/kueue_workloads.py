@@ -37,6 +37,9 @@ CHOSEN_NODES = (
     "Kueue's topology has chosen the nodes, and does not count the devices of claims: "
     "if those are lacking, use a ResourceFlavor without a topologyName"
 )
+SHORT_REMARKS = {
+    CHOSEN_NODES: "if the nodes that Kueue chose lack devices, use a ResourceFlavor without a topologyName"
+}
 
 
 class _Member(NamedTuple):

@@ -2,28 +2,41 @@
 
 import pytest
 from msgspec.structs import replace
+from structlog.testing import capture_logs
 
+from dra_builders.foreign_jobs import admitted_as, kueue_workload
 from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME
+from dra_builders.shorthand import merged
+from dra_builders.values import node
 from dra_builders.worlds import made
+from dra_cases.command import as_list, dra
+from dra_cases.foreign_site import ForeignSite
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_cli.reports.wait_causes import cause_of
+from dra_histories.manifests import RACK, RESOURCES, claim_spec, manifest
+from dra_operating.planning import World
+from dra_operating.supply import cpu_pod, instance_type, node_pool
+from dra_operator.roles.scheduler.role import with_short_messages
 from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
 from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, one_line
 from dra_scheduling.basics.short_texts import Clause, Form, fitted, shortened
 from dra_scheduling.cycle.decisions import decided
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.cycle.status.wait_messages import for_people
+from dra_scheduling.cycle.status.wait_messages import for_people, wait_message
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_names import job_name
 from dra_scheduling.jobs.members.membership import group_key
+from dra_scheduling.jobs.remedies import unserved_resource
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
-from dra_scheduling.wire import read
+from dra_scheduling.wire import read, write
 
 UID = "10a9e307-7abb-4571-a575-0ee6bac12b96"
 NODES = {"n1": {"gpus": 4}, "n2": {"gpus": 4}}
@@ -32,15 +45,16 @@ BUSY = {
     "metadata": {"annotations": {"dra-scheduler.dev/expected-run-time": "4h"}},
     "runs": {"n1": 1, "n2": 1},
 }
+ANSWER = "LaunchFailed: creating instance, getting launch template, the image for this zone is not found (image-7)"
 IGNORING = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}]}
 
 
-def gang(name="big", gpus=4, **spec):
+def gang(name="big", gpus=4, minimum=2, **spec):
     """A Job with two pods and the PodGroup that is derived from it."""
     owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": UID, "controller": True}
     job = made("batch/v1", "Job", name, spec={"parallelism": 2, **spec}, namespace="default")
-    job["metadata"] |= {"uid": UID, "annotations": {"kai.scheduler/batch-min-member": "2"}}
-    group = made("scheduling.run.ai/v2alpha2", "PodGroup", f"pg-{name}-{UID}", spec={"minMember": 2})
+    job["metadata"] |= {"uid": UID, "annotations": {"kai.scheduler/batch-min-member": str(minimum)}}
+    group = made("scheduling.run.ai/v2alpha2", "PodGroup", f"pg-{name}-{UID}", spec={"minMember": minimum})
     group["metadata"] |= {"namespace": "default", "ownerReferences": [owner]}
     pods = {f"{name}-{one}": {"gpus": gpus, "metadata": {"ownerReferences": [owner]}} for one in range(2)}
     return [read(job), read(group), *objects({"pods": pods})]
@@ -142,7 +156,7 @@ def test_a_queue_of_another_shard_names_what_to_label():
     assert said["lone"].endswith(f"label the pod {SHARD_LABEL}=east")
 
 
-@pytest.mark.parametrize(("spec", "count"), [({}, 1), ({"podFailurePolicy": IGNORING}, 0)])
+@pytest.mark.parametrize(("spec", "count"), [({}, 1), ({"podFailurePolicy": IGNORING}, 0), ({"minimum": 1}, 0)])
 def test_a_gang_job_that_counts_evictions_is_warned_once(spec, count):
     world, events = VictimWorld([*objects_of({"nodes": NODES}), *gang(gpus=5, **spec)]), []
     sampler = GangJobSampler(world.scheduler.cluster, events.append)
@@ -150,9 +164,128 @@ def test_a_gang_job_that_counts_evictions_is_warned_once(spec, count):
     for decisions in world.run() * 2:
         sampler.decided(decisions)
 
-    assert [(one.regarding.kind, one.regarding.name, one.severity) for one in events] == [
-        ("Job", "big", "Warning")
+    assert world.says.keys() == {"big-0", "big-1"}
+    assert [(one.regarding.kind, one.regarding.name, one.severity, one.reason) for one in events] == [
+        ("Job", "big", "Warning", "EvictionsCountAsFailures")
     ] * count
+
+
+def test_a_defect_in_the_wording_is_logged_and_the_decisions_go_on():
+    def broken(queue):
+        raise KeyError(queue)
+
+    world = VictimWorld(objects_of({"nodes": NODES, "pods": {"fits": {"gpus": 1}, "large": {"gpus": 5}}}))
+    decisions = next(one for one in world.run() if one.conditions)
+
+    with capture_logs() as logs:
+        assert with_short_messages(world.scheduler.cluster, decisions, broken) is decisions
+
+    assert [one["event"] for one in logs] == ["could not shorten the messages"]
+
+
+@pytest.mark.parametrize(
+    ("classes", "meant"),
+    [
+        (["gpu.amd.com"], ""),
+        (["gpu.amd.com", "gpu.nvidia.com"], "gpu.nvidia.com"),
+        (["gpu.amd.com", "gpu.resource.nvidia.com", "mig.nvidia.com"], "gpu.resource.nvidia.com"),
+    ],
+)
+def test_the_remedy_for_an_unserved_resource_names_no_class_of_another_vendor(classes, meant):
+    found = unserved_resource(
+        "nvidia.com/gpu", [read(made("resource.k8s.io/v1", "DeviceClass", one, spec={})) for one in classes]
+    )
+
+    assert found.device_class == meant
+
+
+def test_the_remedy_for_the_nodes_that_kueue_chose_outlasts_long_names():
+    name, site = "job-fine-tuning-of-the-large-model-abcde", ForeignSite(1, 1)
+    site.save(kueue_workload(name, {"main": {"count": 2, "admitted": {"topologyAssignment": {"levels": [RACK]}}}}))
+    for pod in (f"{name}-0", f"{name}-1"):
+        site.save(manifest(RESOURCES, "ResourceClaim", pod, spec=claim_spec(1)))
+        claims = [{"name": "gpu", "resourceClaimName": pod}]
+        site.pods(pod, admitted_as(name), gpus=0, nodeSelector={RACK: "r0"}, resourceClaims=claims)
+    site.now += 20
+
+    *_, outcome = (one for decisions in site.due() for one in decisions.conditions)
+
+    assert "use a ResourceFlavor without a topologyName" in wait_message(site.scheduler.cluster, outcome)
+
+
+def test_a_gang_says_in_which_domain_the_room_is_lacking():
+    site = ForeignSite(1, 1)
+    annotations = {"annotations": {"kueue.x-k8s.io/podset-required-topology": RACK}}
+    site.save(kueue_workload("w", {"main": 2}))
+    site.pods("a b", merged(admitted_as("w"), annotations))
+    site.now += 20
+
+    *_, outcome = (one for decisions in site.due() for one in decisions.conditions)
+
+    assert f"in the {RACK} that comes closest" in wait_message(site.scheduler.cluster, outcome)
+
+
+def test_dra_simulate_shows_the_condition_and_with_wide_the_whole_message():
+    text = as_list([write(one) for one in (*objects_of({"nodes": NODES}), *gang(gpus=5))])
+
+    table, wide = (dra("simulate", "-", "--explain", "big-0", "-o", form, text=text).out for form in ("table", "wide"))
+
+    assert "   Job big does not fit: 0/2 nodes fit: " in table
+    assert "   Job default/big does not fit: pod big-0: " in wide
+    assert "steps" not in table
+    assert "pg-" not in table + wide
+
+
+def in_a_pool_of_its_own(machine):
+    """A world with a node that is not for the pod, and a NodePool that is."""
+    name, world = "accelerated-computing-europe", World()
+    wanted = cpu_pod("p")
+    wanted = replace(wanted, spec=replace(wanted.spec, node_selector={"karpenter.sh/nodepool": name}))
+    world.put(node("other"), node_pool(name), machine, wanted)
+    return world
+
+
+@pytest.mark.parametrize("status", ["Unknown", "False"])
+def test_a_pod_says_what_the_provider_answers_about_its_node_claim(status):
+    world = in_a_pool_of_its_own(instance_type("a2-ultragpu-8g-with-local-disks"))
+    launched, said = Condition("Launched", status, *ANSWER.split(": ", 1)), []
+
+    # The first failure is followed by another NodeClaim at once.
+    for _ in range(10):
+        decisions = world.decide()
+        said += decisions.conditions
+        for order in decisions.node_claims:
+            claim = world.show(world.settle(order), conditions=(launched,))
+            if status == "False":
+                world.remove(claim)
+        world.now += min(world.pause(), 1)
+
+    outcome = next(one for one in said if ANSWER in one.message)
+    assert len(outcome.message) > 250
+    assert ANSWER in wait_message(world.scheduler.cluster, outcome)
+
+
+@pytest.mark.parametrize("answer", [ANSWER, ""])
+def test_a_pod_says_what_the_provider_answered_while_the_offering_is_backed_off(answer):
+    raw = write(instance_type())
+    raw["spec"]["offerings"] = [{"zone": zone, "price": "1"} for zone in "ab"]
+    failed = [{"zone": "a", "capacityType": "on-demand"}]
+    raw["status"] = {
+        "launchRetryAfter": "2130-01-01T00:00:00Z",
+        "launchFailedOfferings": failed,
+        "launchFailureMessage": answer,
+    }
+    world = in_a_pool_of_its_own(read(raw))
+    pod = world.find(Pod, "p")
+    world.put(
+        replace(
+            pod, spec=replace(pod.spec, node_selector={**pod.spec.node_selector, "topology.kubernetes.io/zone": "a"})
+        )
+    )
+
+    message = wait_message(world.scheduler.cluster, world.rest().conditions[-1])
+
+    assert (f"no new node: a launch failed: {answer}" if answer else "have failed to launch lately") in message
 
 
 def test_a_job_goes_by_its_workload_even_when_its_group_is_gone():
