@@ -17,6 +17,7 @@ from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
+from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.model import pods
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
@@ -107,7 +108,11 @@ class Morning:
     def _report(self) -> None:
         """Write the conditions and Events, which a simulation keeps to itself."""
         api, cluster = self._api, self._cluster
-        waiting = {key: one for key, one in self._played.outcomes.items() if not isinstance(one, Assignment)}
+        waiting = {
+            key: replace(one, message=wait_message(cluster, one))
+            for key, one in self._played.outcomes.items()
+            if not isinstance(one, Assignment)
+        }
         for pod in (one for one in api.of(Pod) if not one.spec.node_name):
             outcome = waiting[pod.key]
             reason = UNSCHEDULABLE if isinstance(outcome, Nominated) else queue_reason(outcome) or UNSCHEDULABLE
