@@ -41,6 +41,7 @@ KEYS = [
     [
         ("placed.txt", ["simulate", PLACED, "-o", "table"]),
         ("pending.txt", ["simulate", PENDING, "-o", "table"]),
+        ("pending-wide.txt", ["simulate", PENDING, "-o", "wide"]),
         ("explained.txt", ["simulate", PENDING, "-o", "table", "--explain", "picky"]),
         ("explained-devices.txt", ["simulate", PAIRS, "-o", "table", "--explain", "c"]),
         ("placed.json", ["simulate", PLACED, "-o", "json"]),

@@ -78,7 +78,7 @@ def what_if_blocks(found: WhatIf, cluster: Cluster) -> list[Block]:
     verdict = "every pod has a place" if found.is_possible else "not every pod has a place that it can rely on"
     cost = f", new nodes cost {price_text(found.price)} by the hour" if found.created else ""
     moves = tuple((str(one.pod.key), _place(one), ", ".join(map(str, one.devices)) or "-") for one in found.moves)
-    stuck = tuple((str(one.pod.key), one.message) for one in found.stuck)
+    stuck = tuple((str(one.pod.key), cluster.jobs.named(one.message)) for one in found.stuck)
     return [
         f"Without {', '.join(found.nodes)}: {verdict}{cost}",
         Table(headers=("POD", "WOULD GO TO", "DEVICES"), rows=tuple(sorted(moves)), style="green"),

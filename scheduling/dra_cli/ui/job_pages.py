@@ -20,6 +20,7 @@ from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_pages import queue_test
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cycle.status.wait_messages import without_steps
 from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PriorityClass
@@ -130,7 +131,7 @@ def _verdicts(snapshot: Snapshot, request: PageRequest, report: JobReport) -> di
 
     def short(message: str) -> str:
         """Leave out what the page says once, above all verdicts."""
-        return snapshot.cluster.jobs.named(without_requests(message, requests))
+        return without_steps(snapshot.cluster.jobs.named(without_requests(message, requests)))
 
     return {
         "requests": requests,

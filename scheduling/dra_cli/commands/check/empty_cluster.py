@@ -85,7 +85,8 @@ class EmptyCluster:
         if (self.cluster.nodes or self.cluster.inventory.pools) and len(members) <= MOST_REPLICAS:
             left = self._unplaced([_without_affinity(pod) for pod in members])
             if len(left) == len(members):
-                yield warning("$.spec", f"its gang cannot start, even with no other pods: {left[0].message}")
+                why = self.cluster.jobs.named(left[0].message)
+                yield warning("$.spec", f"its gang cannot start, even with no other pods: {why}")
 
     def remarks(self, pod_class: PodClass, replicas: Sequence[Pod]) -> Remarks:
         """Yield why the pending pods of one template, the first of which has this class, cannot all be placed."""

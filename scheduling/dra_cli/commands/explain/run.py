@@ -142,7 +142,7 @@ def _shown(snapshot: Snapshot, found: Explanation, workload: _Workload | None) -
     """Return the summary of a pending pod, with its tables only for `-o wide`; of any other pod the tables."""
     cluster = snapshot.cluster
     if not cluster.is_pending(found.pod):
-        return explanation_as_json(found), explanation_blocks(found)
+        return explanation_as_json(found), explanation_blocks(found, named=cluster.jobs.named)
     # A shard has its own copies of the pods, and not those of other shards.
     siblings = filter(None, (cluster.pod(one.key) for one in (workload.pending if workload else ())))
     summary = summary_in(snapshot, found, list(filter(cluster.is_pending, siblings)))

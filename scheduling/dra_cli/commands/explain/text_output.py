@@ -18,6 +18,7 @@ from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Paragraph, Table, paragraph
 from dra_scheduling.basics.refusals import one_line
 from dra_scheduling.basics.resources import amount_text
+from dra_scheduling.cycle.status.wait_messages import without_steps
 
 MOST_SHOWN = 20
 """So many kinds of nodes fit on a screen; the others are in the JSON."""
@@ -41,12 +42,14 @@ def pod_title(explanation: Explanation, summary: WaitSummary | None = None) -> s
     return f"{name}: {explanation.outcome}" + (f", in {summary.subject}" if summary and summary.subject != name else "")
 
 
-def explanation_blocks(explanation: Explanation, summary: WaitSummary | None = None) -> list[Block]:
+def explanation_blocks(
+    explanation: Explanation, summary: WaitSummary | None = None, named: Callable[[str], str] = str
+) -> list[Block]:
     """Return the title, the summary if there is one, and all tables."""
-    title = pod_title(explanation, summary)
+    title, details = pod_title(explanation, summary), detail_blocks(explanation, named)
     if summary is None:
-        return [title, *([str(explanation.line)] if explanation.line else []), *detail_blocks(explanation)]
-    return [summary_block(title, summary), *detail_blocks(explanation)]
+        return [title, *([str(explanation.line)] if explanation.line else []), *details]
+    return [summary_block(title, summary), *details]
 
 
 def detail_blocks(explanation: Explanation, named: Callable[[str], str] = str) -> list[Block]:
@@ -62,7 +65,7 @@ def detail_blocks(explanation: Explanation, named: Callable[[str], str] = str) -
         *(_refusals(explanation) if explanation.reasons else _verdicts(explanation, requests)),
         *([] if explanation.source is None else [str(explanation.source)]),
     ]
-    return [_tidied(block, lambda text: named(without_requests(text, requests))) for block in blocks]
+    return [_tidied(block, lambda text: without_steps(named(without_requests(text, requests)))) for block in blocks]
 
 
 def _refusals(explanation: Explanation) -> list[Block]:

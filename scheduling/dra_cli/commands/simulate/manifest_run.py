@@ -49,7 +49,8 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
         nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
         simulation = simulate(manifests, whose, watchers, nodes=nodes, seconds=simulated_seconds(arguments))
     result = result_of(simulation)
-    blocks = [*simulation_blocks(simulation), *ignored_blocks(manifests, simulation.cluster)]
+    blocks = simulation_blocks(simulation, is_wide=arguments.output == "wide")
+    blocks += ignored_blocks(manifests, simulation.cluster)
     total, used = plugin_totals(simulation.cluster)
     if total:
         result["devicePluginGPUs"] = {"total": total, "allocated": used}
@@ -72,7 +73,7 @@ def print_simulation(loaded: RawManifests, arguments: argparse.Namespace) -> boo
         explanation = listener.in_the_end(simulation)
         summary = _summary(simulation, explanation, manifests)
         result["explanation"] = explanation_as_json(explanation, summary)
-        blocks += explanation_blocks(explanation, summary)
+        blocks += explanation_blocks(explanation, summary, simulation.cluster.jobs.named)
     emit(result, blocks, arguments.output, sys.stdout)
     raise_if_any(manifests.problems)
     mention_ignored(manifests)

@@ -7,14 +7,18 @@ from dra_cli.reports.fault_rows import fault_records, faults_table
 from dra_cli.reports.gang_tables import gang_tables
 from dra_cli.reports.instance_type_tables import claims_table
 from dra_cli.reports.queue_tables import first_of, queue_report
-from dra_cli.reports.simulation_result import Simulation, devices_text
+from dra_cli.reports.simulation_result import Left, Simulation, devices_text
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Table, counted
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.cycle.status.wait_messages import wait_message
 
 
-def simulation_blocks(simulation: Simulation) -> list[Block]:
-    """Return where pods go, which nodes are made for which others, which stay and why, and the figures."""
+def simulation_blocks(simulation: Simulation, *, is_wide: bool = False) -> list[Block]:
+    """Return where pods go, which nodes are made for which others, which stay and why, and the figures.
+
+    A pending pod has the message of its condition. `is_wide` gives the whole message, and counts the search steps.
+    """
     placed = tuple(
         (str(item.pod.key), item.node, devices_text(item, simulation.cluster)) for item in simulation.assignments
     )
@@ -24,29 +28,34 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
     )
     made = f"{counted(len(simulation.node_claims), 'NodeClaim')}, " if simulation.node_claims else ""
     evicted = f"{counted(len(simulation.evictions), 'eviction')}, " if simulation.evictions else ""
+    steps = f", {counted(simulation.steps, 'search step')}" if is_wide else ""
     total, used = plugin_totals(simulation.cluster)
     figures = (
         f"{len(placed)} of {counted(len(placed) + len(waiting) + len(simulation.pending), 'pod')} placed, {evicted}"
         f"{counted(simulation.nodes, 'node')}, {made}"
-        f"{len(simulation.allocated) + used} of {counted(len(simulation.published) + total, 'device')} allocated, "
-        f"{counted(simulation.steps, 'search step')}"
+        f"{len(simulation.allocated) + used} of {counted(len(simulation.published) + total, 'device')} allocated"
     )
     return [
         Table(headers=("POD", "NODE", "DEVICES"), rows=placed, style="green"),
         volumes_table(simulation.volumes),
         claims_table(simulation.node_claims, Catalogue(simulation.cluster)),
         Table(headers=("POD", "WAITS FOR"), rows=waiting, style="cyan"),
-        Table(headers=("PENDING POD", "WHY"), rows=_pending_rows(simulation), style="yellow"),
+        Table(headers=("PENDING POD", "WHY"), rows=_pending_rows(simulation, is_wide=is_wide), style="yellow"),
         evictions_table(simulation.evictions, simulation.start),
         spared_table(simulation.choices),
         faults_table(fault_records(simulation.cluster)),
         gang_tables(simulation.gang_states)[0],
         *queue_report(simulation.cluster).blocks,
-        figures,
+        figures + steps,
     ]
 
 
-def _pending_rows(simulation: Simulation) -> tuple[tuple[str, str], ...]:
+def _pending_rows(simulation: Simulation, *, is_wide: bool) -> tuple[tuple[str, str], ...]:
     """Return one row for the pods of a job that wait for the same reason."""
-    groups = grouped_by(simulation.pending, lambda one: (simulation.cluster.jobs.job_of(one.pod).key, one.message))
+    cluster = simulation.cluster
+
+    def why(one: Left) -> str:
+        return cluster.jobs.named(one.message) if is_wide else wait_message(cluster, one)
+
+    groups = grouped_by(simulation.pending, lambda one: (cluster.jobs.job_of(one.pod).key, why(one)))
     return tuple((first_of([one.pod for one in some]), message) for (_, message), some in groups.items())

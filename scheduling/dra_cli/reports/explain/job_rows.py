@@ -9,6 +9,7 @@ from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import by_steps, other_members
+from dra_scheduling.cycle.status.wait_messages import without_steps
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
@@ -67,7 +68,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         priority=job.priority,
         preemptible=not job.manager and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
-        preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
+        preemption=without_steps(cluster.jobs.named(search.message)) if victims is None else choice_text(victims),
         victims=victims,
     )
 
@@ -108,7 +109,7 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
         minimum=_minimum(job.root),
         placed=len(cluster.jobs.placed(job)),
         pending=sum(cluster.is_pending(one) and not is_stand_in(one) for one in cluster.jobs.members(job)),
-        verdict=cluster.jobs.named(_verdict(job, tried)) if pods else "",
+        verdict=without_steps(cluster.jobs.named(_verdict(job, tried))) if pods else "",
         level=job.root.constraint.required_topology_level,
         domains={name: _verdict(job, _tried(cluster, pods, nodes), name) for name, nodes in shown},
         domains_not_shown=max(len(domains) - MOST_DOMAINS, 0),

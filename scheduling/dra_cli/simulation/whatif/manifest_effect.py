@@ -35,6 +35,7 @@ from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.cluster import in_scheduling_order
 from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.job import JobKey
@@ -173,7 +174,10 @@ class _Played:
         result = _Result(
             pods=self._pods(),
             others={
-                key: (_prospect(one), f"on node {one.node}" if isinstance(one, Assignment) else one.message)
+                key: (
+                    _prospect(one),
+                    f"on node {one.node}" if isinstance(one, Assignment) else wait_message(found.cluster, one),
+                )
                 for key, one in self.outcomes.items()
                 if key not in own
             },
@@ -203,7 +207,7 @@ class _Played:
             if isinstance(outcome, Nominated):
                 row = replace(row, node_claim=outcome.node_claim)
             elif outcome is not None and not isinstance(outcome, Assignment):
-                row = replace(row, message=outcome.message)
+                row = replace(row, message=wait_message(cluster, outcome))
             owner = pod.metadata.controller
             same = (owner.uid if owner else job.key, row.message) if row.message else pod.key
             rows.setdefault(same, row)
