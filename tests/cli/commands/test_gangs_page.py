@@ -15,7 +15,7 @@ PAGE = (Path(__file__).parents[3] / "docs/use/gangs.md").read_text()
 TRAINING, MESSAGE, SERVING, OF_KUBERNETES = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)
 
 
-def simulate(gpus: list[int], *objects: Json) -> tuple[list[str], set[str]]:
+def cluster(gpus: list[int], *objects: Json) -> str:
     nodes = {
         f"r{number}": {
             "has": {GPU_NAME: count},
@@ -23,8 +23,11 @@ def simulate(gpus: list[int], *objects: Json) -> tuple[list[str], set[str]]:
         }
         for number, count in enumerate(gpus, start=1)
     }
-    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [*manifests({"nodes": nodes}), *objects]})
-    result = json.loads(dra("simulate", "-", text=text).out)
+    return json.dumps({"apiVersion": "v1", "kind": "List", "items": [*manifests({"nodes": nodes}), *objects]})
+
+
+def simulate(gpus: list[int], *objects: Json) -> tuple[list[str], set[str]]:
+    result = json.loads(dra("simulate", "-", text=cluster(gpus, *objects)).out)
     return [one["spec"]["selectedNode"] for one in result["bindRequests"]], {
         one["message"] for one in result["pending"]
     }
@@ -35,7 +38,10 @@ def test_the_job_goes_to_one_rack() -> None:
 
 
 def test_the_job_waits_with_the_message_on_the_page() -> None:
-    assert simulate([2, 3], *yaml.safe_load_all(TRAINING)) == ([], {" ".join(MESSAGE.split())})
+    table = dra("simulate", "-", "-o", "table", text=cluster([2, 3], *yaml.safe_load_all(TRAINING))).out
+
+    assert f"default/training-0 (+3)   {' '.join(MESSAGE.split())}; " in table
+    assert "0 of 4 pods placed" in table
 
 
 def test_the_second_replica_does_not_start_in_part() -> None:

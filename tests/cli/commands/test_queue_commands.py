@@ -48,7 +48,7 @@ def test_the_job_of_the_page_reclaims_as_shown() -> None:
     printed = dra(*words, "-o", "table", text=text).out.splitlines()
 
     assert set(shown.splitlines()) - set(printed) == {"…"}
-    assert any(line.startswith("default/detect-3") and line.endswith(condition) for line in printed)
+    assert any(line.startswith("default/detect-3") and f"; {condition}; " in line for line in printed)
     assert event == preempted_by(Pod(metadata=ObjectMeta(name="asr-0", namespace="default")), "n1", RECLAIM)
 
 
