@@ -48,4 +48,5 @@ def test_an_interrupted_demo_leaves_nothing_behind() -> None:
         output += demo.stdout.read()
 
     assert demo.returncode == 130, output
+    assert "admission policies: dra-scheduler-fractions, dra-scheduler-opt-in" in output
     assert not folder_in(output).exists()

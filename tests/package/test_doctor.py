@@ -276,6 +276,7 @@ def test_a_namespace_that_has_opted_in_needs_the_policy_or_another_engine(plane)
     assert has(usual, "opt-in warning", "no effect on namespace kube-public", "the value true")
     assert has(renamed, "opt-in warning", "gives pods to other, but the scheduler is dra-scheduler")
     assert has(missing, "opt-in warning", "namespace default has the label", "dra-scheduler-opt-in is missing")
+    assert has(missing, "opt-in warning", "run `dra install --no-operator | kubectl apply -f -`")
     assert has(by_engine, "opt-in ok")
 
 

@@ -59,10 +59,15 @@ def apply_rights(api: ApiClient, folder: Path) -> None:
 
 def apply_fraction_policies(api: ApiClient) -> list[Json]:
     """Apply the shipped policies for fractions of GPUs, and return them once they are in force."""
-    wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace="default"), "the account of trial pods")
     policies = [api.apply(one) for one in documents(BASE / "fractions.yaml")]
-    wait_until(lambda: _fraction_effects(api) == (True, True), "the policies for fractions to apply")
+    await_fraction_policies(api)
     return policies
+
+
+def await_fraction_policies(api: ApiClient) -> None:
+    """Return once the policies for fractions of GPUs are in force."""
+    wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace="default"), "the account of trial pods")
+    wait_until(lambda: _fraction_effects(api) == (True, True), "the policies for fractions to apply")
 
 
 @contextmanager

@@ -9,11 +9,13 @@ first process of the printed stop line, which is the scheduler, and run `dra-ope
 import os
 import shlex
 import signal
+import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from types import FrameType
 
+import yaml
 from rich.console import Console
 
 from dra_controlplane.errors import ControlPlaneError
@@ -23,16 +25,16 @@ from dra_controlplane.installation import (
     KWOK_ACCOUNT,
     OPERATOR_NAMESPACE,
     SCHEDULER_ACCOUNT,
-    apply_fraction_policies,
     apply_rights,
-    install,
+    await_crds,
+    await_fraction_policies,
 )
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
 from dra_demo import doctor, real_nodes, reclaim, under_kueue, zones
 from dra_demo.newnode import NewNode
 from dra_demo.play import Play
-from dra_demo.program import COMMAND, DRA, Ending, Operator, ProgramError
+from dra_demo.program import COMMAND, DRA, Ending, Operator, ProgramError, run_dra
 from dra_demo.show import Screen
 
 INTERRUPTED = 130
@@ -55,6 +57,10 @@ LOOKS = (
     "kubectl apply --server-side --force-conflicts -f manifests/samples/new-node.yaml",
     "kubectl get nodeclaims --watch",
 )
+FINISH = (
+    """kubectl patch pod NAME -n NAMESPACE --subresource status --type merge -p '{"status":{"phase":"Succeeded"}}'"""
+)
+INSTALL = ("install", "--no-operator")
 
 
 def main() -> int:
@@ -89,12 +95,7 @@ def _run(screen: Screen, *, keeps: bool, has_kueue: bool) -> int:
             plane.start()
         api = plane.client()
         screen.say(f"  Kubernetes {api.request('GET', '/version')['gitVersion']}, export KUBECONFIG={plane.kubeconfig}")
-        with screen.working(
-            "applying crds/, the policies for fractions, and the rights of manifests/overlays/development and kwok"
-        ):
-            install(api, DEVELOPMENT)
-            apply_rights(api, KWOK)
-            apply_fraction_policies(api)
+        _install(plane, screen)
         operator, provider = (
             stack.enter_context(_program(plane, *which, keeps=keeps))
             for which in ((SCHEDULER_ACCOUNT, SETTINGS), (KWOK_ACCOUNT, PROVIDER_SETTINGS))
@@ -125,6 +126,22 @@ def _run(screen: Screen, *, keeps: bool, has_kueue: bool) -> int:
     return 0 if is_true else 1
 
 
+def _install(plane: ControlPlane, screen: Screen) -> None:
+    api, command = plane.client(), shlex.join(("dra", *INSTALL))
+    with screen.working(f"applying the rights of manifests/overlays/development and kwok, and what {command} prints"):
+        apply_rights(api, DEVELOPMENT)
+        apply_rights(api, KWOK)
+        printed = run_dra(plane.kubeconfig, *INSTALL, output=subprocess.PIPE)
+        if printed.returncode:
+            message = f"{command} ended with {printed.returncode}"
+            raise ProgramError(message)
+        applied = [api.apply(one) for one in yaml.load_all(printed.stdout, yaml.CSafeLoader) if one]
+        await_crds(api)
+        await_fraction_policies(api)
+    policies = sorted({one["metadata"]["name"] for one in applied if one["kind"].endswith("AdmissionPolicy")})
+    screen.say(f"  admission policies: {', '.join(policies)}")
+
+
 def _program(plane: ControlPlane, account: str, settings: Mapping[str, str], *, keeps: bool) -> Operator:
     kubeconfig = plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, account)
     ending = Ending.BY_HAND if keeps else Ending.WITH_OWNER
@@ -141,6 +158,8 @@ def _say_how_to_look_around(
         screen.say(f"  {line}")
     if keeps:
         screen.say(f"  tail -f {' '.join(str(operator.log) for operator in operators)}")
+        screen.heading("No kubelet runs here, so a pod keeps its devices and its quota until you finish it:")
+        screen.say(f"  {FINISH}")
         screen.heading("To stop it:")
         screen.say(f"  kill {' '.join(str(operator.pid) for operator in operators)}; {plane.stop_command}")
 

@@ -16,8 +16,7 @@ PARTS = (
     ("ValidatingAdmissionPolicy", "validatingadmissionpolicies", NOT_REFUSED),
     ("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings", NOT_REFUSED),
 )
-INSTALL = "install again, with the policies (Helm: fractions.enabled=true); then recreate the pods that wait"
-APPLY = "run `dra install --no-operator | kubectl apply -f -`; then recreate the pods that wait"
+INSTALL = "{}; then recreate the pods that wait"
 UPGRADE = "if you need fractions of GPUs, upgrade to Kubernetes 1.36 and install again"
 RENAME = 'install again with this DRA_SCHEDULER_NAME, or edit its matchCondition "scheduler-name"'
 
@@ -29,7 +28,7 @@ async def check_fractions(cluster: ExaminedCluster, installation: Installation) 
     if not installation.is_expected:
         return [Diagnosis(Health.OK, "the server serves MutatingAdmissionPolicy")]
     ours = installation.settings_of(Role.SCHEDULER).scheduler_name
-    install = INSTALL if installation.deployments or installation.unreadable else APPLY
+    install = INSTALL.format(installation.policy_remedy("fractions.enabled"))
     by_effect: dict[str, Diagnosis] = {}
     for kind, plural, effect in PARTS:
         part = await cluster.find(f"{ROOT}/{plural}/{POLICY_NAME}")

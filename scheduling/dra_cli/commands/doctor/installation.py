@@ -29,6 +29,7 @@ class OperatorDeployment(msgspec.Struct, frozen=True, kw_only=True):
     settings: Settings
     refusal: str = ""
     ignored: tuple[str, ...] = ()
+    is_of_helm: bool = False
 
     def __str__(self) -> str:
         return f"Deployment {self.namespace}/{self.name}"
@@ -58,6 +59,17 @@ class Installation(msgspec.Struct, frozen=True, kw_only=True):
     def settings_of(self, role: Role) -> Settings:
         """Return the settings of a role; of one that is not deployed, those of the scheduler, or the local ones."""
         return next((one.settings for one in (*self.of_role(role), *self.of_role(Role.SCHEDULER))), self.local)
+
+    def policy_remedy(self, chart_value: str) -> str:
+        """Return how to get a missing admission policy, which the chart has under this value."""
+        if self.unreadable or any(one.is_of_helm for one in self.deployments):
+            return f"install again, with the policy (Helm: {chart_value}=true)"
+        settings, words = self.settings_of(Role.SCHEDULER), ["dra install --no-operator"]
+        if settings.namespace != DEFAULT_NAMESPACE:
+            words.append(f"--namespace {settings.namespace}")
+        if settings.scheduler_name != Settings().scheduler_name:
+            words.append(f"--set DRA_SCHEDULER_NAME={','.join(sorted(settings.scheduler_name))}")
+        return f"run `{' '.join(words)} | kubectl apply -f -`"
 
 
 def is_ours(value: Json) -> bool:
@@ -108,6 +120,7 @@ async def _read(cluster: ExaminedCluster, deployment: Json) -> OperatorDeploymen
         settings=settings,
         refusal=refusal,
         ignored=unknown_variables(variables),
+        is_of_helm="meta.helm.sh/release-name" in (deployment["metadata"].get("annotations") or {}),
     )
 
 

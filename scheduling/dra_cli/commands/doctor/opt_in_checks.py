@@ -18,7 +18,7 @@ PARTS = {
     "MutatingAdmissionPolicy": "mutatingadmissionpolicies",
     "MutatingAdmissionPolicyBinding": "mutatingadmissionpolicybindings",
 }
-INSTALL = "install again, with the policy (Helm: optIn.enabled=true), or remove the label"
+INSTALL = "{}, or remove the label"
 OWN_ENGINE = "upgrade to Kubernetes 1.36, or let your policy engine set the name (the manual: Opt in by namespace)"
 RENAME = 'install again with this DRA_SCHEDULER_NAME, or edit its variable "scheduler"; recreate the pods that wait'
 
@@ -51,7 +51,8 @@ async def _of_policy(
             is_served = await serves_mutating_policies(cluster)
             why = f"{missing[0]} {OPT_IN_POLICY} is missing" if is_served else f"the server serves no {missing[0]}"
             message = f"namespace {some_of(left)} has the label {OPT_IN_LABEL}, but {why}: its pods are not ours"
-            return Diagnosis(Health.WARNING, message, INSTALL if is_served else OWN_ENGINE, left)
+            remedy = INSTALL.format(installation.policy_remedy("optIn.enabled")) if is_served else OWN_ENGINE
+            return Diagnosis(Health.WARNING, message, remedy, left)
     elif (written := opt_in_name_of(parts["MutatingAdmissionPolicy"] or {})) is not None:
         ours = installation.settings_of(Role.SCHEDULER).scheduler_name
         if written not in ours:
