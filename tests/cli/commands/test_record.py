@@ -132,6 +132,25 @@ def test_the_flavors_and_the_selector_of_the_pods_with_gpus_outlast_the_workload
     assert (row.flavors, row.node_selector) == (("any", "h100"), "zone=a,model in (a100,h100)")
 
 
+def test_a_job_without_a_workload_keeps_its_own_selector_and_a_note_names_what_is_lost(table):
+    apart = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "rack"}]}}
+    spec = ONE_GPU | {"nodeSelector": {"room": "lab"}}
+    admitted = {"labels": {"kueue.x-k8s.io/podset": "main", "kueue.x-k8s.io/queue-name": "q"}}
+    listed = [
+        job("plain", suspend=True, spec=spec | {"affinity": apart}),
+        change(manifests.pod("lone", **spec)),
+        job("kueue", **admitted),
+        change(manifests.pod("kueue-0", **spec), **admitted, **owned_by("kueue")),
+    ]
+    notes = []
+    with recorded_table(str(table)) as opened:
+        JobRecorder(opened, DEFAULT_GPU, notes.append).resume(listed, T)
+
+    rows = read_job_table(str(table), backlog=60).rows
+    assert {one.name: one.node_selector for one in rows} == {"a/plain": "room=lab", "a/lone": "room=lab", "a/kueue": ""}
+    assert notes == ["note: jobs with a podAntiAffinity, which a table cannot keep, such as Job a/plain"]
+
+
 def test_a_job_is_recorded_once_its_claim_template_arrives(table):
     spec = {"resourceClaims": [manifests.from_template("gpu", "four")]}
     with recording(table, job("train", suspend=True, spec=spec)) as recorder:

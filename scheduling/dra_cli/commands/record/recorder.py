@@ -120,9 +120,10 @@ class JobRecorder:
         return replace(job, state=ObservedState.DELETED, end=now)
 
     def _is_usable(self, name: JobName, job: ObservedJob, now: float) -> bool:
-        if job.remark and job.remark not in self._warned:
-            self._warned.add(job.remark)
-            self._warn(f"{'note' if job.pod_sets else 'passed over'}: jobs {job.remark}, such as {name}")
+        for remark in (job.remark, *(job.losses if job.pod_sets else ())):
+            if remark and remark not in self._warned:
+                self._warned.add(remark)
+                self._warn(f"{'note' if job.pod_sets else 'passed over'}: jobs {remark}, such as {name}")
         if (broken := broken_limit(job.row(now, ""))) is not None:
             self._warn(f"passed over: {name}: {broken[1]}")
         return bool(job.pod_sets) and broken is None

@@ -27,6 +27,8 @@ class FlavorChoice(NamedTuple):
 
 Choices = tuple[FlavorChoice, ...]
 _NO_TERMS = KueueTerms()
+_WITHOUT_VALUES = {"": "Exists", "!": "DoesNotExist"}
+_OPERATORS = {"=": "In", "==": "In", "in": "In", "!=": "NotIn", "notin": "NotIn", ">": "Gt", "<": "Lt"}
 
 
 class JobFlavors:
@@ -64,12 +66,18 @@ class JobFlavors:
         return self._by_spelling[row.queue]
 
 
-def nodes_of(choices: Choices) -> NodeSelector | None:
-    """Return the nodes of any of these choices, None for all nodes."""
+def nodes_of(choices: Choices, selector: str = "") -> NodeSelector | None:
+    """Return the nodes of any of these choices that a job's own selector allows, None for all nodes."""
+    own = tuple(
+        NodeSelectorRequirement(key, _OPERATORS[sign], values)
+        if sign in _OPERATORS
+        else NodeSelectorRequirement(key, _WITHOUT_VALUES[sign], ())
+        for key, sign, values in parse_selector(selector).terms
+    )
     if not all(one.labels for one in choices):
-        return None
+        return NodeSelector((NodeSelectorTerm(own),)) if own else None
     terms = (
-        NodeSelectorTerm(tuple(NodeSelectorRequirement(key, "In", (value,)) for key, value in labels))
+        NodeSelectorTerm((*(NodeSelectorRequirement(key, "In", (value,)) for key, value in labels), *own))
         for labels in dict.fromkeys(one.labels for one in choices)
     )
     # A term without requirements matches no node.

@@ -289,7 +289,7 @@ class PlayedJobs:
             self.changed = self._api.time
 
     def _create(self, job: _Job, choices: Choices) -> None:
-        job.nodes = nodes_of(choices)
+        job.nodes = nodes_of(choices, job.row.node_selector)
         self._api.put(job.owner)
         self._api.put(job.group)
         self._create_pods(job, job.sizes)

@@ -80,6 +80,7 @@ def _why_left_out(job: ObservedJob) -> str:
 def _assumptions(job: ObservedJob) -> Iterator[str]:
     if job.remark:
         yield job.remark
+    yield from job.losses
     if job.duration:
         yield "without pods in the dump: the time that they waited counts as run time"
     if job.start and not job.has_ended:

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from dra_cli.manifests.load import EXPECTED_TIME
 from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, WholeJob, is_marked_by_kueue, owning_job
 from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY, JobPodSet, JobRow, amounts_of
-from dra_cli.simulation.job_tables.workload_flavors import flavors_and_selector
+from dra_cli.simulation.job_tables.workload_flavors import flavors_and_selector, lost_rules, selector_of
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of, counts_for
@@ -25,7 +25,7 @@ from dra_scheduling.jobs.run_time_annotations import time_terms
 from dra_scheduling.jobs.sources.kueue_workloads import pod_set_counts
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
-from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL, KueueWorkload, LocalQueue
+from dra_scheduling.model.crds.kueue import POD_SET_LABEL, QUEUE_NAME_LABEL, KueueWorkload, LocalQueue
 from dra_scheduling.model.crds.other_podgroups import VolcanoPodGroup
 from dra_scheduling.model.crds.podgroups import PREEMPTIBLE, PodGroup, PriorityClass
 from dra_scheduling.model.ids import ObjectKey
@@ -72,6 +72,12 @@ class ObservedJob(msgspec.Struct, frozen=True, kw_only=True):
     node_selector: str = ""
     remark: str = ""
     """Why there are no pod sets, or what they lack."""
+    lost_rules: tuple[str, ...] = ()
+
+    @property
+    def losses(self) -> list[str]:
+        """What completes "jobs" for each rule of placement that the row lacks."""
+        return [f"with {one}, which a table cannot keep" for one in self.lost_rules]
 
     @property
     def has_ended(self) -> bool:
@@ -162,6 +168,7 @@ class _JobReader:
             time_limit=spec.maximum_execution_time_seconds or 0,
             flavors=flavors,
             node_selector=selector,
+            lost_rules=lost_rules([one.spec for _, one in sets]),
         )
         return self._shaped(job, sets)
 
@@ -193,7 +200,7 @@ class _JobReader:
             return replace(found, remark="with neither pods nor a pod template")
         count = max(min(job.spec.parallelism, job.spec.completions or job.spec.parallelism), 1)
         found = self._with_terms(found, samples[0], meta, job.spec.active_deadline_seconds)
-        return self._shaped(found, [(count, samples[0])])
+        return self._shaped(self._with_selector(found, samples), [(count, samples[0])])
 
     def of_pods(self, pods: Sequence[Pod]) -> ObservedJob | None:
         first, owner = pods[0], pods[0].metadata.controller
@@ -215,9 +222,15 @@ class _JobReader:
             start=start,
             end=0.0 if live else max(start, *map(_stopped_at, pods)),
         )
-        job = self._shaped(self._with_terms(job, first, first.metadata, None), [(1, one) for one in members])
+        job = self._with_selector(self._with_terms(job, first, first.metadata, None), members)
+        job = self._shaped(job, [(1, one) for one in members])
         # The services of a cluster would outnumber its jobs, and most of them arrived long ago.
         return job if not job.pod_sets or self._has_gpus else None
+
+    def _with_selector(self, job: ObservedJob, pods: Sequence[Pod]) -> ObservedJob:
+        # Kueue has added its flavor's labels to an admitted pod. Only the Workload has the job's own.
+        specs = [one.spec for one in pods if POD_SET_LABEL not in one.metadata.labels]
+        return replace(job, node_selector=selector_of(specs, self._gpu), lost_rules=lost_rules(specs))
 
     def _with_terms(self, job: ObservedJob, pod: Pod, owner: ObjectMeta, deadline: int | None) -> ObservedJob:
         terms = OwnerTerms.of(owner).over(OwnerTerms.of(pod.metadata))

@@ -99,6 +99,17 @@ def test_every_replay_keeps_a_job_on_the_nodes_of_its_flavor(write):
     assert [starts(one) for one in (*found["runs"], found["baseline"]["kubeLike"])] == [[0, 100, 200]] * 3
 
 
+@pytest.mark.parametrize("queues", [[], [queue("a", 48, h100=48)]], ids=["no flavors", "flavors"])
+def test_every_replay_keeps_a_job_on_the_nodes_that_it_selects(write, queues):
+    selectors = ("kubernetes.io/hostname=h100", "kubernetes.io/hostname!=a100", "!model", "model")
+    rows = [f"j{number},{number},100,16,a,0,0,h100,{one}" for number, one in enumerate(selectors)]
+
+    found = json.loads(simulate(write, queues and imported(*queues), rows).out)
+
+    expected = [0, 100, None, 200 if queues else 3]
+    assert [starts(one) for one in (*found["runs"], found["baseline"]["kubeLike"])] == [expected] * 2
+
+
 def test_a_job_that_is_never_admitted_says_why(write):
     rows = ["j,0,100,1,a,0,0,,model=t4", "k,0,100,5,b,0", "l,10,100,1,b,10"]
     queues = imported(queue("a", 4), queue("b", 4, queueingStrategy="StrictFIFO"))
