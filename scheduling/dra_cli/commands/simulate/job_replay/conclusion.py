@@ -1,6 +1,7 @@
 """What came of a replay, in the one sentence that opens the terminal's output and the report.
 
-It is about the comparisons if any were asked for, else about this scheduler and kube-like, else about the one run.
+It is about the best of the changes if any were asked for, else about the run as given. That is compared with kube-like
+if there is such a run; else a change is compared with the run as given.
 Waits are of finished jobs, so two runs are compared by their waits only if the same jobs finish in both. Among several
 changes the best is the one that finishes most jobs, then the one with the shortest mean wait, then the cheapest.
 """
@@ -16,12 +17,13 @@ from dra_cli.terminal.output import span_text
 
 def conclusion_of(runs: Sequence[tuple[str, ReplayResult]], baseline: ReplayBaseline | None = None) -> str:
     """Return the sentence about the runs, of which the first has no changes."""
-    (_, given), *compared = runs
+    (first, given), *compared = runs
     if compared:
         name, best = min(compared, key=lambda run: _rank(run[1]))
         among = f" (the best of {len(compared)} changes by finished jobs and wait)" if compared[1:] else ""
-        clauses = [*_jobs(given, best, baseline), *_lost_work(given, best), *_cost(given, best)]
-        return f"With {name}{among}, {_joined(clauses)}."
+        called, before = (KUBE_LIKE, baseline.kube_like) if baseline else (f"the run {first}", given)
+        clauses = [*_jobs(before, best, baseline), *_lost_work(before, best), *_cost(before, best)]
+        return f"With {name}{among}, compared with {called}, {_joined(clauses)}."
     if baseline:
         clauses = [*_jobs(baseline.kube_like, given, baseline), *_lost_work(baseline.kube_like, given)]
         observed = f"the {OBSERVED} mean wait was {span_text(baseline.observed.waits.mean)}"

@@ -70,14 +70,15 @@ def test_one_run(result, said):
     ],
 )
 def test_a_comparison(before, after, said):
-    assert conclusion_of([("as given", before), ("x", after)]) == f"With x, {said}."
+    assert conclusion_of([("as given", before), ("x", after)]) == f"With x, compared with the run as given, {said}."
 
 
 def test_a_short_wait_does_not_make_a_change_the_best_if_jobs_are_left_out():
     runs = {"as given": run(9, 9), "fewer": run(0, None), "slow": run(30, 30), "less slow": run(20, 20)}
 
     assert conclusion_of(list(runs.items())) == (
-        "With less slow (the best of 3 changes by finished jobs and wait), the mean wait rises from 9m to 20m."
+        "With less slow (the best of 3 changes by finished jobs and wait), compared with the run as given,"
+        " the mean wait rises from 9m to 20m."
     )
 
 
@@ -98,7 +99,10 @@ def test_a_gain_is_set_against_the_replays_error(observed, gpus, said):
     assert conclusion_of([("as given", run(10, 10))], baseline) == (
         f"With this scheduler in place of kube-like, {gain}; the observed mean wait was {sum(observed) // 2}m."
     )
-    assert conclusion_of([("as given", run(20, 20)), ("x", run(10, 10))], baseline) == f"With x, {gain}."
+    assert (
+        conclusion_of([("as given", run(5, 5)), ("x", run(10, 10))], baseline)
+        == f"With x, compared with kube-like, {gain}."
+    )
 
 
 def test_the_error_is_unknown_if_no_observed_job_finishes_in_the_replay():

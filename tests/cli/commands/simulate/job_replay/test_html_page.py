@@ -72,7 +72,7 @@ def test_the_conclusion_comes_first_then_plots_then_tables(compared):
 def test_names_stay_text_in_title_notes_tables_and_plots(compared):
     assert "script" not in compared.tags
     assert compared.inside("title") == [f"Replay of {HOSTILE}.csv"]
-    assert compared.inside("h1")[0].startswith(f"With {HOSTILE}, the mean wait falls")
+    assert compared.inside("h1")[0].startswith(f"With {HOSTILE}, compared with the run today, the mean wait falls")
     assert any(one.startswith(f"{HOSTILE}: 1 job could not finish") for one in compared.inside("h2"))
     assert f"{HOSTILE}\\x1b" in compared.inside("p")
     assert HOSTILE in compared.inside("td")

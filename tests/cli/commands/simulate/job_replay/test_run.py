@@ -234,7 +234,9 @@ def test_the_table_has_a_column_for_each_run_and_the_jobs_that_never_start(write
 
     lines = [" ".join(line.split()) for line in ended.out.splitlines()]
     assert ended.code == 1
-    assert lines[0].startswith("With nodes=+1, all 4 jobs finish instead of 2, so the waits cannot be compared")
+    assert lines[0].startswith(
+        "With nodes=+1, compared with the run as given, all 4 jobs finish instead of 2, so the waits cannot be compared"
+    )
     assert lines[2:5] == [
         "FIGURE as given nodes=+1 vs as given in %",
         "jobs finished 2 4 +2 +100",
