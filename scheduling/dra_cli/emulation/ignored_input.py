@@ -1,6 +1,7 @@
 """Notes about input that has no effect on a result, so that an empty table is not mistaken for success."""
 
 import sys
+from collections.abc import Iterable
 
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_cli.terminal.output import Block, counted
@@ -51,11 +52,23 @@ def left_out_blocks(manifests: LoadedManifests) -> list[Block]:
     return [f"Warning: the API server requires {missing} (see --validate strict): {in_short(fields, SHOWN)}"]
 
 
-def other_schedulers(cluster: Cluster) -> list[Block]:
+def left_to_others(cluster: Cluster, pods: Iterable[Pod]) -> str:
+    """Return which of a job's pods are of which other schedulers, as a clause; nothing if all are ours."""
+    every = [scheduler_of(pod) for pod in pods]
+    if not (names := [one for one in every if one not in cluster.scheduler_names]):
+        return ""
+    verb = "is" if len(names) == 1 else "are"
+    which = f"{len(names)} of its pods" if names != every else "its pods" if names[1:] else "its pod"
+    return f"{which} {verb} left to {in_short(sorted(set(names)), SHOWN)}"
+
+
+def other_schedulers(cluster: Cluster, namespace: str | None = None) -> list[Block]:
     """Return a line about the pending pods of other schedulers, if there are any. Other shards do not count."""
     pods = (pod for pod in cluster.placements.pods.values() if not (pod.spec.node_name or pod.is_finished))
-    names = [pod.spec.scheduler_name for pod in pods if scheduler_of(pod) not in cluster.scheduler_names]
+    foreign = (pod for pod in pods if scheduler_of(pod) not in cluster.scheduler_names)
+    names = [pod.spec.scheduler_name for pod in foreign if namespace in {None, pod.key.namespace}]
     if not names:
         return []
     flag = f"--scheduler-name {','.join(sorted({*cluster.scheduler_names, *names}))}"
-    return [f"Ignored {counted(len(names), 'pending pod')} of other schedulers. To include them: {flag}"]
+    whose = in_short(sorted(set(names)), SHOWN)
+    return [f"Ignored {counted(len(names), 'pending pod')} of {whose}. To include them: {flag}"]

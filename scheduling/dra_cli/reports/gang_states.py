@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 import msgspec
 from msgspec.structs import replace
 
+from dra_cli.emulation.ignored_input import left_to_others
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason, written_state
@@ -31,8 +32,9 @@ from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import scheduler_of
 
-MOVING = "Moving"
+MOVING, OTHER_SCHEDULER = "Moving", "OtherScheduler"
 SHOWN = 5
 
 
@@ -119,7 +121,7 @@ def as_seen(snapshot: Snapshot, state: GangState) -> GangState:
     noted = condition_of(jobs.groups[job.key].status.conditions, DEVICE_FAULT)
     if state.status in {SCHEDULED, TAINTED, NOT_HEALTHY} and noted is not None:
         return replace(state, status=noted.reason, message=noted.message)
-    if state.status in {TAINTED, NOT_HEALTHY, SCHEDULED, BEING_BOUND, NO_PODS, MOVING}:
+    if state.status in {TAINTED, NOT_HEALTHY, SCHEDULED, BEING_BOUND, NO_PODS, MOVING, OTHER_SCHEDULER}:
         return state
     written = written_state(snapshot.cluster, job)
     return replace(state, status=written.reason, message=written.message)
@@ -146,6 +148,8 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
         state = written
     if state.reason in {NO_PODS, INCOMPLETE} and (move := _move_text(cluster, job)):
         state = replace(state, reason=MOVING, message=move)
+    if foreign := _foreign_text(cluster, job, is_undecided=state.reason == PENDING):
+        state = replace(state, reason=OTHER_SCHEDULER, message=foreign)
     nodes: dict[str, list[str]] = {}
     for pod in jobs.placed(job):
         nodes.setdefault(jobs.leaf_of(job, pod), []).append(cluster.placements.node_of(pod.key))
@@ -161,6 +165,15 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
         tree=None if job.fault else _tree(job.root, pods, nodes),
         faults=tuple(fault_records(cluster, jobs.members(job))) if report.fault else None,
     )
+
+
+def _foreign_text(cluster: Cluster, job: Job, *, is_undecided: bool) -> str:
+    """Return whose pods they are, if none is ours, or none of those that await a decision."""
+    pods = [pod for pod in cluster.jobs.members(job) if not is_stand_in(pod)]
+    pods = [pod for pod in pods if not pod.is_finished] or pods
+    ours = [pod for pod in pods if scheduler_of(pod) in cluster.scheduler_names]
+    has_say = any(not pod.spec.node_name for pod in ours) if is_undecided else bool(ours)
+    return "" if has_say else left_to_others(cluster, pods)
 
 
 def _move_text(cluster: Cluster, job: Job) -> str:

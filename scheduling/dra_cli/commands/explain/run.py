@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_cli.commands.explain.json_output import explanation_as_json
 from dra_cli.commands.explain.text_output import detail_blocks, explanation_blocks, pod_title, summary_block
 from dra_cli.commands.listings import Item, Listing, run_listing
+from dra_cli.emulation.ignored_input import left_to_others
 from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.manifests.names_and_uids import pod_called
 from dra_cli.reports.explain.explain_pod import Explanation, explain, explain_with_supply, most_telling, state_text
@@ -74,7 +75,7 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     states = {pod.key: "pending" if cluster.is_pending(pod) else state_text(cluster, pod) for pod in pods}
     by_state = grouped_by(pods, lambda pod: states[pod.key])
     pending = by_state.get("pending", [])
-    summary = f"{len(pending)} of {counted(len(pods), 'pod')} pending" if pods else f"no pods{why_none}"
+    summary = _pods_text(cluster, pods) if pods else f"no pods{why_none}"
     item = {
         "workload": title,
         "summary": summary,
@@ -88,6 +89,15 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
     explanation, blocks = _explained(snapshot, chosen, _Workload(f"{title}: {summary}", table, pending))
     return _single(title, {**item, **explanation}, blocks)
+
+
+def _pods_text(cluster: Cluster, pods: Sequence[Pod]) -> str:
+    """Return how many pods wait for any scheduler, as `dra gangs` counts them, and whose they are."""
+    live = [pod for pod in pods if not pod.is_finished]
+    unbound = (pod for pod in live if not (pod.spec.node_name or pod.metadata.is_deleting))
+    pending = sum(not cluster.placements.is_committed(pod.key) for pod in unbound)
+    clauses = (f"{pending} of {counted(len(pods), 'pod')} pending", left_to_others(cluster, live or pods))
+    return "; ".join(filter(None, clauses))
 
 
 def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:

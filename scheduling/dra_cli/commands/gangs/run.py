@@ -78,7 +78,7 @@ def _listing(snapshot: Snapshot) -> Listing:
     items = {name: _item(cluster, one) for name, one in found.items()}
     hints = [UNDECIDED] if any(one.state.status == PENDING and not one.first_pod for one in found.values()) else []
     nothing = "none" if cluster.jobs.groups or others else "No PodGroups: every pod is scheduled alone."
-    return Listing(items, blocks_of, [*hints, *other_schedulers(cluster)], [nothing])
+    return Listing(items, blocks_of, [*hints, *other_schedulers(cluster, arguments.namespace)], [nothing])
 
 
 def _other_jobs(cluster: Cluster, line: QueuePositions, groups: Container[JobKey]) -> Iterator[tuple[JobKey, _Listed]]:

@@ -1,6 +1,6 @@
 """The changes that a job's owner could make to it. They are only proposed here; `advice` tries them."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from enum import StrEnum
 from functools import partial
 from itertools import islice
@@ -87,9 +87,11 @@ def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[P
     for some in islice(usable, MOST_OF_A_KIND):
         text = f"let its pods tolerate the taint{'s' if some[1:] else ''} {', '.join(some)}"
         yield Proposal(RemedyKind.TOLERATE_TAINT, text, _of_specs(trial, partial(_tolerating, some)))
-    for key in islice(pod.spec.node_selector, MOST_OF_A_KIND):
-        text = f"remove {key} from its nodeSelector"
-        yield Proposal(RemedyKind.DROP_NODE_SELECTOR, text, _of_specs(trial, partial(_unselected, key)))
+    added, flavors = _added_by_kueue(trial), _flavors_text(trial)
+    for key in islice((one for one in pod.spec.node_selector if one not in added), MOST_OF_A_KIND):
+        # ResourceFlavors are not read, and a label that both have looks like the job's own.
+        text = f"remove {key} from its nodeSelector" + (f", unless {flavors} sets it too" if flavors else "")
+        yield Proposal(RemedyKind.DROP_NODE_SELECTOR, text, _of_specs(trial, partial(_unselected, {key})))
     rules: dict[str, Callable[[PodSpec], PodSpec]] = {
         "nodeAffinity": lambda spec: replace(spec, affinity=replace(spec.affinity, node_affinity=NodeAffinity())),
         "podAffinity": lambda spec: replace(spec, affinity=replace(spec.affinity, pod_affinity=NO_POD_AFFINITY)),
@@ -107,6 +109,29 @@ def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[P
         yield Proposal(RemedyKind.PREFER_TOPOLOGY, text, _of_group(group, topology_constraint=loose))
 
 
+def flavor_cause(trial: JobTrial) -> str:
+    """Return a sentence on the labels that Kueue has added, if the job would have room without them."""
+    added, flavors = _added_by_kueue(trial), _flavors_text(trial)
+    labels = [f"{key}={value}" for key, value in trial.lead.spec.node_selector.items() if key in added]
+    if not (labels and flavors and trial.fits(_of_specs(trial, partial(_unselected, added)))):
+        return ""
+    return f"Other nodes have room, but Kueue has admitted it to {flavors}, on nodes with {', '.join(labels)}"
+
+
+def _added_by_kueue(trial: JobTrial) -> set[str]:
+    """Return the keys of node selectors that the Workload does not ask for. Each admission adds them again."""
+    kueue, added = trial.cluster.jobs.kueue, set[str]()
+    for pod in (one for one in trial.pods if kueue.has(one.key)):
+        asked = kueue.template_of(pod.key)
+        added |= pod.spec.node_selector.keys() - (asked.spec.node_selector.keys() if asked else set())
+    return added
+
+
+def _flavors_text(trial: JobTrial) -> str:
+    flavors = trial.cluster.jobs.kueue.flavors_of(trial.lead.key)
+    return f"ResourceFlavor {', '.join(flavors)}" if flavors else ""
+
+
 def smaller_job(trial: JobTrial) -> Iterator[Proposal]:
     """Yield for each amount that the job asks for the largest smaller one that has room."""
     each = " per pod" if len(trial.pods) > 1 else ""
@@ -121,7 +146,9 @@ def smaller_job(trial: JobTrial) -> Iterator[Proposal]:
         if _only_container(trial.lead.spec, name) and (amount := _largest(trial, range(unit, wanted, unit), change)):
             text = f"request {amount_text(name, amount)} instead of {amount_text(name, wanted)} {name}{each}"
             yield Proposal(RemedyKind.SMALLER_REQUEST, text, change(amount))
-    if (group := _plain_group(trial)) and (minimum := group.spec.min_member or 1) > 1:
+    # Under Kueue the admission sets the minimum.
+    is_own = not trial.cluster.jobs.job_of(trial.lead).manager
+    if is_own and (group := _plain_group(trial)) and (minimum := group.spec.min_member or 1) > 1:
         lowered = partial(_with_minimum, trial, group)
         if size := _largest(trial, range(1, minimum), lowered):
             text = f"lower the gang's minimum from {minimum} pods to {size}"
@@ -270,8 +297,8 @@ def _tolerating(keys: Sequence[str], spec: PodSpec) -> PodSpec:
     return replace(spec, tolerations=(*spec.tolerations, *(Toleration(key, "Exists") for key in keys)))
 
 
-def _unselected(key: str, spec: PodSpec) -> PodSpec:
-    return replace(spec, node_selector={name: value for name, value in spec.node_selector.items() if name != key})
+def _unselected(keys: Collection[str], spec: PodSpec) -> PodSpec:
+    return replace(spec, node_selector={key: value for key, value in spec.node_selector.items() if key not in keys})
 
 
 def _plain_group(trial: JobTrial) -> PodGroup | None:

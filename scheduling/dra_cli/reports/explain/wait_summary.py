@@ -14,6 +14,7 @@ from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it,
 from dra_cli.reports.explain.job_rows import promise_text
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
+from dra_cli.reports.explain.own_changes import flavor_cause
 from dra_cli.reports.explain.plain_causes import (
     EACH_POD,
     gang_cause,
@@ -177,6 +178,8 @@ def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeG
     if room and room.domain and not any(one.fits for one in groups):
         nearest = f"All must be in one {level_of(job)}, and the nearest is {room.domain}"
         summary = replace(summary, cause=f"{summary.cause}. {nearest}")
+    if flavor := flavor_cause(trial):
+        summary = replace(summary, cause=f"{summary.cause}. {flavor}")
     if remedies := tried_remedies(trial, groups, room):
         return replace(summary, remedies=remedies, first_step="")
     if trial.pods[1:] and not job.is_gang:

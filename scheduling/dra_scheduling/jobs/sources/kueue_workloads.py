@@ -102,6 +102,15 @@ class KueueWorkloads:
         found = (one.template for one in workload.spec.pod_sets if one.name == pod_set.name)
         return next((Pod(one.metadata, one.spec) for one in found if one.spec.containers), None)
 
+    def flavors_of(self, pod: ObjectKey) -> list[str]:
+        """Return the ResourceFlavors that Kueue has admitted the pod's set to."""
+        pod_set = self._pod_set_of(pod)
+        workload = self._workloads.get(pod_set.workload) if pod_set else None
+        if pod_set is None or workload is None or workload.status.admission is None:
+            return []
+        assigned = (one for one in workload.status.admission.pod_set_assignments if one.name == pod_set.name)
+        return sorted({name for one in assigned for name in one.flavors.values()})
+
     def is_reclaiming(self, pod: ObjectKey) -> bool:
         """Whether Kueue takes finished pods off the count of the pod's set."""
         pod_set = self._pod_set_of(pod)

@@ -54,7 +54,7 @@ class PodSetAssignment(Value, frozen=True):
     count: int | None = None
     topology_assignment: TopologyAssignment | None = None
     flavors: dict[str, str] = {}
-    """By resource. Only tables of jobs read them."""
+    """By resource. No decision reads them."""
 
 
 class Admission(Value, frozen=True):
