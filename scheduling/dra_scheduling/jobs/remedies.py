@@ -10,6 +10,7 @@ from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
 from dra_scheduling.jobs.families.built_in import ignores_evictions
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import DeviceClass
@@ -64,6 +65,25 @@ class MissingQueue(NamedTuple):
     def remedy(self) -> str:
         """What mends it."""
         return f"create it, or name another one in the label {QUEUE_LABEL}"
+
+    def __str__(self) -> str:
+        return f"{self.cause}: {self.remedy}"
+
+
+class MissingTemplate(NamedTuple):
+    """A pod's ResourceClaimTemplate does not exist."""
+
+    template: ObjectKey
+
+    @property
+    def cause(self) -> str:
+        """What is wrong."""
+        return f"ResourceClaimTemplate {self.template.name} does not exist"
+
+    @property
+    def remedy(self) -> str:
+        """What mends it."""
+        return f"create it in namespace {self.template.namespace}"
 
     def __str__(self) -> str:
         return f"{self.cause}: {self.remedy}"

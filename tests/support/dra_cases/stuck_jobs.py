@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterator
+from copy import deepcopy
 from dataclasses import dataclass, field
 from random import Random
 from typing import Any
@@ -11,6 +12,7 @@ CLASS, RESOURCE, DRA = "gpu.nvidia.com", "nvidia.com/gpu", "resource.k8s.io/v1"
 MINIMUM, QUEUE = "kai.scheduler/batch-min-member", "kai.scheduler/queue"
 REQUIRED, PREFERRED = "kai.scheduler/topology-required-placement", "kai.scheduler/topology-preferred-placement"
 GPUS = 4
+NOW, IN_AN_HOUR, RUN_TIME = "2026-01-01T01:05:00Z", 1_767_233_100, "dra-scheduler.dev/expected-run-time"
 
 
 def manifest(version: str, kind: str, name: str, **fields: object) -> Json:
@@ -32,7 +34,10 @@ def queue(name: str, quota: int = -1, limit: int = -1) -> Json:
 
 @dataclass
 class StuckJob:
-    """The parts that flaws and remedies change. `running` has the objects of each running pod."""
+    """The parts that flaws and remedies change. `running` has the objects of each running pod.
+
+    With an `old_claim`, the Job has its pods already, and their claims ask for that.
+    """
 
     nodes: list[Json]
     slices: list[Json]
@@ -42,6 +47,7 @@ class StuckJob:
     queues: dict[str, Json] = field(default_factory=dict)
     running: dict[str, list[Json]] = field(default_factory=dict)
     others: list[Json] = field(default_factory=list)
+    old_claim: Json | None = None
 
     @property
     def objects(self) -> list[Json]:
@@ -50,7 +56,20 @@ class StuckJob:
         topology = manifest("kai.scheduler/v1alpha1", "Topology", "t", spec={"levels": [{"nodeLabel": "rack"}]})
         running = (one for some in self.running.values() for one in some)
         cluster = (self.device_class, topology, *self.nodes, *self.slices, *self.queues.values())
-        return [*cluster, *running, template, *self.others, self.job]
+        return [*cluster, *running, template, *self.others, self.job, *self._old_pods()]
+
+    def _old_pods(self) -> Iterator[Json]:
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "job", "controller": True}
+        has_claims = self.old_claim and "resourceClaims" in self.spec
+        for name in (f"job-{one}" for one in range(self.job["spec"]["parallelism"] if has_claims else 0)):
+            status = {"resourceClaimStatuses": [{"name": "gpu", "resourceClaimName": name}]}
+            pod = manifest("v1", "Pod", name, spec=self.spec, status=status)
+            pod["metadata"] |= {"uid": name, "ownerReferences": [owner]}
+            claim = manifest(DRA, "ResourceClaim", name, spec={"devices": self.old_claim})
+            claim["metadata"]["ownerReferences"] = [
+                owner | {"apiVersion": "v1", "kind": "Pod", "name": name, "uid": name}
+            ]
+            yield from (pod, claim)
 
     @property
     def spec(self) -> Json:
@@ -155,6 +174,28 @@ def _split_by_numa(world: StuckJob, _: Random) -> None:
     world.request["count"], world.claim["constraints"] = 2, [{"matchAttribute": f"{CLASS}/numa"}]
 
 
+def _with_old_claims(world: StuckJob, _: Random) -> None:
+    world.job["metadata"]["uid"] = "job"
+    world.old_claim = {"requests": [{"name": "gpu", "exactly": {"deviceClassName": CLASS, "selectors": _V100}}]}
+
+
+def _reserved(world: StuckJob, random: Random) -> None:
+    """Leave the Job only a node that is reserved for a rival, until a pod ends there in an hour."""
+    world.running.clear()
+    world.run("n0", range(1))
+    world.running["on-n0-0"][0]["metadata"]["annotations"] = {RUN_TIME: "1h"}
+    _rival(world, random)
+    rival, claim = world.others
+    claim["spec"]["devices"]["requests"][0]["exactly"]["count"] = GPUS
+    rival["spec"]["nodeSelector"], world.spec["nodeSelector"] = ({"kubernetes.io/hostname": "n0"} for _ in range(2))
+    world.request["count"] = 1
+    terms = {"queue": "team", "lentUntil": IN_AN_HOUR, "isEndKnown": True, "isInQuota": True}
+    room = {"terms": terms, "awaited": ["on-n0-0"], "pools": [f"{CLASS}/n0"]}
+    hold = {"kind": "reservation", "id": "n0", "node": "n0", "reason": "for Pod default/rival", "reservation": room}
+    holds = [hold | {"beneficiary": ["default", "rival", "Pod"]}]
+    world.others.append(manifest("dra-scheduler.dev/v1alpha1", "HoldSet", "n0", spec={"holds": holds}))
+
+
 _NOWHERE = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "zone", "operator": "Exists"}]}]}
 _V100 = [{"cel": {"expression": f'device.attributes["{CLASS}"].productName == "V100"'}}]
 FLAWS: dict[str, Callable[[StuckJob, Random], object]] = {
@@ -179,6 +220,9 @@ FLAWS: dict[str, Callable[[StuckJob, Random], object]] = {
     "cpu": lambda world, random: world.spec["containers"][0]["resources"]["requests"].update(
         cpu=str(random.randint(17, 40))
     ),
+    "typo": lambda world, _: world.job["metadata"]["labels"].update({QUEUE: "taem"}),
+    "old claims": _with_old_claims,
+    "reserved": _reserved,
 }
 
 
@@ -223,6 +267,11 @@ _INSTRUCTIONS: dict[str, Callable[..., object]] = {
     rf"set spec.extendedResourceName: (\S+) on DeviceClass {CLASS}": lambda world, name: world.device_class[
         "spec"
     ].update(extendedResourceName=name),
+    r"name the queue (\S+) instead of taem": lambda world, name: world.job["metadata"]["labels"].update({QUEUE: name}),
+    f"recreate Job job or its pods: their claims are from an earlier {_TEMPLATE}": lambda _: None,
+    r"if it ends by \S+, declare its run time \(now at most (\w+)\) in the annotation (\S+)": (
+        lambda world, time, key: world.notes.update({key: time})
+    ),
     "raise (.*)": _raise,
     "uncordon nodes? (.*)": _uncordon,
     r"let its pods tolerate the taint (\S+)": lambda world, key: world.spec.update(
@@ -246,8 +295,10 @@ _INSTRUCTIONS: dict[str, Callable[..., object]] = {
 }
 
 
-def follow(world: StuckJob, remedy: Json) -> None:
-    """Change the manifests as the remedy's text says."""
+def follow(world: StuckJob, remedy: Json, note: str) -> None:
+    """Change the manifests as the remedy's text says. What is immutable changes only if the `note` says how."""
+    # The gates of pods can be removed.
+    spec, claim = deepcopy(world.spec) | {"schedulingGates": []}, deepcopy(world.claim)
     for job in remedy.get("jobs", ()):
         del world.running[job.removeprefix("Pod ")]
     if "jobs" not in remedy:
@@ -255,3 +306,8 @@ def follow(world: StuckJob, remedy: Json) -> None:
             (found, edit) for one, edit in _INSTRUCTIONS.items() if (found := re.fullmatch(one, remedy["text"]))
         )
         edit(world, *found.groups())
+    is_new_spec, is_new_claim = spec != world.spec | {"schedulingGates": []}, claim != world.claim
+    assert not is_new_spec or "to change its pods, recreate Job job" in note
+    assert not is_new_claim or f"to change {_TEMPLATE}, recreate it and then Job job" in note
+    if is_new_spec or is_new_claim or remedy["text"].startswith("recreate Job job"):
+        world.old_claim = None

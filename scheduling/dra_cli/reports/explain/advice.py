@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from itertools import chain
+from typing import NamedTuple
 
 from dra_cli.reports.explain.cluster_changes import (
     Room,
@@ -13,13 +14,17 @@ from dra_cli.reports.explain.cluster_changes import (
 from dra_cli.reports.explain.job_trial import JobTrial
 from dra_cli.reports.explain.node_rows import NodeGroup
 from dra_cli.reports.explain.own_changes import (
+    OF_POD_TEMPLATE,
     Proposal,
     RemedyKind,
     looser_placement,
     other_devices,
     smaller_job,
+    with_new_claims,
+    with_run_time,
     without_gates,
 )
+from dra_cli.reports.explain.recreation import recreation_note
 from dra_scheduling.model.base import Value
 
 MOST_REMEDIES = 3
@@ -33,22 +38,35 @@ class Remedy(Value, frozen=True):
     jobs: tuple[str, ...] = ()
 
 
-def tried_remedies(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> tuple[Remedy, ...]:
+class Advice(NamedTuple):
+    """Remedies, and a `note` on what has to be recreated for them."""
+
+    remedies: tuple[Remedy, ...]
+    note: str
+
+
+def tried_remedies(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> Advice | None:
     """Return a few remedies of different kinds, each enough by itself. Those that keep the job as it is come first."""
-    found: dict[RemedyKind, Remedy] = {}
+    found: dict[RemedyKind, Proposal] = {}
     for one in _proposals(trial, groups, room):
-        if one.kind not in found and trial.fits(one.change) and trial.starts(one.change):
-            found[one.kind] = Remedy(one.kind, one.text, one.jobs)
+        # Any change of a template includes new pods, and these may be enough.
+        is_needless = one.kind in found or (one.source and RemedyKind.RECREATE_PODS in found)
+        if not is_needless and trial.fits(one.change) and trial.starts(one.change):
+            found[one.kind] = one
         if len(found) == MOST_REMEDIES or trial.is_spent:
             break
-    return tuple(found.values())
+    sources = sorted({one.source for one in found.values() if one.source})
+    note = recreation_note(trial.cluster, trial.lead, sources, changes_pods=not OF_POD_TEMPLATE.isdisjoint(found))
+    return Advice(tuple(Remedy(one.kind, one.text, one.jobs) for one in found.values()), note) if found else None
 
 
 def _proposals(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> Iterator[Proposal]:
     return chain(
         without_gates(trial),
         mended_mistakes(trial, groups),
+        with_new_claims(trial),
         [jobs_ending(trial, room)] if room else [],
+        with_run_time(trial),
         higher_limits(trial),
         uncordoned(trial, groups),
         looser_placement(trial, groups),

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_cli.reports.explain.job_trial import Edit, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup
-from dra_cli.reports.explain.own_changes import Proposal, RemedyKind
+from dra_cli.reports.explain.own_changes import Proposal, RemedyKind, in_near_queue
 from dra_cli.reports.explain.plain_causes import is_only_busy, level_of, unserved_resources
 from dra_cli.reports.explain.request_counts import missing_of
 from dra_scheduling.basics.refusals import in_short
@@ -16,13 +16,17 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.remedies import MissingQueue
+from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
-from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.fractions import share_named
+from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
+from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod, claim_names
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
+from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
 from kube_cel.quantity import NANO_PER_UNIT
 
@@ -33,6 +37,7 @@ def mended_mistakes(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Pr
     """Yield the queue that is missing, and the classes that lack the name of their extended resource."""
     cluster = trial.cluster
     if missing := missing_queue(cluster, trial.lead):
+        yield from in_near_queue(trial, missing.queue)
         created = Edit(None, Queue(metadata=ObjectMeta(name=missing.queue)))
         yield Proposal(RemedyKind.CREATE_QUEUE, f"create Queue {missing.queue}", TrialChange([created]))
     for one in unserved_resources(cluster, groups):
@@ -46,6 +51,13 @@ def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
     job, queues = cluster.jobs.job_of(pod), cluster.queues
     is_missing = queues and not job.manager and job.queue not in queues.objects and not queues.elsewhere(job.queue)
     return MissingQueue(job.queue) if is_missing and not is_system_pod(pod) else None
+
+
+def missing_template(cluster: Cluster, pod: Pod) -> MissingTemplate | None:
+    """Return a template that the pod still needs a claim from. That of a fraction is the operator's to create."""
+    names = (one.resource_claim_template_name for one in pod.spec.resource_claims if one.name not in claim_names(pod))
+    keys = (ObjectKey(pod.key.namespace, name) for name in names if name and not share_named(name))
+    return next((MissingTemplate(key) for key in keys if key not in cluster.inventory.claim_templates), None)
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
@@ -133,6 +145,23 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
             room = smaller if smaller.jobs and smaller != room and trial.fits(smaller.change) else room
             return _without_needless(trial, room, list(reversed(room.jobs)), kept_effort)
     return None
+
+
+def refusal_when_idle(cluster: Cluster, pod: Pod, effort: int) -> Unschedulable | None:
+    """Return what would keep the pod or its gang out even after all other jobs; None if nothing is known to."""
+    placements, trial = cluster.placements, JobTrial(cluster, [pod], effort)
+    needs_others = any(one.spec.affinity.pod_affinity != NO_POD_AFFINITY for one in trial.pods)
+    # No eviction frees room that is promised.
+    has_promises = any(placements.promise_of(one.metadata.uid) for one in placements.pods.values())
+    if needs_others or len(placements.pods) > 4 * effort or has_promises:
+        return None
+    holds = list(cluster.holds)
+    cluster.holds.lift(holds)
+    try:
+        refusal = trial.placement(Room("", _jobs_on(trial, list(cluster.nodes))).change).refusal
+    finally:
+        cluster.holds.put(*holds)
+    return refusal if isinstance(refusal, Unschedulable) else None
 
 
 def jobs_ending(trial: JobTrial, room: Room) -> Proposal:

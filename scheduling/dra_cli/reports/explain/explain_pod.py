@@ -12,7 +12,7 @@ from dra_cli.reports.explain.domain_rows import TermDomains, term_domains
 from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.hold_rows import HoldRow, hold_rows
 from dra_cli.reports.explain.job_rows import JobExplanation, explain_job
-from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, node_groups
+from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, node_groups, wanted_groups
 from dra_cli.reports.explain.node_source import NodeSource, node_source
 from dra_cli.reports.explain.position_rows import PositionRow, position_row
 from dra_cli.reports.explain.remedies import POD_REMEDIES, single_changes
@@ -284,10 +284,11 @@ def _nearest_miss(cluster: Cluster, pod_class: PodClass, groups: tuple[NodeGroup
     """Return the nearest node that a single change would help, else the nearest of all."""
     if not groups or groups[0].fits:
         return None
-    views = (view for group in groups[:MOST_TRIED] for view in islice(_equivalent(group), MOST_EQUIVALENT))
+    wanted = wanted_groups(groups)
+    views = (view for group in wanted[:MOST_TRIED] for view in islice(_equivalent(group), MOST_EQUIVALENT))
     tried = ((view, single_changes(cluster, pod_class, view)) for view in views)
     helped = ((view, changes) for view, changes in tried if changes)
-    view, changes = next(helped, (groups[0].view, ()))
+    view, changes = next(helped, (wanted[0].view, ()))
     return NearestMiss(node=view.node, reasons=fold(view.refusals), changes=changes)
 
 

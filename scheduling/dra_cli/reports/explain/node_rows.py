@@ -1,6 +1,6 @@
 """One row of an explanation for each node: the refusals of all rules, where scheduling stops at the first."""
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from enum import StrEnum
 
 import msgspec
@@ -11,6 +11,7 @@ from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.wait_messages import NOT_WANTED
 from dra_scheduling.devices.equivalent_nodes import DeviceState
 from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
 from dra_scheduling.fit.plugins.dynamic_resources import DynamicResources
@@ -98,6 +99,11 @@ class NodeGroup(msgspec.Struct, frozen=True, kw_only=True):
     def reasons(self) -> tuple[FoldedReason, ...]:
         """What they have against it, with the figures of the nearest."""
         return tuple(msgspec.structs.replace(reason, nodes=len(self.names)) for reason in fold(self.view.refusals))
+
+
+def wanted_groups(groups: Sequence[NodeGroup]) -> Sequence[NodeGroup]:
+    """Return the groups that the pod's selector and affinity allow; all if there is none."""
+    return [one for one in groups if all(each.reason not in NOT_WANTED for each in one.view.obstacles)] or groups
 
 
 def view_of(cluster: Cluster, pod_class: PodClass, state: NodeState, budget: SearchBudget) -> NodeView:

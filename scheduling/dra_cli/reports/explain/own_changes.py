@@ -10,16 +10,23 @@ from msgspec.structs import replace
 
 from dra_cli.reports.explain.job_trial import Edit, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup
+from dra_cli.reports.explain.recreation import TEMPLATE, workload_to_recreate
 from dra_cli.reports.explain.remedies import shortened_selector
+from dra_cli.terminal.near_names import near_keys
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.pod_requests import container_requests
 from dra_scheduling.basics.resources import CPU, amount_text, in_base_units
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.fit.plugins.taint_toleration import untolerated
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
+from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
+from dra_scheduling.jobs.run_times import end_of
 from dra_scheduling.model.claims import EXACT_COUNT, DeviceClaim, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
-from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PodGroup
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
@@ -37,6 +44,7 @@ NOT_TO_TOLERATE = (
 )
 """How the taints begin of nodes that are starting, broken, cordoned, about to go, or kept for the cluster itself."""
 KUEUE_GATES = "kueue.x-k8s.io/"
+MINUTE = 60
 GIBIBYTE, MEBIBYTE = 1 << 30, 1 << 20
 
 
@@ -44,9 +52,12 @@ class RemedyKind(StrEnum):
     """What a remedy changes."""
 
     REMOVE_GATES = "RemoveGates"
+    RECREATE_PODS = "RecreatePods"
+    CORRECT_QUEUE = "CorrectQueue"
     CREATE_QUEUE = "CreateQueue"
     SERVE_RESOURCE = "ServeResource"
     JOBS_END = "JobsEnd"
+    DECLARE_RUN_TIME = "DeclareRunTime"
     RAISE_LIMIT = "RaiseLimit"
     UNCORDON = "Uncordon"
     TOLERATE_TAINT = "TolerateTaint"
@@ -61,13 +72,25 @@ class RemedyKind(StrEnum):
     TOLERATE_DEVICE_TAINT = "TolerateDeviceTaint"
 
 
+OF_POD_TEMPLATE = frozenset(
+    {
+        *(RemedyKind.CORRECT_QUEUE, RemedyKind.TOLERATE_TAINT, RemedyKind.DROP_NODE_SELECTOR),
+        *(RemedyKind.DROP_POD_RULE, RemedyKind.SMALLER_REQUEST),
+    }
+)
+
+
 class Proposal(NamedTuple):
-    """A change, and the instruction for it. `jobs` are all those that have to end; the text names only some."""
+    """A change, and the instruction for it. `jobs` are all those that have to end; the text names only some.
+
+    `source` is the claim or template that is changed.
+    """
 
     kind: RemedyKind
     text: str
     change: TrialChange
     jobs: tuple[str, ...] = ()
+    source: str = ""
 
 
 def without_gates(trial: JobTrial) -> Iterator[Proposal]:
@@ -76,6 +99,54 @@ def without_gates(trial: JobTrial) -> Iterator[Proposal]:
     if gates and not any(name.startswith(KUEUE_GATES) for name in gates):
         text = f"remove the scheduling gate{'s' if gates[1:] else ''} {', '.join(gates)}"
         yield Proposal(RemedyKind.REMOVE_GATES, text, _of_specs(trial, partial(replace, scheduling_gates=())))
+
+
+def with_new_claims(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield new pods, if a template was replaced after their claims were made."""
+    if old := [one for one in _sources(trial) if any(each.spec.devices != one.devices for each in one.claims)]:
+        workload = workload_to_recreate(trial.cluster, trial.lead)
+        names = " and ".join(one.called for one in old)
+        text = f"recreate {workload}{' or ' if workload else ''}its pods: their claims are from an earlier {names}"
+        edits = [edit for one in old for edit in one.changed().edits]
+        yield Proposal(RemedyKind.RECREATE_PODS, text, TrialChange(edits))
+
+
+def near_queue(cluster: Cluster, missing: str) -> str:
+    """Return the usable queue that a missing one may be a misspelling of, else nothing."""
+    usable = [ObjectKey("", name) for name in cluster.queues.objects if cluster.queues.refusal(name) is None]
+    near = near_keys(ObjectKey("", missing), usable) if missing != DEFAULT_QUEUE else []
+    return near[0].name if near else ""
+
+
+def in_near_queue(trial: JobTrial, missing: str) -> Iterator[Proposal]:
+    """Yield the queue with a similar name in place of a missing one."""
+    if not (name := near_queue(trial.cluster, missing)):
+        return
+    jobs = trial.cluster.jobs
+    labelled: list[BatchJob | Pod | None] = [jobs.batch_job_of(trial.lead), *trial.pods]
+    edits = [
+        Edit(one, replace(one, metadata=replace(one.metadata, labels={**one.metadata.labels, QUEUE_LABEL: name})))
+        for one in labelled
+        if one is not None
+    ]
+    if isinstance(group := jobs.groups.get(jobs.job_of(trial.lead).key), PodGroup):
+        edits += _of_group(group, queue=name).edits
+    yield Proposal(RemedyKind.CORRECT_QUEUE, f"name the queue {name} instead of {missing}", TrialChange(edits))
+
+
+def with_run_time(trial: JobTrial) -> Iterator[Proposal]:
+    """Yield for a job without a run time those with which it may use reserved room, the longest first."""
+    reserved = trial.cluster.reservations
+    if not reserved.terms or end_of(trial.cluster.jobs, trial.lead, reserved.now) is not None:
+        return
+    ends = {reserved.terms[key].lent_until or 0.0 for key in reserved.closed_among(trial.lead, reserved.terms)}
+    for end in sorted((one for one in ends if one >= reserved.now + MINUTE), reverse=True)[:MOST_OF_A_KIND]:
+        longest = f"{(end - reserved.now) // MINUTE:.0f}m"
+        text = f"if it ends by {time_of(end)}, declare its run time (now at most {longest})"
+        notes = ((pod, {**pod.metadata.annotations, RUN_TIME_ANNOTATION: longest}) for pod in trial.pods)
+        edits = [Edit(pod, replace(pod, metadata=replace(pod.metadata, annotations=one))) for pod, one in notes]
+        text += f" in the annotation {RUN_TIME_ANNOTATION}"
+        yield Proposal(RemedyKind.DECLARE_RUN_TIME, text, TrialChange(edits))
 
 
 def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Proposal]:
@@ -139,7 +210,7 @@ def smaller_job(trial: JobTrial) -> Iterator[Proposal]:
         wanted = request.exactly.wanted if request.exactly.mode == EXACT_COUNT else 1
         if count := _largest(trial, range(1, wanted), request.with_count):
             text = f"ask for {count} instead of {wanted} devices in {request.called}"
-            yield Proposal(RemedyKind.FEWER_DEVICES, text, request.with_count(count))
+            yield Proposal(RemedyKind.FEWER_DEVICES, text, request.with_count(count), source=request.source.called)
     amounts = in_base_units(item for one in trial.lead.spec.containers for item in container_requests(one).items())
     for name, wanted in amounts.items():
         unit, change = _unit_of(name, wanted), partial(_with_request, trial, name)
@@ -163,18 +234,18 @@ def other_devices(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[Prop
             expression = one.cel.expression if one.cel else ""
             text = f"remove the selector {shortened_selector(expression)} from {request.called}"
             change = request.changed(selectors=tuple(other for other in every if other != one))
-            yield Proposal(RemedyKind.DROP_SELECTOR, text, change)
+            yield Proposal(RemedyKind.DROP_SELECTOR, text, change, source=request.source.called)
     for source in _sources(trial):
         rules = source.devices.constraints
         for rule in rules[:MOST_OF_A_KIND]:
             text = f"remove the constraint on {rule.match_attribute or rule.distinct_attribute} from {source.called}"
             change = source.changed(constraints=tuple(other for other in rules if other != rule))
-            yield Proposal(RemedyKind.DROP_CONSTRAINT, text, change)
+            yield Proposal(RemedyKind.DROP_CONSTRAINT, text, change, source=source.called)
     for key in _device_taints(trial, groups)[:MOST_OF_A_KIND]:
         for request in _requests(trial):
             change = request.changed(tolerations=(*request.exactly.tolerations, Toleration(key, "Exists")))
             text = f"tolerate the taint {key} in {request.called}, unless it marks a fault"
-            yield Proposal(RemedyKind.TOLERATE_DEVICE_TAINT, text, change)
+            yield Proposal(RemedyKind.TOLERATE_DEVICE_TAINT, text, change, source=request.source.called)
 
 
 class _ClaimSource(NamedTuple):
@@ -182,10 +253,7 @@ class _ClaimSource(NamedTuple):
 
     called: str
     claims: Sequence[ResourceClaim]
-
-    @property
-    def devices(self) -> DeviceClaim:
-        return self.claims[0].spec.devices
+    devices: DeviceClaim
 
     def changed(self, **fields: object) -> TrialChange:
         spec = ResourceClaimSpec(replace(self.devices, **fields))
@@ -216,6 +284,7 @@ class _Request(NamedTuple):
 
 def _sources(trial: JobTrial) -> list[_ClaimSource]:
     found: dict[str, dict[str, ResourceClaim]] = {}
+    asked: dict[str, DeviceClaim] = {}
     for pod in trial.pods:
         keys = claim_keys(pod)
         for entry in pod.spec.resource_claims:
@@ -223,9 +292,18 @@ def _sources(trial: JobTrial) -> list[_ClaimSource]:
             template = entry.resource_claim_template_name
             # The template of a fraction is the operator's.
             if claim is not None and claim.status.allocation is None and not share_named(template):
-                called = f"ResourceClaimTemplate {template}" if template else f"ResourceClaim {claim.key.name}"
+                called = f"{TEMPLATE} {template}" if template else f"ResourceClaim {claim.key.name}"
                 found.setdefault(called, {})[claim.key.name] = claim
-    return [_ClaimSource(called, list(claims.values())) for called, claims in islice(found.items(), MOST_OF_A_KIND)]
+                asked.setdefault(called, _asked_now(trial.cluster, claim, template))
+    return [_ClaimSource(one, list(found[one].values()), asked[one]) for one in islice(found, MOST_OF_A_KIND)]
+
+
+def _asked_now(cluster: Cluster, claim: ResourceClaim, template: str) -> DeviceClaim:
+    """Return what a new pod would ask for. A claim that is younger than its template differs only by admission."""
+    known = cluster.inventory.claim_templates.get(ObjectKey(claim.key.namespace, template))
+    if known is None or "" < known.metadata.creation_timestamp < claim.metadata.creation_timestamp:
+        return claim.spec.devices
+    return known.spec.spec.devices
 
 
 def _requests(trial: JobTrial) -> Iterator[_Request]:

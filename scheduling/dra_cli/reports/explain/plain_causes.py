@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from dra_cli.reports.explain.node_rows import PASSING, NodeGroup, NodeView, ResourceServer
+from dra_cli.reports.explain.node_rows import PASSING, NodeGroup, NodeView, ResourceServer, wanted_groups
 from dra_cli.reports.explain.request_counts import RequestCount
 from dra_cli.reports.wait_causes import devices_text, free_text
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET, without_subject
@@ -45,7 +45,7 @@ def nodes_cause(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup], who: st
         lasting = [one for one in group.view.refusals if _is_lasting(cluster, pod, group, one)]
         return group.view.shortage in lasting, len(lasting), group.view.distance
 
-    group = min(groups, key=distance)
+    group = min(wanted_groups(groups), key=distance)
     refusals = sorted(group.view.refusals, key=lambda one: not _is_lasting(cluster, pod, group, one))
     is_busy = is_only_busy(cluster, pod, group)
     shortage = group.view.shortage
@@ -145,6 +145,8 @@ def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
             f"{need}{where}; {view.node} has {_had(count)}, and {count.tainted} with a taint that it does not tolerate"
         )
     most = max(map(_had, same))
+    if most >= count.wanted:
+        return f"{need}{where}; {view.node}, the nearest node where it may run, has {_had(count) or 'none'}"
     return f"{need}{where}; no node has more than {most}" if most else f"{need}; no node has such a device"
 
 

@@ -3,18 +3,18 @@
 `dra explain` and the web view open with it, and show the tables of an `Explanation` afterwards.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace
 
 from dra_cli.reports.eviction_rows import SHOWN
 from dra_cli.reports.explain.advice import Remedy, tried_remedies
-from dra_cli.reports.explain.cluster_changes import missing_queue, nearest_room
+from dra_cli.reports.explain.cluster_changes import missing_queue, missing_template, nearest_room, refusal_when_idle
 from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it, class_of
 from dra_cli.reports.explain.job_rows import promise_text
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
-from dra_cli.reports.explain.own_changes import flavor_cause
+from dra_cli.reports.explain.own_changes import flavor_cause, near_queue, with_new_claims
 from dra_cli.reports.explain.plain_causes import (
     EACH_POD,
     gang_cause,
@@ -34,15 +34,25 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.jobs.remedies import MissingQueue, UnservedResource, job_at_risk
+from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, UnservedResource, job_at_risk
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.state.assignments import Refused
+from dra_scheduling.state.gang_refusals import ObstacleKind
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
 
 UNDECIDED = "the scheduler has not decided yet"
 UNKNOWN_START, UNTIL_MENDED = "unknown", "not before that is changed"
+NOT_ON_THESE_NODES = "not on the nodes as they are"
+MISTAKES = frozenset(
+    {
+        *("ClaimMissing", "ClaimUnnamed", "ClaimOfAnotherQueue", "DeviceClassMissing", "AdminAccessNotAllowed"),
+        *("QueueInvalid", "QueueNotLeaf", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported"),
+        *("VolumeClaimNotFound", "VolumeClaimUnusable"),
+    }
+)
+"""The reasons that hold on every node until somebody changes an object."""
 NO_REMEDY = "no single change that was tried lets it start"
 NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
 
@@ -52,6 +62,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
 
     With any one of the `remedies` it would start; with `is_for_next_pod`, only the next of its independent pods.
     `first_step` removes the cause, but is not known to be enough. `no_remedy` stands in for both.
+    The `note` says what has to be recreated for the remedies.
     """
 
     subject: str
@@ -61,6 +72,7 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
     is_for_next_pod: bool = False
     first_step: str = ""
     no_remedy: str = ""
+    note: str = ""
     warnings: tuple[str, ...] = ()
 
     @property
@@ -73,6 +85,8 @@ class WaitSummary(Value, frozen=True, kw_only=True, omit_defaults=False):
             yield "Or" if number else "For the next pod" if self.is_for_next_pod else "Would help", one.text
         if self.no_remedy:
             yield "Would help", self.no_remedy
+        if self.note:
+            yield "Note", self.note
         yield from (("Warning", one) for one in self.warnings)
 
 
@@ -162,12 +176,18 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     if placement.assignments:
         return _with_room(trial, found, placement)
     if mistake := _mistake(cluster, found.pod, groups):
-        summary = WaitSummary(subject="", cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
+        near = near_queue(cluster, mistake.queue) if isinstance(mistake, MissingQueue) else ""
+        cause = f"{mistake.cause}, but {near} does" if near else mistake.cause
+        summary = WaitSummary(subject="", cause=cause, start=UNTIL_MENDED, first_step=mistake.remedy)
     else:
         is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
         cause = _cause(trial, found, groups, placement, is_hopeless=is_hopeless)
         step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
-        start = _start_of(found, eviction, is_hopeless=is_hopeless)
+        if is_hopeless and all(one.view.shortage for one in groups):
+            step = next((one.text for one in with_new_claims(trial)), "")
+        start = _start_of(
+            found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
+        )
         summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
     will_evict = found.job and found.job.victims and eviction.mode is EvictionMode.ON
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
@@ -180,12 +200,12 @@ def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeG
         summary = replace(summary, cause=f"{summary.cause}. {nearest}")
     if flavor := flavor_cause(trial):
         summary = replace(summary, cause=f"{summary.cause}. {flavor}")
-    if remedies := tried_remedies(trial, groups, room):
-        return replace(summary, remedies=remedies, first_step="")
+    if advice := tried_remedies(trial, groups, room):
+        return replace(summary, remedies=advice.remedies, note=advice.note, first_step="")
     if trial.pods[1:] and not job.is_gang:
         first = JobTrial(trial.cluster, [trial.lead], effort // 2)
-        if not first.fits(NO_CHANGE) and (remedies := tried_remedies(first, groups, nearest_room(first, groups))):
-            return replace(summary, remedies=remedies, is_for_next_pod=True, first_step="")
+        if not first.fits(NO_CHANGE) and (advice := tried_remedies(first, groups, nearest_room(first, groups))):
+            return replace(summary, remedies=advice.remedies, note=advice.note, is_for_next_pod=True, first_step="")
     # Without nodes to ask, the cause is a message that names what to mend.
     if summary.first_step or not groups:
         return summary
@@ -202,10 +222,12 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
     return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start="at the scheduler's next attempt")
 
 
-def _mistake(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup]) -> MissingQueue | UnservedResource | None:
+def _mistake(
+    cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup]
+) -> MissingQueue | MissingTemplate | UnservedResource | None:
     served = {one.resource for group in groups for one in group.view.served if one.server is not ResourceServer.NOBODY}
     unserved = (one for one in unserved_resources(cluster, groups) if one.resource not in served)
-    return missing_queue(cluster, pod) or next(unserved, None)
+    return missing_queue(cluster, pod) or missing_template(cluster, pod) or next(unserved, None)
 
 
 def _cause(
@@ -247,8 +269,20 @@ def _start(line: PositionRow | None) -> str:
     return "; ".join(filter(None, (line.start or UNKNOWN_START, f"position {line.place}", line.reserved)))
 
 
-def _start_of(found: Explanation, eviction: EvictionSettings, *, is_hopeless: bool) -> str:
-    """Return when a job starts that does not fit. It `is_hopeless` if no node would take its pod even when empty."""
+def _never(cluster: Cluster, found: Explanation, effort: int) -> str:
+    """Return the start of a job that the end of all others would not help, else nothing."""
+    if any(one.reason in MISTAKES for one in found.reasons):
+        return UNTIL_MENDED
+    if (refusal := refusal_when_idle(cluster, found.pod, effort)) is None:
+        return ""
+    if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refusal.reasons):
+        return UNTIL_MENDED
+    is_of_room = refusal.gang is not None and refusal.gang.obstacle.kind is not ObstacleKind.MEMBER
+    return NOT_ON_THESE_NODES if is_of_room or any(one.nodes for one in refusal.reasons) else ""
+
+
+def _start_of(found: Explanation, eviction: EvictionSettings, never: Callable[[], str]) -> str:
+    """Return when a job starts that does not fit. `never` has the answer where waiting cannot help."""
     start = _start(found.line)
     if found.job and (choice := found.job.victims):
         evicted = f"the eviction of {in_short(choice.victims, SHOWN)}" if choice.victims else "terminating pods end"
@@ -260,4 +294,4 @@ def _start_of(found: Explanation, eviction: EvictionSettings, *, is_hopeless: bo
     # A new node, or one that is being set up, may be all that is missing.
     may_come = found.source or (found.supply and any(one.is_only_held_back for one in found.supply.groups))
     is_expected = found.line and found.line.expected_start
-    return "not on the nodes as they are" if is_hopeless and not (may_come or is_expected) else start
+    return start if may_come or is_expected else never() or start

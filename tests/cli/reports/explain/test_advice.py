@@ -5,26 +5,27 @@ from collections import Counter
 from copy import deepcopy
 
 from dra_cases.command import as_list, dra
-from dra_cases.stuck_jobs import follow, stuck_jobs
+from dra_cases.stuck_jobs import NOW, follow, stuck_jobs
 from dra_cli.reports.explain.own_changes import RemedyKind
 
 SEED, ROUNDS = 37, 3
+FLAGS = ("-o", "json", "--eviction", "off", "--now", NOW)
 
 
 def started(world):
     """The number of the Job's pods that the simulator places without evicting anybody."""
-    result = json.loads(dra("simulate", "-", "-o", "json", "--eviction", "off", text=as_list(world.objects)).out)
+    result = json.loads(dra("simulate", "-", *FLAGS, text=as_list(world.objects)).out)
     return sum(one["metadata"]["name"].startswith("job-") for one in result["bindRequests"])
 
 
 def test_the_whole_job_starts_with_each_remedy():
     seen = Counter()
     for flaws, world in stuck_jobs(SEED, ROUNDS):
-        ended = dra("explain", "job", "job", "-f", "-", "-o", "json", "--eviction", "off", text=as_list(world.objects))
+        ended = dra("explain", "job", "job", "-f", "-", *FLAGS, text=as_list(world.objects))
         wait = json.loads(ended.out)["wait"]
         for remedy in wait["remedies"]:
             changed = deepcopy(world)
-            follow(changed, remedy)
+            follow(changed, remedy, wait["note"])
 
             wanted = 1 if wait["isForNextPod"] else changed.job["spec"]["parallelism"]
             assert started(changed) >= wanted, (flaws, wait["cause"], remedy)

@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 from dra_cases.command import as_list, dra
-from dra_cases.stuck_jobs import FLAWS, sound_job
+from dra_cases.stuck_jobs import FLAWS, NOW, sound_job
 from dra_cases.web_sites import site_of_files
 from dra_cli.reports.explain.explain_pod import explain_briefly
 from dra_cli.reports.explain.shared_cache import explain_cache
@@ -34,7 +34,9 @@ def busy_gang():
 
 
 def said(world, *words, output="table"):
-    out = dra(*(words or ("explain", "job", "job")), "-f", "-", "-o", output, text=as_list(world.objects)).out
+    out = dra(
+        *(words or ("explain", "job", "job")), "-f", "-", "-o", output, "--now", NOW, text=as_list(world.objects)
+    ).out
     return [" ".join(line.split()) for line in out.splitlines()]
 
 
@@ -51,7 +53,84 @@ def test_a_gang_gets_its_cause_its_nearest_rack_and_advice_for_all_its_pods():
     assert advice == [
         "Would help: wait for the end of Pod on-n2-0, Pod on-n3-0, which makes room in rack r1",
         "Or: ask for 2 instead of 4 devices in ResourceClaimTemplate gpus",
+        "Note: to change ResourceClaimTemplate gpus, recreate it and then Job job",
     ]
+
+
+def test_pods_with_claims_from_a_replaced_template_are_to_be_recreated():
+    advice = "recreate Job job or its pods: their claims are from an earlier ResourceClaimTemplate gpus"
+
+    assert said(gang("old claims"))[3:] == [f"Would help: {advice}"]
+    assert said(gang("old claims", "affinity"))[3:] == [f"First step: {advice}"]
+
+
+def test_a_missing_template_is_to_be_created():
+    world = gang()
+    world.spec["resourceClaims"][0]["resourceClaimTemplateName"] = "nope"
+
+    assert said(world)[1:] == [
+        "Why: ResourceClaimTemplate nope does not exist",
+        "Start: not before that is changed",
+        "First step: create it in namespace default",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("flaws", "start"),
+    [
+        (["rack"], "not on the nodes as they are"),
+        (["rack", "busy"], "not on the nodes as they are"),
+        (["limit"], "not before that is changed"),
+        (["busy"], "unknown; position 1"),
+        (["reserved"], "position 2"),
+    ],
+)
+def test_the_start_says_whether_waiting_can_help(flaws, start):
+    assert start in said(gang(*flaws))[2]
+
+
+def test_waiting_does_not_help_a_job_whose_class_is_missing():
+    world = gang()
+    world.request["deviceClassName"] = "nope"
+
+    assert said(world)[2] == "Start: not before that is changed"
+
+
+def test_the_nearest_node_is_one_that_the_pod_wants():
+    world = gang(pods=1)
+    world.spec["nodeSelector"] = {"kubernetes.io/hostname": "n2"}
+    world.nodes[2]["spec"]["taints"] = [{"key": "team", "effect": "NoSchedule"}]
+
+    _, why, *rest = said(world, output="wide")
+
+    assert "the nearest is n2: " in why
+    assert "taint" in why
+    assert "Note: to change its pods, recreate Job job" in rest
+    assert json.loads("".join(said(world, output="json")))["nearestMiss"]["node"] == "n2"
+
+
+def test_a_wanted_node_without_devices_does_not_speak_for_all_nodes():
+    world = gang(pods=1)
+    world.spec["nodeSelector"] = {"kubernetes.io/hostname": "n2"}
+    del world.slices[2]
+
+    assert said(world)[1].endswith("on one node; n2, the nearest node where it may run, has none")
+
+
+def test_a_misspelt_queue_gets_the_near_name_first():
+    _, why, _, first, second, _ = said(gang("typo"))
+
+    assert why == "Why: queue taem does not exist, but team does"
+    assert (first, second) == ("Would help: name the queue team instead of taem", "Or: create Queue taem")
+
+
+def test_a_job_behind_a_reservation_is_told_to_declare_a_run_time_unless_it_has_one():
+    world = gang("reserved")
+    assert [line for line in said(world) if "by 2026-01-01T02:05:00Z, declare its run time (now at most 60m)" in line]
+
+    world.notes["dra-scheduler.dev/expected-run-time"] = "3h"
+
+    assert not [line for line in said(world) if "declare" in line]
 
 
 def test_the_tables_name_no_derived_group_and_have_no_empty_column():
