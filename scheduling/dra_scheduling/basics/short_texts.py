@@ -47,7 +47,7 @@ def fitted(clauses: Sequence[Clause], room: int, finish: Callable[[str], str] = 
 def shortened(text: str, room: int) -> str:
     """Return a text that fits: with long names shortened, else up to the end of a phrase, else of a word."""
     if len(text) > room:
-        text = _NAME.sub(lambda one: f"{one[0][: LONGEST_NAME - _KEPT_END - 3]}...{one[0][-_KEPT_END:]}", text)
+        text = _with_short_names(text)
     if len(text) <= room:
         return text
     start = max((one for one in _phrase_starts(text[: room + 2]) if len(one) <= room), key=len, default="")
@@ -57,6 +57,16 @@ def shortened(text: str, room: int) -> str:
     kept = text[: room - len(_MORE + close) + 1]
     kept = kept.rpartition(" ")[0].rstrip(",;:") or kept[:-1]
     return kept + _MORE + (close if kept.count("(") > kept.count(")") else "")
+
+
+def beginnings(text: str) -> list[str]:
+    """Return the wordings of a text that lose only whole phrases or the middle of long names, the shortest first."""
+    short = _with_short_names(text)
+    return list(dict.fromkeys((*_phrase_starts(short), short, text)))
+
+
+def _with_short_names(text: str) -> str:
+    return _NAME.sub(lambda one: f"{one[0][: LONGEST_NAME - _KEPT_END - 3]}...{one[0][-_KEPT_END:]}", text)
 
 
 def _joined(clauses: Sequence[Clause], chosen: dict[int, str]) -> str:

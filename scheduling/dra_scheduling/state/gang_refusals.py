@@ -82,6 +82,13 @@ class GangRefusal(Value, frozen=True):
             verdict += f" with the {f'{self.later} pods that are' if self.later > 1 else 'pod that is'} not created yet"
         return f"{verdict}: {dead_end}"
 
+    def brief(self) -> str:
+        """Return `text` with only the level of the domain, and without the members that were placed."""
+        text, domain = replace(self, domain=None, placed=0).text(), self.domain
+        if domain is None or domain.subgroup:
+            return text
+        return text.replace("does not fit", f"does not fit in one {domain.level}", 1)
+
     def of_equal(self, job: str, members: Mapping[str, str]) -> "GangRefusal":
         """Return the same refusal of an equal job, given its pod for each of this one's."""
         member = self.obstacle.member

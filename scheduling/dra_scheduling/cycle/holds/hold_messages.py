@@ -65,6 +65,11 @@ def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     return ""
 
 
+def is_of_reserved_node(remark: str) -> bool:
+    """Whether `reservation_remark` has written this about the reservation of another job."""
+    return remark.startswith("node ")
+
+
 def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[RefusalRemark]:
     """Return what holds, reservations and the job's manager add to the refusals of one attempt."""
     refused = next((one for one in outcomes if isinstance(one, Unschedulable)), None)

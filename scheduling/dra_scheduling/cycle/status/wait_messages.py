@@ -15,10 +15,12 @@ from msgspec.structs import replace
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, without_repeated_hints
-from dra_scheduling.basics.short_texts import SHORTEST_PART, Clause, Form, fitted, shortened
+from dra_scheduling.basics.short_texts import SHORTEST_PART, Clause, Form, beginnings, fitted, shortened
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
+from dra_scheduling.cycle.holds.hold_messages import is_of_reserved_node
 from dra_scheduling.cycle.nodes.nomination_messages import providers_answer, without_pool_and_types
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
@@ -39,10 +41,13 @@ LONGEST_CLAUSE = 100
 OtherShardOf = Callable[[str], QueueInOtherShard | None]
 _OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
 _OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResource": 1, "TooManyPods": 1}
-_NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
-_NEARNESS = _OF_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(_NOT_WANTED, -2)
+NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
+_NEARNESS = _OF_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
 """Nodes that only lack room say more about a wait than any number of nodes that are not for the pod."""
+_LASTING = frozenset({*NOT_WANTED, "UntoleratedTaint", "NodeUnschedulable", refusals.NO_MATCH, NOT_SERVED})
+"""The end of a hold or a reservation does not change these."""
 _STEPS = re.compile(r" (after|in) \d+ (?:search )?steps|\d+ search steps")
+_UNTIL = re.compile(r", except | until ")
 _REPORTED = re.compile(
     r" by evicting (?P<victims>(?P<first>.+?)(?P<others>(?:,| and) .+)?) \(\w+\), but DRA_EVICTION is "
 )
@@ -134,7 +139,7 @@ def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     yield from _causes(cluster, outcome, own)
     for remark in remarks[RemarkKind.NEW_NODE][-1:]:
         yield from _of_new_nodes(remark.text, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS])
-    yield from (Clause(_in_part(one.text, Keep.CAUSE)) for one in remarks[RemarkKind.HELD])
+    yield from (_of_hold(one.text) for one in remarks[RemarkKind.HELD] if _may_keep_out(one.text, own))
     reserved = (Form(Keep.DETAIL, one.text) for one in remarks[RemarkKind.RESERVED])
     yield Clause([*_start(cluster, outcome.pod), *reserved])
     # A resource that nobody serves is not freed by any eviction.
@@ -151,8 +156,7 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
         job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short
         gang, reasons = replace(gang, job=job, gave_up=gang.gave_up and "reached its limit"), reasons[1:]
         if not reasons or gang.obstacle.kind is not ObstacleKind.NODES:
-            brief = replace(gang, domain=None, placed=0).text()
-            yield Clause([*_in_part(brief, Keep.ESSENTIAL), Form(Keep.FIGURES, gang.text())])
+            yield Clause([*_in_part(gang.brief(), Keep.ESSENTIAL), Form(Keep.FIGURES, gang.text())])
             return
         # Which member the nodes refuse is a detail, and its name is long.
         lead = replace(gang, obstacle=replace(gang.obstacle, detail="", member="")).text()
@@ -170,8 +174,23 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
                 yield Clause([form._replace(text=f"on {one.nodes}: {form.text}") for form in _forms(one, rank)], lead)
 
 
+def _may_keep_out(remark: str, reasons: Sequence[FoldedReason]) -> bool:
+    """Whether the hold or reservation of a remark can be what a pod with these reasons waits for."""
+    if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in reasons):
+        # A held place is charged to its queue, and a reserved node is not.
+        return not is_of_reserved_node(remark)
+    of_nodes = {one.reason for one in reasons if one.nodes} - {"GangDoesNotFit"}
+    return not (of_nodes and of_nodes <= _LASTING)
+
+
+def _of_hold(remark: str) -> Clause:
+    """Return for whom room is held. Until when is less important than the figures of the cause."""
+    whose = _UNTIL.split(remark)[0]
+    return Clause([*_in_part(whose, Keep.CAUSE), Form(Keep.OTHER_CAUSE, remark)])
+
+
 def _rank_of_other(reason: FoldedReason, place: int) -> Keep:
-    if reason.reason in _NOT_WANTED:
+    if reason.reason in NOT_WANTED:
         # Whoever wrote the pod knows that.
         return Keep.REST
     return Keep.OTHER_NODES if place > 1 else Keep.OTHER_CAUSE
@@ -185,7 +204,8 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
         if one is main and (answer := providers_answer(one.message)):
             # It ends the text, which a cut would lose, and nothing else says what to mend.
             brief = f"{'' if lead else NO_NEW_NODE_LEAD}a launch failed: {answer}"
-            yield Clause([*_in_part(brief, Keep.CAUSE), Form(Keep.DETAIL, one.message)], lead)
+            cut = Form(Keep.CAUSE, shortened(brief, LONGEST_CLAUSE)), Form(Keep.CAUSE, brief, may_cut=True)
+            yield Clause([*cut, Form(Keep.DETAIL, one.message)], lead)
         else:
             yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
 
@@ -217,7 +237,7 @@ def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
 
 def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     """Return a reason without and with the claim, class and selector that it is about."""
-    if reason.reason in _NOT_WANTED and rank is Keep.ESSENTIAL:
+    if reason.reason in NOT_WANTED and rank is Keep.ESSENTIAL:
         # The pod's own terms give way to why it gets no new node.
         return [Form(rank, reason.message.partition(": ")[0]), Form(Keep.FIGURES, reason.message, may_cut=True)]
     bare, without_selector = refusals.shorter_texts(reason.message, reason.asides)
@@ -228,8 +248,9 @@ def _in_part(text: str, rank: Keep) -> list[Form]:
     """Return the beginning of a text, and the rest with the figures. Minor reasons are kept whole or not at all."""
     if rank > Keep.OTHER_CAUSE:
         return [Form(rank, text)]
-    whole = Form(Keep.FIGURES if rank is Keep.ESSENTIAL else rank, text, may_cut=True)
-    return [Form(rank, shortened(text, LONGEST_CLAUSE)), whole]
+    if rank is not Keep.ESSENTIAL:
+        return [Form(rank, one) for one in beginnings(text)]
+    return [Form(rank, shortened(text, LONGEST_CLAUSE)), Form(Keep.FIGURES, text, may_cut=True)]
 
 
 def _with_room_for_the_end(clauses: list[Clause]) -> list[Clause]:

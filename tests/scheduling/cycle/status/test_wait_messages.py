@@ -1,5 +1,7 @@
 """What a waiting pod says: the cause, the time and the remedy, in the user's names and in 250 characters."""
 
+from random import Random
+
 import pytest
 from msgspec.structs import replace
 from structlog.testing import capture_logs
@@ -12,7 +14,9 @@ from dra_builders.worlds import made
 from dra_cases.command import as_list, dra
 from dra_cases.foreign_site import ForeignSite
 from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.stuck_jobs import FLAWS, NOW, sound_job
 from dra_cases.victim_worlds import VictimWorld
+from dra_cases.web_sites import site_of_files
 from dra_cli.reports.wait_causes import cause_of
 from dra_histories.manifests import RACK, RESOURCES, claim_spec, manifest
 from dra_operating.planning import World
@@ -35,6 +39,7 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.state.assignments import RemarkKind, remarked
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
 
@@ -223,6 +228,44 @@ def test_a_gang_says_in_which_domain_the_room_is_lacking():
     *_, outcome = (one for decisions in site.due() for one in decisions.conditions)
 
     assert f"in the {RACK} that comes closest" in wait_message(site.scheduler.cluster, outcome)
+
+
+RESERVED = "node d1 is reserved for Job big, except for jobs that end by 2026-12-29T18:19:03Z"
+HELD = "a place on node b1 is held for the replacement of pod default/other until 2026-12-29T18:19:03Z"
+
+
+def with_a_hold(flaw, remark, tmp_path):
+    """The message of a gang with this flaw, where room is held for somebody else."""
+    stuck = sound_job(4, 2, 4, is_gang=True)
+    FLAWS[flaw](stuck, Random(1))
+    (path := tmp_path / "cluster.json").write_text(as_list(stuck.objects))
+    world = VictimWorld(site_of_files("-f", path, "--now", NOW).snapshot.objects)
+    outcome = next(one for each in world.run() for one in each.conditions)
+    return wait_message(world.scheduler.cluster, remarked(outcome, RemarkKind.HELD, remark))
+
+
+@pytest.mark.parametrize(
+    ("flaw", "remark", "is_named"),
+    [
+        ("limit", RESERVED, False),
+        ("limit", HELD, True),
+        ("selector", RESERVED, False),
+        ("selector", HELD, False),
+        ("busy", RESERVED, True),
+        ("busy", HELD, True),
+    ],
+)
+def test_a_hold_is_named_only_if_it_can_keep_the_pod_out(flaw, remark, is_named, tmp_path):
+    assert (remark[:26] in with_a_hold(flaw, remark, tmp_path)) == is_named
+
+
+@pytest.mark.parametrize("length", range(3, 60, 8))
+def test_a_gang_keeps_its_level_beside_a_reservation_which_is_cut_at_a_comma(length, tmp_path):
+    message = with_a_hold("rack", RESERVED.replace("big", "b" * length), tmp_path)
+
+    assert " rack" in message
+    assert "is reserved for Job bbb" in message
+    assert " ..." not in message
 
 
 def test_dra_simulate_shows_the_condition_and_with_wide_the_whole_message():
