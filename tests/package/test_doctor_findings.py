@@ -1,5 +1,6 @@
 """What `dra doctor` makes of pods of other schedulers, and of kinds in versions of the future."""
 
+import time
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -11,11 +12,13 @@ from dra_builders import manifests
 from dra_cli.commands.doctor.crd_checks import check_crds
 from dra_cli.commands.doctor.driver_checks import gpu_operator_policies
 from dra_cli.commands.doctor.installation import Installation
+from dra_cli.commands.doctor.operator_checks import check_operator
 from dra_cli.commands.doctor.race_checks import races_in
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_kube.errors import ApiError
 from dra_operator.api_resources import WATCHED
 from dra_operator.settings import Settings
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.wire import read
 
 TAINT = {"key": "example.com/dra-scheduler", "effect": "NoSchedule"}
@@ -96,3 +99,16 @@ async def test_the_check_of_karpenter_needs_no_right_to_the_policies_of_nvidia()
     assert await gpu_operator_policies(answering(403)) == []
     with pytest.raises(ApiError):
         await gpu_operator_policies(answering(500))
+
+
+@pytest.mark.parametrize("holder", ["laptop", ""])
+async def test_nobody_is_told_to_start_an_operator_that_leads_without_a_deployment(holder) -> None:
+    lease = {"spec": {"holderIdentity": holder, "leaseDurationSeconds": 600, "renewTime": time_of(time.time())}}
+
+    def request(_method, path, *_, **__):
+        return 200, {"items": [], "metadata": {}} if path.partition("?")[0].endswith("leases") else lease
+
+    cluster = ExaminedCluster(SimpleNamespace(request=request))
+    (found,) = await check_operator(cluster, Installation(deployments=(), local=Settings(), is_expected=True))
+
+    assert ("dra-operator" in found.remedy) == (not holder)

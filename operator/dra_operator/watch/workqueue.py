@@ -6,13 +6,15 @@ from typing import Generic, TypeVar
 
 from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
-from dra_kube.errors import ApiError, ConflictError
+from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import RECONCILES, Backoff, RetryPolicy
 from dra_operator.concurrency import wait_until
 from dra_operator.logs import log
 
 K = TypeVar("K", bound=Hashable)
 CONFLICTS = RetryPolicy(backoff=Backoff(0.05, 30.0))
+QUIET_MISSES = 3
+"""A deleted object is not found until the watch reports that. If it lasts, something else is missing."""
 
 
 class WorkQueue(Generic[K]):
@@ -102,6 +104,8 @@ class WorkQueue(Generic[K]):
         line = self._log.bind(key=str(key), seconds=round(pause, 2))
         if not isinstance(error, ApiError):
             line.exception("an object could not be dealt with")
+        elif isinstance(error, MissingError) and failures <= QUIET_MISSES:
+            line.debug("an object is gone", error=str(error))
         elif not isinstance(error, ConflictError):
             line.warning("a request failed", error=str(error))
         self.add_in(key, pause)

@@ -150,6 +150,19 @@ def test_every_kind_of_page_keeps_markup_as_text_and_fits_a_narrow_window(view, 
         ).to_be_visible()
 
 
+def test_long_names_leave_room_for_the_time_of_a_recent_eviction(open_tab) -> None:
+    with ServedView("--example") as example:
+        example.wait_loaded()
+        tab = open_tab(example.url, width=1400)
+        tab.open("")
+        table = tab.page.locator("#evictions .scroll")
+        table.locator("tbody a").evaluate_all("all => all.forEach(one => one.append('-fine-tuning-of-the-model'))")
+
+        assert table.evaluate_all("all => all.map(one => one.scrollWidth - one.clientWidth)") == [0]
+        # The page would report that its server is gone.
+        tab.page.goto("about:blank")
+
+
 def test_markup_stays_text_in_a_live_update(cluster, view, open_tab) -> None:
     tab = open_tab(view.url)
     tab.open("jobs?q=arrival")

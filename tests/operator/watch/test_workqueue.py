@@ -5,8 +5,9 @@ import sys
 
 import pytest
 import uvloop
+from structlog.testing import capture_logs
 
-from dra_kube.errors import ConflictError, ThrottledError, UnclearError
+from dra_kube.errors import ConflictError, MissingError, ThrottledError, UnclearError
 from dra_operating.loop import on_virtual_clock, running, settle
 from dra_operator.watch.workqueue import WorkQueue
 
@@ -165,3 +166,21 @@ def test_a_key_that_is_due_at_once_can_be_set_again_on_the_operators_loop() -> N
         return len(queue)
 
     assert uvloop.run(waiting()) == 1
+
+
+@on_virtual_clock
+async def test_an_object_that_is_gone_is_no_warning_unless_that_lasts() -> None:
+    queue, attempts = WorkQueue[str]("groups"), []
+
+    async def write(key: str) -> None:
+        attempts.append(key)
+        if attempts.count(key) <= {"deleted": 1, "lasting": 4}[key]:
+            raise MissingError(f"update {key}", 404)
+
+    with capture_logs() as logs:
+        async with running(queue.work(write)):
+            queue.add("deleted")
+            queue.add("lasting")
+            await asyncio.sleep(60)
+
+    assert [one["key"] for one in logs if one["log_level"] == "warning"] == ["lasting"]

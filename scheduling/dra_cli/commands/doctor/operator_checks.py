@@ -4,7 +4,9 @@ from collections.abc import Iterator
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation, OperatorDeployment
+from dra_cli.commands.doctor.leader_checks import leading_shards, live_holder
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_operator.api.leader_election import lease_name
 from dra_operator.settings import SETTINGS, Role
 from dra_scheduling import __version__
 
@@ -18,11 +20,16 @@ SHARED = {
 """Settings that these roles must have the same value of."""
 
 
-async def check_operator(_: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+async def check_operator(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
     """Return what keeps the Deployments from working as they are meant to."""
     if installation.unreadable is not None:
         raise installation.unreadable
     if not installation.deployments:
+        namespace = installation.settings_of(Role.SCHEDULER).namespace
+        if await live_holder(cluster, namespace, lease_name(Role.SCHEDULER)) or await leading_shards(
+            cluster, namespace
+        ):
+            return [Diagnosis(Health.OK, "the operator runs without a Deployment")]
         remedy = "run `dra install --image IMAGE | kubectl apply -f -`, install the chart, or run `dra-operator` here"
         return [Diagnosis(Health.NOTE, "no Deployment of the operator is installed", remedy)]
     found = [diagnosis for one in installation.deployments for diagnosis in _of_deployment(one)]
