@@ -228,6 +228,7 @@ class SchedulerRole:
         else:
             self._thread.removed(value)
         self._status.removed(value)
+        self._gang_jobs.removed(value.metadata.uid)
         self._templates.changed(value, is_gone=True)
 
     def refused(self, pod: Pod, reason: str, message: str) -> None:

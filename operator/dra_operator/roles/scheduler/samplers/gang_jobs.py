@@ -6,7 +6,6 @@ from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.jobs.remedies import job_at_risk
 
 NO_POLICY = "EvictionsCountAsFailures"
-REMEMBERED = 20_000
 
 
 class GangJobSampler:
@@ -14,8 +13,12 @@ class GangJobSampler:
 
     def __init__(self, cluster: Cluster, report_event: ReportEvent) -> None:
         self._jobs, self._report_event = cluster.jobs, report_event
-        self._seen: dict[str, None] = {}
-        """The UIDs of the Jobs, the oldest first."""
+        self._seen: set[str] = set()
+        """The UIDs of the Jobs that were checked."""
+
+    def removed(self, uid: str) -> None:
+        """Forget a Job that is gone; from any thread."""
+        self._seen.discard(uid)
 
     def decided(self, decisions: Decisions) -> None:
         """Check the Jobs of these pods."""
@@ -24,8 +27,6 @@ class GangJobSampler:
             job = self._jobs.batch_job_of(pod) if gang and gang.is_gang else None
             if job is None or job.metadata.uid in self._seen:
                 continue
-            self._seen[job.metadata.uid] = None
-            if len(self._seen) > REMEMBERED:
-                del self._seen[next(iter(self._seen))]
+            self._seen.add(job.metadata.uid)
             if mistake := job_at_risk(self._jobs, pod, job):
                 self._report_event(warning(job, NO_POLICY, str(mistake)))
