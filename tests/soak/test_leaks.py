@@ -36,7 +36,8 @@ BOUNDED = {
 
 
 def test_nothing_grows_with_the_tenants_that_have_gone() -> None:
-    site = VirtualSite(2, DRA_LEASE_SECONDS="600")
+    # One node stays. The caches of two could fill in two waves in a row, which would look like a leak.
+    site = VirtualSite(1, DRA_LEASE_SECONDS="600")
     standby = Replica(site.replica.network, "standby", Random(1), site.replica.environment)
     counts = {one: list[Counter[str]]() for one in (site.replica, standby)}
 
