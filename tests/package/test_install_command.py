@@ -189,7 +189,7 @@ def test_the_example_runs_one_gang_and_says_why_the_other_waits() -> None:
 
     assert (ended.code, ended.err) == (0, "")
     assert "5 of 7 pods placed, 3 nodes, 8 of 10 devices allocated" in ended.out
-    assert "PodGroup default/fine-tuning does not fit: there is room for 1 of 2 pods" in ended.out
+    assert "PodGroup fine-tuning does not fit: there is room for 1 of 2 pods" in ended.out
     assert json.loads(dra("check", "-", text=dra("install", "--sample=example").out).out) == []
 
 
