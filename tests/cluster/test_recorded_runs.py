@@ -29,7 +29,9 @@ class Recorded:
         self._folder = folder
 
     def files(self) -> list[list[bytes]]:
-        return [path.read_bytes().splitlines(keepends=True) for path in sorted(self._folder.iterdir())]
+        """The whole lines of each file: the last one may be half written."""
+        texts = (path.read_bytes() for path in sorted(self._folder.iterdir()))
+        return [[line for line in text.splitlines(keepends=True) if line.endswith(b"\n")] for text in texts]
 
     def results(self) -> set[str]:
         """How its writes have ended."""

@@ -7,6 +7,7 @@ import pytest
 
 from dra_builders import gpu_worlds, manifests
 from dra_builders.shorthand import merged
+from dra_cases.command import dra
 from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Hold, Match, passing
 from dra_cluster.mirror import PODS
@@ -14,7 +15,6 @@ from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import Witness, leftovers
 from dra_cluster.world import REMOVED_FIRST, World
 from dra_controlplane.client import path_of
-from dra_scheduling.cycle.recording.replay import replay
 from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION
 
 pytestmark = pytest.mark.controlplane
@@ -152,7 +152,8 @@ def test_a_recorded_reclaim_by_a_gang_replays(apart, world, operator, tmp_path):
         operator.run()
 
     (recording,) = tmp_path.iterdir()
-    assert replay(recording.read_bytes().splitlines(keepends=True)).divergence is None
+    # The kill may have cut the last line, which the command expects.
+    assert [one["same"] for one in json.loads(dra("replay", str(recording), "-o", "json").out)] == [True]
     assert b'"reason":"Reclaim"' in recording.read_bytes()
 
 
