@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from dra_controlplane.build import is_at_least
+
 ENVIRONMENT = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path), "KEEP": "", "KUEUE": ""}
 COMMAND = [sys.executable, "-m", "dra_demo"]
 
@@ -32,7 +34,7 @@ def test_everything_that_the_demo_shows_is_true() -> None:
     assert "are gone" in done.stdout
     assert "training: 2 pods run, 0 wait" in done.stdout
     assert done.stdout.count("research: 4 pods run, 0 wait") == 2
-    assert "✓ dra doctor finds no error and no warning" in done.stdout
+    assert f"✓ dra doctor finds no error{' and no warning' * is_at_least('1.36')}" in done.stdout
     assert not folder_in(done.stdout).exists()
 
 
@@ -48,5 +50,5 @@ def test_an_interrupted_demo_leaves_nothing_behind() -> None:
         output += demo.stdout.read()
 
     assert demo.returncode == 130, output
-    assert "admission policies: dra-scheduler-fractions, dra-scheduler-opt-in" in output
+    assert ("admission policies: dra-scheduler-fractions, dra-scheduler-opt-in" in output) == is_at_least("1.36")
     assert not folder_in(output).exists()

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from dra_cluster.operators import RunningOperator
+from dra_controlplane.build import is_at_least
 from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
@@ -20,6 +21,10 @@ from dra_tools.programs import program
 PAGE = "docs/start/tutorial.md"
 REQUESTS = "scheduling.run.ai/v1alpha2/bindrequests"
 pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(900)]
+# On an older server, the commands and the operator warn of what it lacks.
+IS_OLD = not is_at_least("1.36")
+FINE = {"ok", "note", "debug", "info", *["warning"] * IS_OLD}
+INSTALLED = "crds,validatingadmissionpolicies" + ("" if IS_OLD else ",mutatingadmissionpolicies")
 
 
 def steps(heading: str) -> list[str]:
@@ -43,7 +48,8 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             command = ("bash", "-o", "pipefail", "-c", line)
             ended = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
             assert ended.returncode == 0, f"{line}\n{ended.stdout}{ended.stderr}"
-            assert ended.stderr == "" or "--force" in line
+            said = [one for one in ended.stderr.splitlines() if not (IS_OLD and "is not served" in one)]
+            assert said == [] or "--force" in line
             return ended.stdout
 
         # In place of kind and the example driver.
@@ -72,14 +78,13 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             wait_until(lambda: message in str(api.get("v1/pods", "never-fits", namespace="default")), "the condition")
             assert message in shell(explain)
 
-            assert [one for one in json.loads(shell("dra doctor")) if one["status"] not in {"ok", "note"}] == []
+            assert [one for one in json.loads(shell("dra doctor")) if one["status"] not in FINE] == []
             logged = map(json.loads, operator.log.read_text().splitlines())
-            assert [one for one in logged if one["level"] not in {"debug", "info"}] == []
+            assert [one for one in logged if one["level"] not in FINE] == []
 
         pods, crds = steps("Clean up")
         # No kubelet is there to end the bound pod.
         shell(f"{pods} --force")
         shell(crds)
-        left = "crds,mutatingadmissionpolicies,validatingadmissionpolicies"
-        assert json.loads(shell(f"kubectl get {left} -o json"))["items"] == []
+        assert json.loads(shell(f"kubectl get {INSTALLED} -o json"))["items"] == []
         assert api.find("v1/namespaces", OPERATOR_NAMESPACE) is None

@@ -11,6 +11,7 @@ from dra_cluster.mirror import CLAIMS, PODS, VOLUME_CLAIMS
 from dra_cluster.operators import Operators, RunningOperator
 from dra_cluster.storage import Storage, segment_of
 from dra_cluster.world import World, consumers
+from dra_controlplane.build import is_at_least
 from dra_controlplane.client import Json
 
 
@@ -51,7 +52,8 @@ def test_a_pod_holds_its_device_while_its_volume_is_provisioned(world: World, st
     storage.provisioner.delay_seconds = 0
 
     assert world.bound("trainer") == segment_of(storage.bound("data")) == node
-    assert world.claim_of("trainer")["status"]["allocation"]["allocationTimestamp"]
+    # Without DRADeviceBindingConditions the server drops the field.
+    assert bool(world.claim_of("trainer")["status"]["allocation"].get("allocationTimestamp")) == is_at_least("1.36")
     allocated = first_version(world.mirror.history(CLAIMS, world.namespace), "reservedFor")
     assert allocated < first_version(storage.mirror.history(VOLUME_CLAIMS, world.namespace), SELECTED_NODE)
 

@@ -18,6 +18,7 @@ from types import FrameType
 import yaml
 from rich.console import Console
 
+from dra_controlplane.build import is_at_least
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.installation import (
     DEVELOPMENT,
@@ -137,7 +138,8 @@ def _install(plane: ControlPlane, screen: Screen) -> None:
             raise ProgramError(message)
         applied = [api.apply(one) for one in yaml.load_all(printed.stdout, yaml.CSafeLoader) if one]
         await_crds(api)
-        await_fraction_policies(api)
+        if is_at_least("1.36"):
+            await_fraction_policies(api)
     policies = sorted({one["metadata"]["name"] for one in applied if one["kind"].endswith("AdmissionPolicy")})
     screen.say(f"  admission policies: {', '.join(policies)}")
 
