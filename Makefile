@@ -1,6 +1,8 @@
 # One environment in .venv, installed from requirements.lock whenever that or pyproject.toml changes.
 PYTHON ?= python3
 VENV ?= .venv
+# Benchmarks run on the image's Python, whichever the tests have.
+BENCH_VENV ?= .venv-bench
 DIST ?= dist
 BIN := $(VENV)/bin
 PY := $(BIN)/python
@@ -96,8 +98,10 @@ example: sync ## play the cluster of dra ui --example anew, from tests/tools/dra
 screenshot: sync ## make the README's picture of dra ui --example (needs Chromium)
 	@$(TOOLS) $(PY) -m dra_showcase.screenshot
 
-bench: $(if $(filter quality ui,$(ONLY)),sync,control-plane) ## measure binds into the benchmarks page, other speeds (ONLY=decisions,ui or all), or schedules (ONLY=quality TRACES=folder)
-	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(if $(TRACES),--traces "$(TRACES)") $(BENCH)
+bench: ## measure binds into the benchmarks page, other speeds (ONLY=decisions,ui or all), or schedules (ONLY=quality TRACES=folder)
+	@python=$(or $(BENCH_PYTHON),$$($(TOOLS) $(PYTHON) -m dra_tools.image_python)) && \
+		$(MAKE) -s $(if $(filter quality ui,$(ONLY)),sync,control-plane) PYTHON="$$python" VENV=$(BENCH_VENV) >&2
+	@$(TOOLS) $(BENCH_VENV)/bin/python -m dra_bench $(if $(ONLY),--only $(ONLY)) $(if $(TRACES),--traces "$(TRACES)") $(BENCH)
 
 brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario
 	@DRA_VICTIM_WORLDS=2000 DRA_GANG_WORLDS=2000 DRA_TREES=5000 DRA_SCENARIOS=full $(BIN)/pytest -rP --timeout 1800 \
@@ -146,5 +150,5 @@ control-plane: sync ## build etcd and Kubernetes for tests, demo and benchmark (
 	@$(TOOLS) $(PY) -m dra_controlplane.build
 
 clean: ## remove .venv and caches of this folder (the built control plane stays)
-	rm -rf $(VENV) .mypy_cache .pytest_cache .ruff_cache .import_linter_cache .hypothesis build dist
+	rm -rf $(VENV) $(BENCH_VENV) .mypy_cache .pytest_cache .ruff_cache .import_linter_cache .hypothesis build dist
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +

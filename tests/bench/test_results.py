@@ -14,6 +14,7 @@ from dra_bench.machine import this_machine
 from dra_bench.processes import Cost
 from dra_bench.report import Table
 from dra_bench.upstream import Theirs
+from dra_tools import image_python
 
 PAGE = "# Page\n\n<!-- binds -->\nold\n<!-- /binds -->\n\n<!-- start-up -->\n<!-- /start-up -->\n"
 METRICS = """
@@ -121,3 +122,22 @@ def test_kubernetes_time_is_compared_with_ours_by_the_clock() -> None:
 
 def test_what_kubernetes_did_not_finish_is_a_lower_bound() -> None:
     assert Theirs(5_000.0, is_finished=False, steps=1).cells(Took(0.5, 0.5)) == ("> 5,000", "> 10,000")
+
+
+def fake_python(folder, version, flags):
+    path = folder / f"python{image_python.image_version()}"
+    path.write_text(f"#!/bin/sh\necho {version}\necho {flags}\n")
+    path.chmod(0o755)
+    return path
+
+
+@pytest.mark.parametrize(
+    ("version", "flags", "is_taken"),
+    [("3.13", "--enable-optimizations", True), ("3.13", "--enable-shared", False), ("", "", False)],
+)
+def test_only_the_images_python_with_pgo_is_taken_from_path(tmp_path, monkeypatch, version, flags, is_taken) -> None:
+    on_path = fake_python(tmp_path, version, flags)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr(image_python, "install_package", Path)
+
+    assert image_python.image_python() == (on_path if is_taken else Path("python=3.13/python3.13"))

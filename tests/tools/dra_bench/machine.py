@@ -4,12 +4,14 @@ import datetime as dt
 import os
 import platform
 import subprocess
+import sys
 from importlib.metadata import version
 from pathlib import Path
 
 import msgspec
 
 from dra_controlplane.build import chosen_module
+from dra_tools.image_python import build_of
 
 ROOT = Path(__file__).parents[3]
 LIBRARIES = ("kopf", "aiohttp", "msgspec", "orjson")
@@ -46,7 +48,7 @@ def this_machine() -> Machine:
         cores=os.cpu_count() or 1,
         memory_gib=os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30,
         load=os.getloadavg()[0],
-        python=platform.python_version(),
+        python=f"{platform.python_version()} {'with' if build_of(sys.executable)[1] else 'without'} PGO",
         kubernetes=chosen_module().version,
         libraries={name: version(name) for name in LIBRARIES},
     )
