@@ -1,13 +1,26 @@
 """The common mistakes in what users apply, as `dra doctor` and `dra check` find them."""
 
+import asyncio
+import cProfile
 import json
+from types import SimpleNamespace
 
 import pytest
 
 from dra_builders import manifests
 from dra_cases.command import findings
-from dra_cli.commands.doctor.job_checks import gang_findings, queue_findings, resource_findings
+from dra_cli.commands.check.podgroups import cluster_with_jobs
+from dra_cli.commands.doctor.installation import Installation
+from dra_cli.commands.doctor.job_checks import (
+    check_gangs,
+    check_queues,
+    gang_findings,
+    queue_findings,
+    resource_findings,
+)
 from dra_cli.commands.doctor.shard_checks import shard_findings
+from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_operator.settings import Settings
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.wire import read
 
@@ -91,6 +104,21 @@ def test_a_queue_that_takes_no_pods_is_found(objects, said) -> None:
     (found,) = queue_findings(parsed(*objects), NAMES, None)
 
     assert said in f"{found.status}: {found.message}"
+
+
+def test_the_checks_of_queues_and_gangs_share_one_index_of_jobs() -> None:
+    objects = parsed(DEFAULT, *with_pods(job(GANG | {"labels": {QUEUE: "typo"}})))
+    live = SimpleNamespace(
+        objects=lambda kind: [one for one in objects if type(one) is kind], request=lambda *_, **__: (200, {})
+    )
+    cluster, installation = ExaminedCluster(live), Installation(deployments=(), local=Settings(), is_expected=True)
+
+    with cProfile.Profile() as profile:
+        (of_queues,), (of_gangs,) = (asyncio.run(check(cluster, installation)) for check in (check_queues, check_gangs))
+
+    assert "typo does not exist" in of_queues.message
+    assert of_gangs.details == ("default/big",)
+    assert [one.callcount for one in profile.getstats() if one.code is cluster_with_jobs.__code__] == [1]
 
 
 def test_a_shard_without_queues_misses_none() -> None:

@@ -1,14 +1,17 @@
 """A live cluster behind the operator's port of requests, for `dra doctor` and `dra uninstall`."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from http import HTTPStatus
-from typing import Any
+from typing import Any, TypeVar
 
 from dra_cli.sources.live_cluster import PAGE, LiveCluster
 from dra_kube.api import JSON, Json
 from dra_kube.errors import MissingError, error_of
 from dra_scheduling.wire import KubernetesObject
+
+T = TypeVar("T")
+K = TypeVar("K", bound=Hashable)
 
 
 class ExaminedCluster:
@@ -17,6 +20,7 @@ class ExaminedCluster:
     def __init__(self, live: LiveCluster) -> None:
         self.live = live
         self._listed: dict[type[KubernetesObject], list[KubernetesObject]] = {}
+        self._derived: dict[Hashable, Any] = {}
 
     def objects(self, *kinds: type[KubernetesObject]) -> list[KubernetesObject]:
         """Return the objects of these kinds. Each kind is listed only once, however many checks ask for it."""
@@ -24,6 +28,13 @@ class ExaminedCluster:
             if kind not in self._listed:
                 self._listed[kind] = list(self.live.objects(kind))
         return [one for kind in dict.fromkeys(kinds) for one in self._listed[kind]]
+
+    def derived(self, build: Callable[["ExaminedCluster", K], T], key: K) -> T:
+        """Return what `build` makes of this cluster and the key. It runs only once, however many checks ask."""
+        if (build, key) not in self._derived:
+            self._derived[build, key] = build(self, key)
+        found: T = self._derived[build, key]
+        return found
 
     @property
     def learn(self) -> Callable[[Json], None]:

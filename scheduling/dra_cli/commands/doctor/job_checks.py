@@ -40,12 +40,18 @@ async def check_queues(cluster: ExaminedCluster, installation: Installation) -> 
     if not installation.is_expected or not cluster.objects(Queue):
         return []
     shards = await shards_of(cluster, installation)
-    return queue_findings(cluster.objects(Queue, *JOB_KINDS), _names(installation), next(iter(shards), None))
+    names, shard = _names(installation), next(iter(shards), None)
+    return queue_findings(cluster.objects(Queue, *JOB_KINDS), names, shard, cluster.derived(_live_state, names))
 
 
-def queue_findings(objects: Sequence[KubernetesObject], names: frozenset[str], shard: Shard | None) -> list[Diagnosis]:
-    """Return the findings on these Queues and on the pods that wait for one. `shard` is any of the cluster's."""
-    state = cluster_with_jobs(_without_other_pods(objects, names), names, Queue)
+def queue_findings(
+    objects: Sequence[KubernetesObject], names: frozenset[str], shard: Shard | None, state: Cluster | None = None
+) -> list[Diagnosis]:
+    """Return the findings on these Queues and on the pods that wait for one.
+
+    `shard` is any of the cluster's. `state` has the Queues and jobs of the objects, if they are indexed already.
+    """
+    state = state or _state_of(objects, names)
     tree, pending = state.queues, state.pending()
     if shard is not None:
         # A shard without a Queue of its own asks for none.
@@ -105,19 +111,30 @@ async def check_gangs(cluster: ExaminedCluster, installation: Installation) -> l
     """Return the gangs that evictions can fail; nothing before installing."""
     if not installation.is_expected or not cluster.objects(BatchJob):
         return []
-    return gang_findings(cluster.objects(*JOB_KINDS), _names(installation))
+    names = _names(installation)
+    return gang_findings(cluster.objects(*JOB_KINDS), names, cluster.derived(_live_state, names))
 
 
-def gang_findings(objects: Sequence[KubernetesObject], names: frozenset[str]) -> list[Diagnosis]:
+def gang_findings(
+    objects: Sequence[KubernetesObject], names: frozenset[str], state: Cluster | None = None
+) -> list[Diagnosis]:
     """Return one finding on all Jobs of this scheduler's gangs that count evictions as failures."""
     ours = _without_other_pods(objects, names)
     batch_jobs, pods = (one for one in ours if isinstance(one, BatchJob)), (one for one in ours if isinstance(one, Pod))
-    found = sorted(counting_jobs(cluster_with_jobs(ours, names).jobs, batch_jobs, pods))
+    found = sorted(counting_jobs((state or _state_of(objects, names)).jobs, batch_jobs, pods))
     if not found:
         return []
     (key, first), details = found[0], tuple(str(key) for key, _ in found)
     more = f" (and {counted(len(found) - 1, 'more Job')})" if found[1:] else ""
     return [Diagnosis(Health.WARNING, first._replace(job=str(key)).cause + more, first.remedy, details)]
+
+
+def _live_state(cluster: ExaminedCluster, names: frozenset[str]) -> Cluster:
+    return _state_of(cluster.objects(Queue, *JOB_KINDS), names)
+
+
+def _state_of(objects: Iterable[KubernetesObject], names: frozenset[str]) -> Cluster:
+    return cluster_with_jobs(_without_other_pods(objects, names), names, Queue)
 
 
 def _queue_of(jobs: JobIndex, pod: Pod) -> str:
