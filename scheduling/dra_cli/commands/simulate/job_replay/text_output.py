@@ -75,10 +75,10 @@ def _wait_unit(runs: Runs) -> TimeUnit:
 
 
 def _references(runs: Runs) -> dict[int, int]:
-    """Return the index of the run that is subtracted from each. Kube-like minus observed has a table of its own."""
-    if runs[0][1].is_observed:
-        return {at: min(at - 1, 2) for at in range(2, len(runs))}
-    return dict.fromkeys(range(1, len(runs)), 0)
+    """Return the index of the run that is subtracted from each: the first replay, as in the conclusion."""
+    # Kube-like minus observed has a table of its own.
+    first = int(runs[0][1].is_observed)
+    return dict.fromkeys(range(first + 1, len(runs)), first)
 
 
 def _figures(runs: Runs) -> Table:

@@ -49,6 +49,15 @@ def test_text_and_page_show_the_same_and_no_figure_that_the_table_lacks(write):
     assert all(one in text and one in page for one in ("-3.3", "+5.3", "is not kube-scheduler"))
 
 
+def test_a_change_is_subtracted_from_the_run_that_the_conclusion_names(write):
+    text = simulate(write, "-o", "table", "--compare", "nodes=+1")
+
+    lines = [" ".join(line.split()) for line in text.splitlines()]
+    assert lines[0].startswith("With nodes=+1, compared with kube-like,")
+    assert lines[2] == "FIGURE observed kube-like as given vs kube-like in % nodes=+1 vs kube-like in %"
+    assert "evictions - 0 1 +1 - 0 0 -" in lines
+
+
 def test_there_is_no_baseline_without_starts_or_if_it_is_not_wanted(write):
     assert json.loads(simulate(write, "--no-baseline"))["baseline"] is None
     assert json.loads(simulate(write, "--column", "start="))["baseline"] is None
