@@ -26,6 +26,7 @@ from dra_cli.ui.page_contract import PageRequest
 from dra_cli.ui.request_guard import LOOPBACK, RequestGuard
 from dra_cli.ui.routes import PageUrls
 from dra_cli.ui.sharing.access_reviews import AccessReviews
+from dra_cli.ui.sharing.init_process import leave_init_behind
 from dra_cli.ui.sharing.shared_guard import SharedGuard
 from dra_cli.ui.site_thread import SiteThread
 from dra_cli.ui.source_notices import file_notices
@@ -40,6 +41,8 @@ YOUNG_OBJECTS = 50_000
 
 def run_ui(arguments: argparse.Namespace) -> int:
     """Serve the view, and print its address. Raises `UnusableInputError`."""
+    if os.getpid() == 1:
+        leave_init_behind()
     with ExitStack() as stack:
         listener = stack.enter_context(_listener(arguments.address or LOOPBACK, arguments.port))
         is_everywhere = ipaddress.ip_address(listener.getsockname()[0]).is_unspecified

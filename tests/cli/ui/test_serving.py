@@ -1,7 +1,10 @@
 """`dra ui` on files, as a process: whom it answers, with what, and how it begins and ends."""
 
 import json
+import os
+import signal
 import socket
+import subprocess
 import sys
 from collections.abc import Iterator
 from http.client import HTTPConnection, HTTPResponse
@@ -14,7 +17,7 @@ from dra_browser.served_view import ServedView
 from dra_cases.command import dra
 from dra_cases.waiting_pods import waiting_pod
 from dra_cli.ui.request_guard import RequestGuard
-from dra_controlplane.waiting import wait_until
+from dra_controlplane.waiting import PATIENCE, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -110,6 +113,30 @@ def test_an_exposed_view_answers_to_its_name_and_to_addresses(host, is_answered)
     assert (not exposed.refusal(exposed.root, {"Host": host})) is is_answered
     assert local.refusal(local.root, {"Host": host})
     assert exposed.refusal(local.root, {"Host": host})
+
+
+def test_as_the_first_process_of_a_container_it_reaps_orphans_and_ends_on_sigterm(tmp_path: Path) -> None:
+    container = ["unshare", "--user", "--map-root-user", "--pid", "--kill-child"]
+    if sys.platform != "linux" or subprocess.run([*container, "true"], check=False).returncode:
+        pytest.skip("needs user namespaces of Linux")
+    (file := tmp_path / "pod.json").write_text(json.dumps(waiting_pod("first")))
+    with_an_orphan = ["sh", "-c", 'sleep 1000 & exec "$@"', "sh"]
+    command = [*container, *with_an_orphan, sys.executable, "-m", "dra_cli", "ui", "-f", file, "--no-browser"]
+
+    def children(pid) -> list[int]:
+        return [int(one) for one in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as outside:
+        try:
+            assert outside.stdout.readline().startswith("http://")
+            (first,) = children(outside.pid)
+            (orphan,) = (one for one in children(first) if Path(f"/proc/{one}/comm").read_text() == "sleep\n")
+            os.kill(orphan, signal.SIGKILL)
+            wait_until(lambda: orphan not in children(first), "the orphan to be reaped")
+            os.kill(first, signal.SIGTERM)
+            assert outside.wait(PATIENCE) == 0
+        finally:
+            outside.kill()
 
 
 def test_a_port_that_is_taken_is_one_line() -> None:
