@@ -41,8 +41,8 @@ lock: $(SYNCED) ## pin the newest versions that pyproject.toml allows (needs uv)
 	uv pip compile pyproject.toml --group dev --universal --python-version 3.11 --upgrade --quiet \
 		--generate-hashes --no-emit-index-url --no-emit-find-links --no-header --no-annotate -o requirements.lock
 
-demo: $(if $(filter real,$(NODE)),node,control-plane) ## show every kind of pod, and a node made for one, on a real API server (KEEP=1 leaves it running; KUEUE=1 adds Kueue; NODE=real runs the pods)
-	@$(TOOLS) KEEP=$(KEEP) KUEUE=$(KUEUE) NODE=$(NODE) $(PY) -m dra_demo
+demo: $(if $(filter real,$(NODE)),node,control-plane) ## show every kind of pod, and a node made for one, on a real API server (KEEP=1 leaves it running; EMPTY=1 leaves a bare cluster for the manual; JOBSET=1 and KUEUE=1 add these; NODE=real runs the pods)
+	@$(TOOLS) KEEP=$(KEEP) EMPTY=$(EMPTY) JOBSET=$(JOBSET) KUEUE=$(KUEUE) NODE=$(NODE) $(PY) -m dra_demo
 
 # Before the environment is installed, which takes minutes itself. A Python that is too old for this is refused there.
 announce-build:

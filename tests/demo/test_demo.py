@@ -9,7 +9,8 @@ import pytest
 
 from dra_controlplane.build import is_at_least
 
-ENVIRONMENT = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path), "KEEP": "", "KUEUE": ""}
+SWITCHES = ("KEEP", "EMPTY", "JOBSET", "KUEUE")
+ENVIRONMENT = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path), **dict.fromkeys(SWITCHES, "")}
 COMMAND = [sys.executable, "-m", "dra_demo"]
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(600)]
@@ -33,7 +34,7 @@ def test_everything_that_the_demo_shows_is_true() -> None:
     assert done.stdout.count("$ dra nodeclaims") == 2
     assert "are gone" in done.stdout
     assert "training: 2 pods run, 0 wait" in done.stdout
-    assert done.stdout.count("research: 4 pods run, 0 wait") == 2
+    assert done.stdout.count("experiments: 4 pods run, 0 wait") == 2
     assert f"✓ dra doctor finds no error{' and no warning' * is_at_least('1.36')}" in done.stdout
     assert not folder_in(done.stdout).exists()
 

@@ -11,9 +11,11 @@ import pytest
 
 from dra_cluster.operators import RunningOperator
 from dra_controlplane.build import is_at_least
+from dra_controlplane.client import ApiClient
 from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
+from dra_demo import kubelets, manual_nodes
 from dra_docs import ROOT, blocks, text_of
 from dra_operating.processes import started
 from dra_tools.programs import program
@@ -30,6 +32,14 @@ INSTALLED = "crds,validatingadmissionpolicies" + ("" if IS_OLD else ",mutatingad
 def steps(heading: str) -> list[str]:
     section = text_of(PAGE).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
     return re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[0].splitlines()
+
+
+def as_the_empty_demo(plane: ControlPlane) -> ApiClient:
+    api = plane.client()
+    for one in manual_nodes.cluster():
+        api.apply(one)
+    kubelets.start(plane)
+    return api
 
 
 def test_the_readme_starts_the_scheduler_as_the_tutorial_does() -> None:
@@ -49,13 +59,11 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             ended = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
             assert ended.returncode == 0, f"{line}\n{ended.stdout}{ended.stderr}"
             said = [one for one in ended.stderr.splitlines() if not (IS_OLD and "is not served" in one)]
-            assert said == [] or "--force" in line
+            assert said == []
             return ended.stdout
 
-        # In place of kind and the example driver.
-        shell("kubectl apply -f manifests/samples/simulation -f manifests/samples/device-class.yaml")
+        api = as_the_empty_demo(plane)
         shell(steps("Get a cluster")[-1])
-        api = plane.client()
         wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace="default"), "the default account")
 
         install, start = steps("Start the scheduler")
@@ -67,8 +75,9 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             apply, *looks = steps("Bind a GPU pod")
             shell(apply)
             wait_until(lambda: "Succeeded" in str(api.items(REQUESTS, namespace="default")), "the bind", seconds=90)
+            wait_until(lambda: "Running" in str(api.items("v1/pods", namespace="default")), "the pod to run")
             pod, requests, devices = map(shell, looks)
-            assert " node-" in pod
+            assert " example-1" in pod
             assert "Succeeded" in requests
             assert sum(one["used"] for one in json.loads(devices)) == 2
 
@@ -83,8 +92,7 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             assert [one for one in logged if one["level"] not in FINE] == []
 
         pods, crds = steps("Clean up")
-        # No kubelet is there to end the bound pod.
-        shell(f"{pods} --force")
+        shell(pods)
         shell(crds)
         assert json.loads(shell(f"kubectl get {INSTALLED} -o json"))["items"] == []
         assert api.find("v1/namespaces", OPERATOR_NAMESPACE) is None

@@ -1,6 +1,7 @@
 """`make demo`: a control plane, the operator with its own rights, every kind of pod, a new node, and two queues.
 
-`KEEP=1` leaves it running. `KUEUE=1` adds the real Kueue. `NODE=real` runs the pods of the first half on real nodes.
+`KEEP=1` leaves it running. `EMPTY=1` leaves only a cluster with nodes and drivers, for the manual's steps. `JOBSET=1`
+and `KUEUE=1` add these controllers. `NODE=real` runs the pods of the first half on real nodes.
 
 In a kept demo, PodDisruptionBudgets get no status, and nodes that are not Ready no taint. To try a setting, `kill` the
 first process of the printed stop line, which is the scheduler, and run `dra-operator` with the variable.
@@ -32,11 +33,14 @@ from dra_controlplane.installation import (
 )
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
-from dra_demo import doctor, real_nodes, reclaim, under_kueue, zones
+from dra_demo import doctor, kubelets, manual_nodes, real_nodes, reclaim, zones
+from dra_demo.add_ons import ADD_ONS, AddOn
 from dra_demo.newnode import NewNode
+from dra_demo.objects import as_kubectl_applies
 from dra_demo.play import Play
 from dra_demo.program import COMMAND, DRA, Ending, Operator, ProgramError, run_dra
 from dra_demo.show import Screen
+from dra_operator.roles.kwok.behaviour import RUNS_FOR
 
 INTERRUPTED = 130
 # `dra doctor` knows an operator outside the cluster by its Leases.
@@ -58,9 +62,7 @@ LOOKS = (
     "kubectl apply --server-side --force-conflicts -f manifests/samples/new-node.yaml",
     "kubectl get nodeclaims --watch",
 )
-FINISH = (
-    """kubectl patch pod NAME -n NAMESPACE --subresource status --type merge -p '{"status":{"phase":"Succeeded"}}'"""
-)
+FINISH = f"kubectl annotate --overwrite pod NAME -n NAMESPACE {RUNS_FOR}=0s"
 INSTALL = ("install", "--no-operator")
 
 
@@ -71,13 +73,18 @@ def main() -> int:
         stream.reconfigure(errors="replace", line_buffering=True)  # type: ignore[union-attr]
     signal.signal(signal.SIGTERM, _interrupt)
     screen = Screen(Console())
-    keeps, has_kueue = (os.environ.get(name, "") not in {"", "0"} for name in ("KEEP", "KUEUE"))
-    is_real = os.environ.get("NODE") == "real"
-    if is_real and has_kueue:
-        screen.say("✗ Kueue does not run beside real nodes: leave out KUEUE or NODE")
+    asked = {name for name in ("KEEP", "EMPTY", *ADD_ONS) if os.environ.get(name, "") not in {"", "0"}}
+    keeps, is_real = "KEEP" in asked, os.environ.get("NODE") == "real"
+    if is_real and (others := sorted(asked - {"KEEP"})):
+        screen.say(f"✗ NODE=real does not go with {' or '.join(others)}: leave one out")
         return 1
+    add_ons = [one for name, one in ADD_ONS.items() if name in asked]
     try:
-        return real_nodes.run(screen, keeps=keeps) if is_real else _run(screen, keeps=keeps, has_kueue=has_kueue)
+        if is_real:
+            return real_nodes.run(screen, keeps=keeps)
+        for one in add_ons:
+            one.build(screen)
+        return _leave_empty(screen, add_ons) if "EMPTY" in asked else _run(screen, add_ons, keeps=keeps)
     except (ControlPlaneError, ProgramError, TimeoutError) as error:
         screen.say(f"✗ {error}")
         return 1
@@ -86,16 +93,42 @@ def main() -> int:
         return INTERRUPTED
 
 
-def _run(screen: Screen, *, keeps: bool, has_kueue: bool) -> int:
-    if has_kueue:
-        under_kueue.build(screen)
+def _started_plane(stack: ExitStack, screen: Screen, *, keeps: bool) -> ControlPlane:
+    plane = ControlPlane(ending=PlaneEnding.BY_HAND if keeps else PlaneEnding.WITH_OWNER)
+    stack.callback(plane.stop)
+    with screen.working("starting etcd, kube-apiserver and kube-controller-manager"):
+        plane.start()
+    version = plane.client().request("GET", "/version")["gitVersion"]
+    screen.say(f"  Kubernetes {version}, export KUBECONFIG={plane.kubeconfig}")
+    return plane
+
+
+def _leave_empty(screen: Screen, add_ons: Sequence[AddOn]) -> int:
     with ExitStack() as stack:
-        plane = ControlPlane(ending=PlaneEnding.BY_HAND if keeps else PlaneEnding.WITH_OWNER)
-        stack.callback(plane.stop)
-        with screen.working("starting etcd, kube-apiserver and kube-controller-manager"):
-            plane.start()
+        plane = _started_plane(stack, screen, keeps=True)
+        looks = _furnish(plane, screen, add_ons, keeps=True)
+        screen.heading("The scheduler is not installed yet: go on with docs/start/tutorial.md")
+        _say_how_to_look_around(screen, plane, (), ("dra doctor --pre", "dra devices", *looks), keeps=True)
+        stack.pop_all()
+    return 0
+
+
+def _furnish(plane: ControlPlane, screen: Screen, add_ons: Sequence[AddOn], *, keeps: bool) -> list[str]:
+    """Add what a user's own steps need, and return commands to try."""
+    if keeps:
+        screen.heading("Nodes for the examples of the manual")
         api = plane.client()
-        screen.say(f"  Kubernetes {api.request('GET', '/version')['gitVersion']}, export KUBECONFIG={plane.kubeconfig}")
+        for item in manual_nodes.cluster():
+            api.apply(item)
+        screen.table(("node", "driver", "what it has"), manual_nodes.DESCRIPTION)
+        kubelets.start(plane)
+    return [line for one in add_ons for line in one.start(plane, screen)]
+
+
+def _run(screen: Screen, add_ons: Sequence[AddOn], *, keeps: bool) -> int:
+    with ExitStack() as stack:
+        plane = _started_plane(stack, screen, keeps=keeps)
+        api = plane.client()
         _install(plane, screen)
         operator, provider = (
             stack.enter_context(_program(plane, *which, keeps=keeps))
@@ -115,12 +148,13 @@ def _run(screen: Screen, *, keeps: bool, has_kueue: bool) -> int:
         is_true = doctor.run(plane.kubeconfig, screen) and is_true
         if not is_true:
             screen.say(f"{operator.end_of_log()}\n{provider.end_of_log()}")
-        looks = (*LOOKS, *under_kueue.start(plane, screen)) if has_kueue else LOOKS
-        if has_kueue:
+        looks = (*LOOKS, *_furnish(plane, screen, add_ons, keeps=keeps))
+        if ADD_ONS["KUEUE"] in add_ons:
             # It would end by itself for Kueue's new CRDs, and no Deployment restarts it here.
             operator.stop()
             operator = stack.enter_context(_program(plane, SCHEDULER_ACCOUNT, SETTINGS, keeps=keeps))
             operator.wait_until_ready()
+        screen.heading("To follow the manual on a cluster without this scheduler, pods and Queues: make demo EMPTY=1")
         _say_how_to_look_around(screen, plane, (operator, provider), looks, keeps=keeps)
         if keeps:
             stack.pop_all()
@@ -136,7 +170,8 @@ def _install(plane: ControlPlane, screen: Screen) -> None:
         if printed.returncode:
             message = f"{command} ended with {printed.returncode}"
             raise ProgramError(message)
-        applied = [api.apply(one) for one in yaml.load_all(printed.stdout, yaml.CSafeLoader) if one]
+        documents = filter(None, yaml.load_all(printed.stdout, yaml.CSafeLoader))
+        applied = [api.apply(as_kubectl_applies(one)) for one in documents]
         await_crds(api)
         if is_at_least("1.36"):
             await_fraction_policies(api)
@@ -153,17 +188,23 @@ def _program(plane: ControlPlane, account: str, settings: Mapping[str, str], *, 
 def _say_how_to_look_around(
     screen: Screen, plane: ControlPlane, operators: tuple[Operator, ...], looks: Sequence[str], *, keeps: bool
 ) -> None:
-    screen.heading("To look around:" if keeps else "To look around, leave it running with make demo KEEP=1, then:")
+    screen.heading(
+        "To look around (export in each terminal):"
+        if keeps
+        else "To look around, leave it running with make demo KEEP=1, then:"
+    )
     if keeps:
-        screen.say(f"  export KUBECONFIG={plane.kubeconfig}")
+        screen.say(f'  export KUBECONFIG={plane.kubeconfig} PATH="{DRA.parent}:$PATH"')
     for line in looks:
         screen.say(f"  {line}")
     if keeps:
-        screen.say(f"  tail -f {' '.join(str(operator.log) for operator in operators)}")
-        screen.heading("No kubelet runs here, so a pod keeps its devices and its quota until you finish it:")
+        if operators:
+            screen.say(f"  tail -f {' '.join(str(operator.log) for operator in operators)}")
+        screen.heading("The kubelets are simulated, so a pod runs until you delete it, or let it succeed:")
         screen.say(f"  {FINISH}")
         screen.heading("To stop it:")
-        screen.say(f"  kill {' '.join(str(operator.pid) for operator in operators)}; {plane.stop_command}")
+        first = f"kill {' '.join(str(operator.pid) for operator in operators)}; " if operators else ""
+        screen.say(f"  {first}{plane.stop_command}")
 
 
 def _interrupt(_: int, __: FrameType | None) -> None:

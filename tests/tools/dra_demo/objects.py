@@ -1,8 +1,10 @@
 """Short builders of the API objects that the demo needs, as plain JSON."""
 
+import json
 from collections.abc import Iterable, Mapping
 
 from dra_builders import manifests
+from dra_builders.shorthand import merged
 from dra_kube.api import Json
 
 NAMESPACE = "demo"
@@ -10,6 +12,7 @@ DRIVER = "gpu.nvidia.com"
 CLASS = "gpu.nvidia.com"
 RESOURCE = "nvidia.com/gpu"
 GROUP = "resource.k8s.io/v1"
+LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 IMPLICIT_RESOURCE = f"deviceclass.resource.kubernetes.io/{CLASS}"
 
 
@@ -74,8 +77,18 @@ def in_demo(value: Json) -> Json:
     return value
 
 
+def as_kubectl_applies(value: Json) -> Json:
+    """Return the object with the annotation without which a later `kubectl apply` of it warns."""
+    return merged(value, {"metadata": {"annotations": {LAST_APPLIED: json.dumps(value, separators=(",", ":"))}}})
+
+
+def with_memory(device: Json, amount: str) -> Json:
+    """Return the device with this capacity."""
+    return {**device, "capacity": {"memory": {"value": amount}}}
+
+
 def _gpu(number: int, driver: str) -> Json:
     made = manifests.device(
         f"gpu-{number}", type="gpu", productName="NVIDIA H100 80GB HBM3", driverVersion={"version": driver}
     )
-    return {**made, "capacity": {"memory": {"value": "80Gi"}}}
+    return with_memory(made, "80Gi")

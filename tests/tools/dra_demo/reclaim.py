@@ -15,7 +15,7 @@ from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 
 NODES = ("lab-1", "lab-2")
 LAB = {"example.com/room": "lab"}
-BORROWER, OWNER = "research", "training"
+BORROWER, OWNER = "experiments", "training"
 QUOTA = 2
 Counts = Mapping[str, tuple[int, int]]
 """By queue, how many pods have a GPU and how many wait."""
@@ -67,7 +67,7 @@ def evicted(events: Iterable[Json], count: int) -> Finding:
 
 def _lab() -> Iterator[Json]:
     # Once there is a Queue, the pods of the earlier scenes need one too. Their nodes have 24 GPUs.
-    yield queue(DEFAULT_QUEUE, {"quota": 24})
+    yield objects.as_kubectl_applies(queue(DEFAULT_QUEUE, {"quota": 24}))
     yield from (queue(name, {"quota": QUOTA}) for name in (BORROWER, OWNER))
     for name in NODES:
         yield merged(objects.node(name), {"metadata": {"labels": LAB}})

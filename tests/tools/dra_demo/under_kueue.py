@@ -8,25 +8,27 @@ from dra_builders import manifests
 from dra_controlplane.client import Json
 from dra_controlplane.server import ControlPlane
 from dra_demo import objects
+from dra_demo.program import DRA
 from dra_demo.show import Screen
+from dra_operator.roles.kwok.behaviour import RUNS_FOR
 from dra_workloads import kueue_objects
-from dra_workloads.build import KUEUE, SUITE
+from dra_workloads.build import KUEUE
 from dra_workloads.expectations import outcomes
 from dra_workloads.isolation import UNSHARE_MOUNTS, check_allowed
 from dra_workloads.kueue import start_kueue
 from dra_workloads.life import KueueSetup
 
-TEAM = "team"
+TEAM = "team-a"
 NODES = ("team-1", "team-2")
 GPUS_EACH = 2
 ROOM = {"example.com/room": TEAM}
 TEMPLATE = "one-gpu"
+RUN_TIME = "30s"
 
 
-def build(screen: Screen) -> None:
-    """Build Kueue unless it is in the cache. Raises `ControlPlaneError`, also if it could not run here."""
+def check() -> None:
+    """Raise `ControlPlaneError` if Kueue could not run here."""
     check_allowed(UNSHARE_MOUNTS)
-    SUITE.build([KUEUE], lambda line: screen.say(f"  {line}"))
 
 
 def start(plane: ControlPlane, screen: Screen) -> tuple[str, ...]:
@@ -44,8 +46,9 @@ def start(plane: ControlPlane, screen: Screen) -> tuple[str, ...]:
     job = plane.folder / "kueue-job.yaml"
     job.write_text(yaml.safe_dump(_job(quota), sort_keys=False))
     return (
-        f"kubectl create -f {job}    # a Job for Kueue and kube-scheduler",
+        f"kubectl create -f {job}    # a Job of {RUN_TIME} for Kueue and kube-scheduler; create several",
         f"kubectl get clusterqueues,localqueues,workloads.kueue.x-k8s.io,pods -n {TEAM} -o wide",
+        f"{DRA} import queues --gpu {kueue_objects.CLAIMED_GPU}    # the name in Kueue's deviceClassMappings",
     )
 
 
@@ -66,10 +69,11 @@ def _job(size: int) -> Json:
         "resourceClaims": [manifests.from_template("gpu", TEMPLATE)],
         "containers": [manifests.container("main", "gpu", limits={"cpu": "1"})],
     }
+    template = {"metadata": {"annotations": {RUNS_FOR: RUN_TIME}}, "spec": pod}
     policy = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}
     return {
         "apiVersion": "batch/v1",
         "kind": "Job",
         "metadata": {"generateName": "train-", "namespace": TEAM, "labels": {kueue_objects.QUEUE_NAME: TEAM}},
-        "spec": {"parallelism": size, "completions": size, "podFailurePolicy": policy, "template": {"spec": pod}},
+        "spec": {"parallelism": size, "completions": size, "podFailurePolicy": policy, "template": template},
     }

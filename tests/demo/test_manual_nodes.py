@@ -1,0 +1,31 @@
+"""The examples of the manual find their devices on the nodes of a kept demo."""
+
+import json
+
+import pytest
+import yaml
+
+from dra_cases.command import dra
+from dra_demo import manual_nodes
+from dra_docs import blocks, text_of
+
+
+def nodes_by_pod(*texts: str) -> dict[str, str]:
+    text = "\n---\n".join((yaml.safe_dump_all(manual_nodes.cluster()), *texts))
+    ended = dra("simulate", "-", text=text)
+    assert ended.code == 0, ended.err
+    return {one["spec"]["podName"]: one["spec"]["selectedNode"] for one in json.loads(ended.out)["bindRequests"]}
+
+
+def test_the_pods_of_the_page_about_devices_get_their_models() -> None:
+    found = nodes_by_pod(text_of("docs/examples/nvidia-pods.yaml"))
+
+    assert found.keys() == {"any-gpu", "h100", "mig"}
+    assert found["h100"] == found["mig"] == "h100-1"
+
+
+@pytest.mark.parametrize(("example", "pods"), [(0, 6), (1, 4)], ids=["Job", "JobSet"])
+def test_a_gang_of_the_page_about_workloads_starts_in_the_queues_of_the_two_teams(example: int, pods: int) -> None:
+    queues, workload = blocks("docs/use/queues.md", "yaml")[0], blocks("docs/use/workloads.md", "yaml")[example]
+
+    assert len(nodes_by_pod(queues, workload)) == pods
