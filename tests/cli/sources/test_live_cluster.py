@@ -204,6 +204,8 @@ def test_a_pod_of_the_cluster_is_explained(server: HttpFront) -> None:
     ("words", "problem"),
     [
         (["explain", "pod", "nobody"], 'pod "nobody" not found in namespace default'),
+        (["explain", "job", "nobody"], 'job "nobody" not found in namespace default'),
+        (["explain", "jobset", "x"], 'no pods of jobset "x" in namespace default: it does not exist, is suspended'),
         (
             ["claims", "--context", "absent"],
             "cluster: kubeconfig: -: expected access to a cluster: there is no entry 'absent'",

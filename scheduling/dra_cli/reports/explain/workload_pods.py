@@ -13,11 +13,13 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import LONE_POD
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import CronJob
 from dra_scheduling.wire import key_of
 
 SHOWN = 5
+_READ_KINDS = (*(KIND_NAMES[one] for one in (*CONTROLLERS, CronJob)), "PodGroup")
 
 
 class WorkloadIndex:
@@ -29,6 +31,7 @@ class WorkloadIndex:
     def __init__(self, snapshot: Snapshot, cluster: Cluster) -> None:
         self._source = snapshot.source
         self._cluster = cluster
+        self._has_all_kinds = bool(snapshot.workloads)
         workloads = {ManifestSubject(one.kind, one.key): one.metadata for one in snapshot.workloads}
         self._metadata = workloads | {subject_of(value): value.metadata for value in snapshot.objects}
         self._pods: dict[ManifestSubject, list[Pod]] = {subject: [] for subject in workloads}
@@ -64,7 +67,9 @@ class WorkloadIndex:
             return found[0], list({pod.key: pod for one in found for pod in self._pods[one]}.values())
         kind, key = of_type[0].kind if of_type else word, ObjectKey(namespace or "", name)
         if not found:
-            raise missing(kind, key, in_short(list(map(str, self._near(key, of_type) or of_type)), SHOWN))
+            similar = in_short(list(map(str, self._near(key, of_type) or of_type)), SHOWN)
+            is_read = self._has_all_kinds or any(means(word, one) for one in _READ_KINDS)
+            raise missing(kind, key, similar) if is_read else _without_pods(kind, key, similar)
         message = f"expected one workload that is there, such as {in_short(list(map(str, found)), SHOWN)}"
         raise UnusableInputError(InputProblem(self._source, f"{kind} {key}", "-", message))
 
@@ -93,3 +98,11 @@ class WorkloadIndex:
         metadata = self._metadata.get(subject)
         for owner in metadata.owner_references if metadata is not None else ():
             yield ManifestSubject(owner.kind, ObjectKey(subject.key.namespace, owner.name))
+
+
+def _without_pods(kind: str, key: ObjectKey, similar: str) -> UnusableInputError:
+    """Return the error for a workload of a kind that is known only from its pods, so that it may well exist."""
+    where = f" in namespace {key.namespace}" if key.namespace else ""
+    why = "it does not exist, is suspended, or its controller has created none (kubectl describe)"
+    hint = f"; did you mean {similar}?" if similar else ""
+    return UnusableInputError(InputProblem("", "", "", f'no pods of {kind.lower()} "{key.name}"{where}: {why}{hint}'))
