@@ -8,8 +8,13 @@ from functools import cache
 
 import msgspec
 
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.ids import ObjectKey
+
 SHOWN_REASONS = 6
 LONGEST_READ = 4_000
+UNRECORDED = FOR_SHORT_TEXTS, FOR_THEIR_ORDER = "for short texts", "for their order"
+"""The JSON names of fields that only the texts for people read. Recordings leave them out; no label has such a name."""
 _CLAUSE = re.compile(r"(?:nodes fit:|;) on (\d{1,9}): ((?:[^;()]|\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)|[()])+)")
 """One part of `one_line`. Its brackets may hold semicolons, and selectors that are cut short."""
 
@@ -64,6 +69,27 @@ def _event(bits: int) -> ClusterEvent:
     return ClusterEvent(bits)
 
 
+PASSING = ClusterEvent.ROOM | ClusterEvent.DEVICES
+_BY_OTHER_PODS = frozenset(
+    {"NodeReserved", "NodeHeldForGang", "PodAntiAffinityMismatch", "ExistingPodsAntiAffinity", "TopologySpreadSkew"}
+)
+"""These pass too, although neither room nor devices end them."""
+
+
+class ReasonFacts(Value, frozen=True, kw_only=True):
+    """What the writer of a message knows, so that no reader parses it. It stays true when text is put around that."""
+
+    optional: str = ""
+    """A part of the message that a short text may leave out or replace."""
+    templates: tuple[ObjectKey, ...] = ()
+    """The ResourceClaimTemplates from which claims are still to be made."""
+    awaits_deletions: bool = False
+    """Whether the pod only waits for the terminating pods of the node that it is nominated to."""
+
+
+NO_FACTS = ReasonFacts()
+
+
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):
     """Why one node (or every node) does not take a pod.
 
@@ -84,6 +110,12 @@ class Refusal(msgspec.Struct, frozen=True, kw_only=True):
     """The message to use after the name of a NodePool or NodeClaim, if `message` only suits a count of nodes."""
     queue: str = ""
     """The queue whose limit or quota refuses the pod, which may be an ancestor of its own."""
+    facts: ReasonFacts = NO_FACTS
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether a refusal of this kind stays when other pods end, and their holds."""
+        return not (self.wake & PASSING or self.reason in _BY_OTHER_PODS)
 
 
 class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
@@ -94,6 +126,8 @@ class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
     nodes: int
     asides: tuple[str, ...] = ()
     queue: str = ""
+    facts: ReasonFacts = msgspec.field(default=NO_FACTS, name=FOR_SHORT_TEXTS)
+    is_lasting: bool = msgspec.field(default=False, name=FOR_THEIR_ORDER)
 
 
 def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = ()) -> tuple[FoldedReason, ...]:
@@ -115,7 +149,15 @@ def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = 
             nearest[key] = refusal
     ordered = [(nearest[key], counts[key]) for key in sorted(counts, key=lambda key: (-counts[key], key))]
     return tuple(
-        FoldedReason(reason=one.reason, message=_sentence(one), nodes=nodes, asides=one.asides, queue=one.queue)
+        FoldedReason(
+            reason=one.reason,
+            message=_sentence(one),
+            nodes=nodes,
+            asides=one.asides,
+            queue=one.queue,
+            facts=one.facts,
+            is_lasting=one.is_lasting,
+        )
         for one, nodes in ordered
     )
 

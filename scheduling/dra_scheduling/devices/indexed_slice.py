@@ -207,6 +207,11 @@ class IndexedSlice:
             selected, failed = self.learn(program, asked, self.views(), EvaluationBudget())
         return selected & asked, failed & asked
 
+    def ruled_out(self, program: Program) -> int:
+        """Return the devices that the program is already known not to select."""
+        known, selected, _ = self._answers.get(program, NOTHING_KNOWN)
+        return known & ~selected
+
     def learn(self, program: Program, asked: int, views: Views, pace: EvaluationBudget) -> tuple[int, int]:
         """Evaluate the program on the asked devices as far as time allows.
 

@@ -178,6 +178,15 @@ class PoolOnNode(OldNodePool):
             found = self._verdicts[wish] = self._evaluate(wish)
         return found
 
+    def may_match(self, selection: Selection) -> int:
+        """Return the devices that are not known to fail the selection. Nothing is evaluated or kept."""
+        found = 0
+        for view in self.slice_views if selection.may_select(self.key.driver) else ():
+            found |= (
+                view.visible & ~reduce(or_, map(view.indexed_slice.ruled_out, selection.programs), 0)
+            ) << view.offset
+        return found
+
     def free_devices(self, ledger: Ledger) -> FreeDevices:
         """Return what is to be had."""
         taken = ledger.taken(self.key)

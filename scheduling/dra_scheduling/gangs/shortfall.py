@@ -152,7 +152,7 @@ class NextStep:
             # It has no condition of its own that could say this.
             why = self.unready[stand_in.key]
             message = self.job.key.sentence(f"waits for pod {stand_in.metadata.name}: {why.message}")
-            return Refusal(reason=why.reason, message=message, wake=why.wake | ClusterEvent.MEMBERS)
+            return Refusal(reason=why.reason, message=message, wake=why.wake | ClusterEvent.MEMBERS, facts=why.facts)
         while child := next((one for one in group.children if not one.is_satisfied(counts)), None):
             group = child
         # Without the present number: each new pod would rewrite the condition of all others.

@@ -3,7 +3,7 @@
 Each value has a `cause` and a `remedy` that is sure to remove it; `str` joins the two.
 """
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from typing import NamedTuple
 
 from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
@@ -11,6 +11,7 @@ from dra_scheduling.jobs.families.built_in import ignores_evictions
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import DeviceClass
@@ -87,6 +88,11 @@ class MissingTemplate(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.cause}: {self.remedy}"
+
+
+def absent_template(awaited: Iterable[ObjectKey], known: Container[ObjectKey]) -> MissingTemplate | None:
+    """Return the first of these templates that does not exist. That of a fraction is the operator's to create."""
+    return next((MissingTemplate(key) for key in awaited if key not in known and not share_named(key.name)), None)
 
 
 class QueueInOtherShard(NamedTuple):

@@ -10,20 +10,19 @@ from dra_cli.reports.explain.node_rows import NodeGroup
 from dra_cli.reports.explain.own_changes import Proposal, RemedyKind, in_near_queue
 from dra_cli.reports.explain.plain_causes import is_only_busy, level_of, unserved_resources
 from dra_cli.reports.explain.request_counts import missing_of
+from dra_scheduling.allocation.claims.pod_claims import awaited_templates
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate
+from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_template
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
-from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
-from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod, claim_names
+from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES
 from dra_scheduling.queues.queue_spec import SPEC_UNITS
 from dra_scheduling.state.assignments import Unschedulable
@@ -54,10 +53,8 @@ def missing_queue(cluster: Cluster, pod: Pod) -> MissingQueue | None:
 
 
 def missing_template(cluster: Cluster, pod: Pod) -> MissingTemplate | None:
-    """Return a template that the pod still needs a claim from. That of a fraction is the operator's to create."""
-    names = (one.resource_claim_template_name for one in pod.spec.resource_claims if one.name not in claim_names(pod))
-    keys = (ObjectKey(pod.key.namespace, name) for name in names if name and not share_named(name))
-    return next((MissingTemplate(key) for key in keys if key not in cluster.inventory.claim_templates), None)
+    """Return a template that the pod still needs a claim from."""
+    return absent_template(awaited_templates(pod), cluster.inventory.claim_templates)
 
 
 def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
@@ -149,11 +146,14 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
 
 def refusal_when_idle(cluster: Cluster, pod: Pod, effort: int) -> Unschedulable | None:
     """Return what would keep the pod or its gang out even after all other jobs; None if nothing is known to."""
-    placements, trial = cluster.placements, JobTrial(cluster, [pod], effort)
+    placements = cluster.placements
+    if len(placements.pods) > 4 * effort:
+        return None
+    trial = JobTrial(cluster, [pod], effort)
     needs_others = any(one.spec.affinity.pod_affinity != NO_POD_AFFINITY for one in trial.pods)
     # No eviction frees room that is promised.
     has_promises = any(placements.promise_of(one.metadata.uid) for one in placements.pods.values())
-    if needs_others or len(placements.pods) > 4 * effort or has_promises:
+    if needs_others or has_promises:
         return None
     holds = list(cluster.holds)
     cluster.holds.lift(holds)

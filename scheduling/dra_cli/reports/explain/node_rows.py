@@ -7,9 +7,10 @@ import msgspec
 
 from dra_cli.reports.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
 from dra_cli.reports.explain.shared_cache import ExplainCache
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold
+from dra_scheduling.basics.refusals import FoldedReason, Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.wait_messages import NOT_WANTED
 from dra_scheduling.devices.equivalent_nodes import DeviceState
@@ -20,8 +21,6 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.signature_verdicts import BY_SIGNATURE
 from dra_scheduling.fit.rules import refusals, resource_refusals
 from dra_scheduling.state.node_state import NodeState
-
-PASSING = ClusterEvent.ROOM | ClusterEvent.DEVICES
 
 
 class ResourceServer(StrEnum):
@@ -79,7 +78,7 @@ class NodeView(msgspec.Struct, frozen=True, kw_only=True):
         A device or room may become free any time; a label or a taint is there on purpose. Of two nodes without a device
         for it, that one is nearer whose devices pass more of the selectors.
         """
-        lasting = sum(not refusal.wake & PASSING for refusal in self.refusals)
+        lasting = sum(refusal.is_lasting for refusal in self.refusals)
         found = sum(refusal.found or 0 for refusal in self.refusals)
         return len(self.refusals), lasting, missing_of(self.requests), -progress_of(self.requests), -found
 
@@ -200,3 +199,6 @@ def _served(cluster: Cluster, pod_class: PodClass, state: NodeState) -> Iterator
             yield Served(resource=name, wanted=wanted, server=ResourceServer.DRA, device_class=item.metadata.name)
         else:
             yield Served(resource=name, wanted=wanted, server=ResourceServer.NOBODY)
+
+
+keep_old_names(__name__)

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from dra_cli.reports.explain.node_rows import PASSING, NodeGroup, NodeView, ResourceServer, wanted_groups
+from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, ResourceServer, wanted_groups
 from dra_cli.reports.explain.request_counts import RequestCount
 from dra_cli.reports.wait_causes import devices_text, free_text
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET, without_subject
@@ -11,15 +11,12 @@ from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.basics.resources import amount_text, in_base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
-from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.remedies import UnservedResource, unserved_resource
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.gang_refusals import GangRefusal, ObstacleKind
 
 EACH_POD = "each pod"
-BY_OTHER_PODS = frozenset({NODE_RESERVED, "PodAntiAffinityMismatch", "ExistingPodsAntiAffinity"})
-"""These pass too, although neither room nor devices end them."""
 
 
 def is_only_busy(cluster: Cluster, pod: Pod, group: NodeGroup) -> bool:
@@ -85,11 +82,12 @@ def _noun(level: str) -> str:
 
 
 def _is_lasting(cluster: Cluster, pod: Pod, group: NodeGroup, refusal: Refusal) -> bool:
+    """Whether the refusal lasts by its kind, or is a shortage that these nodes have even when they are empty."""
     if name := stored_shortage(refusal.message):
         return _largest_node(cluster, name, group.names) < pod_requests(pod).get(name)
     if refusal is group.view.shortage and any(_had(one) < (one.wanted or 1) for one in _short(group.view)):
         return True
-    return not (refusal.wake & PASSING or refusal.reason in BY_OTHER_PODS)
+    return refusal.is_lasting
 
 
 def _largest_node(cluster: Cluster, name: str, nodes: Sequence[str]) -> int:

@@ -32,6 +32,9 @@ from dra_scheduling.basics.refusals import Refusal, in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.wait_messages import in_other_shard
+from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.gangs.empty_nodes import too_large
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, UnservedResource, job_at_risk
@@ -104,10 +107,8 @@ def summary_in(
     else:
         kept, eviction = explain_cache(snapshot), snapshot.settings.eviction
         summary = wait_summary(kept, found, snapshot.now, eviction, siblings=siblings, effort=effort)
-    job = cluster.jobs.job_of(pod)
-    if snapshot.shard and not job.manager and (mistake := snapshot.shard.scope.other_shard_of(job.queue)):
-        remedy = mistake._replace(labelled=cluster.jobs.labelled_for(pod)).remedy
-        return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=remedy)
+    if snapshot.shard and (mistake := in_other_shard(cluster, pod, snapshot.shard.scope.other_shard_of)):
+        return replace(summary, cause=mistake.cause, start=UNTIL_MENDED, first_step=mistake.remedy)
     return summary
 
 
@@ -241,8 +242,9 @@ def _cause(
     is_of_pod = refusal and fitting is None and refusal.reasons and not refusal.reasons[0].nodes
     if refusal is not None and (is_of_pod or not isinstance(refusal, Refused)):
         return refusal.message
-    if fitting is None:
-        return nodes_cause(cluster, pod, groups, _who(trial)) if groups else "the cluster has no nodes"
+    is_reserved = any(each.reason == NODE_RESERVED for one in groups for each in one.view.refusals)
+    if (size := too_large(cluster, pod) if is_reserved and not is_hopeless else None) or fitting is None:
+        return size.text("it") if size else _of_nodes(trial, pod, groups)
     if refusal is None:
         written = written_reason([pod])
         return written.message if written else UNDECIDED
@@ -250,6 +252,10 @@ def _cause(
         return gang_cause(refusal.gang, fitting)
     is_by_queue = refusal.reasons and refusal.reasons[0].queue
     return f"only some of its {len(trial.pods)} pending pods fit" + (f": {refusal.message}" if is_by_queue else "")
+
+
+def _of_nodes(trial: JobTrial, pod: Pod, groups: Sequence[NodeGroup]) -> str:
+    return nodes_cause(trial.cluster, pod, groups, _who(trial)) if groups else "the cluster has no nodes"
 
 
 def _who(trial: JobTrial) -> str:

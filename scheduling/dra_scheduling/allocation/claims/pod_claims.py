@@ -4,7 +4,7 @@ from collections.abc import Callable, Collection, Iterable
 
 import msgspec
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -144,8 +144,16 @@ def _claim_behind(
     if entry.name not in claim_names(pod):
         template = ObjectKey(pod.metadata.namespace, entry.resource_claim_template_name)
         message = f"claim {entry.name} is not yet made from ResourceClaimTemplate {template}"
-        return _waiting("ClaimNotCreated", f"{message}: does that exist, and does kube-controller-manager run?")
+        message += ": does that exist, and does kube-controller-manager run?"
+        return _waiting("ClaimNotCreated", message, ReasonFacts(optional=message, templates=awaited_templates(pod)))
     return None
+
+
+def awaited_templates(pod: Pod) -> tuple[ObjectKey, ...]:
+    """Return the templates from which the pod has no claim yet."""
+    made = claim_names(pod)
+    names = (one.resource_claim_template_name for one in pod.spec.resource_claims if one.name not in made)
+    return tuple(ObjectKey(pod.metadata.namespace, name) for name in names if name)
 
 
 def _unusable(user: str, claim: ResourceClaim, coming: Collection[str]) -> Refusal | None:
@@ -160,5 +168,5 @@ def _unusable(user: str, claim: ResourceClaim, coming: Collection[str]) -> Refus
     return None
 
 
-def _waiting(reason: str, message: str) -> Refusal:
-    return Refusal(reason=reason, message=message, wake=ClusterEvent.POD | ClusterEvent.CLAIMS)
+def _waiting(reason: str, message: str, facts: ReasonFacts = NO_FACTS) -> Refusal:
+    return Refusal(reason=reason, message=message, wake=ClusterEvent.POD | ClusterEvent.CLAIMS, facts=facts)

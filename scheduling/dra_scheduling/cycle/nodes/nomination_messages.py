@@ -6,7 +6,7 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, without_repeated_hints
+from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, FoldedReason, ReasonFacts, without_repeated_hints
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey
@@ -64,7 +64,8 @@ def nominated_to_node(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that waits until terminating pods have left a node."""
     message = f"{WaitFor.TERMINATING_PODS.value} {node}"
     wake = _events_for(pod) | ClusterEvent.NODE
-    return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
+    reason = _reason(message, facts=ReasonFacts(awaits_deletions=True))
+    return Nominated(pod=pod, message=message, reasons=(reason,), wake=wake, node=node)
 
 
 def nominated_behind_others(pod: Pod, node: str) -> Nominated:
@@ -118,8 +119,8 @@ def combine(outcome: R, refused: Refused) -> R:
     return replace(both, message=without_repeated_hints(both.message, both.reasons), wake=outcome.wake | refused.wake)
 
 
-def _reason(message: str, reason: str = NOMINATED) -> FoldedReason:
-    return FoldedReason(reason=reason, message=message, nodes=0)
+def _reason(message: str, reason: str = NOMINATED, facts: ReasonFacts = NO_FACTS) -> FoldedReason:
+    return FoldedReason(reason=reason, message=message, nodes=0, facts=facts)
 
 
 def _without_node(pod: Pod, reason: str, message: str) -> Unschedulable:

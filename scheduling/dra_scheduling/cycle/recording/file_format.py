@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 
 from dra_scheduling import wire
+from dra_scheduling.basics.refusals import UNRECORDED
 from dra_scheduling.cycle import events
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.background.search_results import BackgroundResult
@@ -32,6 +33,7 @@ FORMAT = "dra-scheduler/recording/v1"
 WORD = re.compile(r"[\w.:/+-]{0,253}")
 """What an annotation of a pod must be to be recorded: decisions read names, numbers and durations only."""
 _OF_REASON = ("reason", "message", "nodes", "asides")
+_LEFT_OUT = frozenset({LAST_APPLIED_ANNOTATION, *UNRECORDED})
 
 Json = dict[str, Any]
 LateCall = tuple[int, int]
@@ -115,12 +117,12 @@ def written(value: KubernetesObject) -> Json:
 
 
 def _without_copies(plain: Any) -> Any:  # noqa: ANN401  any JSON
-    """Return plain values without the annotations in which tools keep copies of objects or of their containers."""
+    """Return plain values without short texts, and without the annotations in which tools keep copies of objects."""
     if isinstance(plain, list | tuple):
         return [_without_copies(value) for value in plain]
     if not isinstance(plain, dict):
         return plain
-    kept = {key: _without_copies(value) for key, value in plain.items() if key != LAST_APPLIED_ANNOTATION}
+    kept = {key: _without_copies(value) for key, value in plain.items() if key not in _LEFT_OUT}
     match kept:
         case {
             "metadata": {"annotations": dict(notes)},

@@ -1,8 +1,9 @@
 """The message of a waiting pod, for people: the cause, when it will start, and what would help, in 250 characters.
 
 It is made of an outcome's reasons and remarks, with no search. The outcome's own `message` has all details, for
-`dra explain` and recordings. A remedy is named only if it is sure to remove the cause. The only expected start is that
-of a reservation: a forecast changes all the time, and would rewrite every pod.
+`dra explain` and recordings. A remedy is named only if it is sure to remove the cause. An expected start is given only
+where the scheduler has committed to one: a forecast changes all the time, and would rewrite every pod. Nothing says how
+long a new node takes.
 """
 
 import re
@@ -25,13 +26,20 @@ from dra_scheduling.cycle.nodes.nomination_messages import providers_answer, wit
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
-from dra_scheduling.jobs.remedies import MissingQueue, QueueInOtherShard, UnservedResource, unserved_resource
+from dra_scheduling.gangs.empty_nodes import TooLarge, too_large
+from dra_scheduling.jobs.remedies import (
+    MissingQueue,
+    QueueInOtherShard,
+    UnservedResource,
+    absent_template,
+    unserved_resource,
+)
 from dra_scheduling.jobs.sources.kueue_workloads import SHORT_REMARKS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.queues.queue_tree import NO_QUEUE, no_other_shard
-from dra_scheduling.state.assignments import OutOfBudget, Refused, RemarkKind
+from dra_scheduling.state.assignments import Nominated, OutOfBudget, RefusalRemark, Refused, RemarkKind
 from dra_scheduling.state.gang_refusals import ObstacleKind
 from dra_scheduling.victims.actions import read_failures
 
@@ -44,8 +52,6 @@ _OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResou
 NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
 _NEARNESS = _OF_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
 """Nodes that only lack room say more about a wait than any number of nodes that are not for the pod."""
-_LASTING = frozenset({*NOT_WANTED, "UntoleratedTaint", "NodeUnschedulable", refusals.NO_MATCH, NOT_SERVED})
-"""The end of a hold or a reservation does not change these."""
 _STEPS = re.compile(r" (after|in) \d+ (?:search )?steps|\d+ search steps")
 _UNTIL = re.compile(r", except | until ")
 _REPORTED = re.compile(
@@ -67,6 +73,7 @@ class Keep(IntEnum):
     REST = 8
 
 
+_EXPECTED = "expected to start by"
 _POINTER = (Form(Keep.ESSENTIAL, "see `dra explain`"), Form(Keep.REST, "`dra explain` says what would help"))
 
 
@@ -80,7 +87,7 @@ def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf
         job = jobs.job_of(one.pod)
         own = job.key if job.is_gang or job.key in cluster.reservations.terms else job.key.namespace
         # The message has only the most frequent reasons, and the nearest one may be another.
-        key = one.message, one.reasons, own, jobs.labelled_for(one.pod) if other_shard(job.queue) else ""
+        key = one.message, one.reasons, own, in_other_shard(cluster, one.pod, other_shard), _awaited_until(cluster, one)
         if key not in known:
             known[key] = wait_message(cluster, one, other_shard)
         conditions.append(replace(one, message=known[key]))
@@ -98,16 +105,45 @@ def wait_message(cluster: Cluster, outcome: PodCondition, other_shard: OtherShar
     """Return the message of the pod's condition `PodScheduled`."""
     pod, reason = outcome.pod, outcome.reasons[0].reason if outcome.reasons else ""
     if reason == NO_QUEUE:
-        queue = cluster.jobs.job_of(pod).queue
-        elsewhere = other_shard(queue)
-        mistake = elsewhere._replace(labelled=cluster.jobs.labelled_for(pod)) if elsewhere else MissingQueue(queue)
+        mistake = in_other_shard(cluster, pod, other_shard) or MissingQueue(cluster.jobs.job_of(pod).queue)
         return shortened(str(mistake), LONGEST_MESSAGE)
     named = partial(cluster.jobs.named, namespace=pod.metadata.namespace, reason=reason)
     if not isinstance(outcome, Refused):
-        text = named(outcome.message)
-        return text if len(text) <= LONGEST_MESSAGE else shortened(without_pool_and_types(text), LONGEST_MESSAGE)
+        until = _awaited_until(cluster, outcome)
+        text, start = named(_of_template(cluster, outcome)), until and f"; {_EXPECTED} {until}"
+        room = LONGEST_MESSAGE - len(start)
+        return (text if len(text) <= room else shortened(without_pool_and_types(text), room)) + start
     clauses = _with_room_for_the_end(list(_clauses(cluster, _reworded(outcome, named))))
     return fitted(clauses, LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons))
+
+
+def in_other_shard(cluster: Cluster, pod: Pod, other_shard: OtherShardOf) -> QueueInOtherShard | None:
+    """Return the mistake of a pod whose queue is in another shard, with the object to label."""
+    job = cluster.jobs.job_of(pod)
+    found = None if job.manager else other_shard(job.queue)
+    return found and found._replace(labelled=cluster.jobs.labelled_for(pod))
+
+
+def _awaited_until(cluster: Cluster, outcome: PodCondition) -> str:
+    """Return by when the pods are gone whose room a nominated pod gets, or nothing."""
+    if isinstance(outcome, Refused):
+        return ""
+    if (own := cluster.placements.promise_of(outcome.pod.metadata.uid)) and own.assignment.promise:
+        return own.assignment.promise.expires
+    if isinstance(outcome, Nominated) and outcome.reasons[0].facts.awaits_deletions:
+        return max((one.metadata.deletion_timestamp for one in cluster.placements.pods_on(outcome.node)), default="")
+    return ""
+
+
+def _of_template(cluster: Cluster, outcome: PodCondition) -> str:
+    """Return the message, which for a claim that is not made yet says whether its template exists."""
+    if not outcome.reasons or not (facts := outcome.reasons[0].facts).templates:
+        return outcome.message
+    text = absent_template(facts.templates, cluster.inventory.claim_templates) or (
+        f"ResourceClaimTemplate {facts.templates[0].name} exists, but its claim is not made yet: "
+        "see the pod's Events, and check that kube-controller-manager runs"
+    )
+    return outcome.message.replace(facts.optional, str(text))
 
 
 def without_steps(text: str) -> str:
@@ -136,10 +172,15 @@ def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     remarks = {kind: [one for one in outcome.remarks if one.kind is kind] for kind in RemarkKind}
     own = outcome.reasons[: len(outcome.reasons) - sum(one.reasons for one in outcome.remarks)]
     unserved = _unserved(cluster, outcome.pod, own)
-    yield from _causes(cluster, outcome, own)
+    holds = [one for one in remarks[RemarkKind.HELD] if _may_keep_out(one.text, own)]
+    if size := _too_large(cluster, outcome.pod, own, holds):
+        yield from _of_size(cluster, outcome, size, own)
+        holds, remarks[RemarkKind.VICTIMS] = [], []
+    else:
+        yield from _causes(cluster, outcome, own)
     for remark in remarks[RemarkKind.NEW_NODE][-1:]:
         yield from _of_new_nodes(remark.text, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS])
-    yield from (_of_hold(one.text) for one in remarks[RemarkKind.HELD] if _may_keep_out(one.text, own))
+    yield from (_of_hold(one.text) for one in holds)
     reserved = (Form(Keep.DETAIL, one.text) for one in remarks[RemarkKind.RESERVED])
     yield Clause([*_start(cluster, outcome.pod), *reserved])
     # A resource that nobody serves is not freed by any eviction.
@@ -168,10 +209,40 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
     else:
         lead += f"0/{len(cluster.nodes)} nodes fit: "
         nearest = max(reasons, key=lambda one: _NEARNESS.get(one.reason, 0))
-        for place, one in enumerate(reasons):
+        has_devices = any(one.reason in _OF_DEVICES for one in reasons)
+        for place, one in sorted(enumerate(reasons), key=lambda one: _order(one[1], has_devices=has_devices)):
             if one is nearest or place < SHOWN_REASONS:
-                rank = Keep.ESSENTIAL if one is nearest else _rank_of_other(one, place)
-                yield Clause([form._replace(text=f"on {one.nodes}: {form.text}") for form in _forms(one, rank)], lead)
+                yield _on_nodes(one, Keep.ESSENTIAL if one is nearest else _rank_of_other(one, place), lead)
+
+
+def _order(reason: FoldedReason, *, has_devices: bool) -> tuple[bool, bool]:
+    """Lasting reasons come before passing ones. Last are the nodes that the pod does not want: they are no cause.
+
+    Among those are nodes without its devices, if others have them.
+    """
+    is_unwanted = reason.reason in NOT_WANTED or (has_devices and reason.reason in {refusals.NO_MATCH, NOT_SERVED})
+    return is_unwanted, not reason.is_lasting
+
+
+def _too_large(
+    cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason], holds: Sequence[RefusalRemark]
+) -> TooLarge | None:
+    """Return why the job would not fit anyway, if somebody's hold is about to be blamed. New nodes may be larger."""
+    is_blamed = any(one.reason == NODE_RESERVED or (holds and one.nodes) for one in reasons)
+    return too_large(cluster, pod) if is_blamed and not cluster.inventory.pools else None
+
+
+def _of_size(cluster: Cluster, outcome: Refused, size: TooLarge, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
+    subject = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short if outcome.gang else "the pod"
+    yield Clause(_in_part(size.text(subject), Keep.ESSENTIAL))
+    # Where not even one pod fits, the other nodes say what is lacking.
+    for one in () if size.pods else reasons[bool(outcome.gang) :][:SHOWN_REASONS]:
+        if one.reason != NODE_RESERVED:
+            yield _on_nodes(one, _rank_of_other(one, 0))
+
+
+def _on_nodes(reason: FoldedReason, rank: Keep, lead: str = "") -> Clause:
+    return Clause([form._replace(text=f"on {reason.nodes}: {form.text}") for form in _forms(reason, rank)], lead)
 
 
 def _may_keep_out(remark: str, reasons: Sequence[FoldedReason]) -> bool:
@@ -179,8 +250,8 @@ def _may_keep_out(remark: str, reasons: Sequence[FoldedReason]) -> bool:
     if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in reasons):
         # A held place is charged to its queue, and a reserved node is not.
         return not is_of_reserved_node(remark)
-    of_nodes = {one.reason for one in reasons if one.nodes} - {"GangDoesNotFit"}
-    return not (of_nodes and of_nodes <= _LASTING)
+    of_nodes = [one for one in reasons if one.nodes and one.reason != "GangDoesNotFit"]
+    return not (of_nodes and all(one.is_lasting for one in of_nodes))
 
 
 def _of_hold(remark: str) -> Clause:
@@ -229,7 +300,7 @@ def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
     reservation = cluster.reservations.of(cluster.jobs.job_of(pod).key)
     if reservation is not None and reservation.free_at is not None:
         time = time_of(reservation.free_at)
-        yield Form(Keep.ESSENTIAL, f"expected to start by {time}")
+        yield Form(Keep.ESSENTIAL, f"{_EXPECTED} {time}")
         yield Form(Keep.DETAIL, f"room is reserved for it, and is expected to be free by {time}")
     elif reservation is not None:
         yield Form(Keep.OTHER_CAUSE, "room is reserved for it")

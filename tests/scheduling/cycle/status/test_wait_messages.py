@@ -14,7 +14,7 @@ from dra_builders.worlds import made
 from dra_cases.command import as_list, dra
 from dra_cases.foreign_site import ForeignSite
 from dra_cases.gpu_clusters import objects, objects_of
-from dra_cases.stuck_jobs import FLAWS, NOW, sound_job
+from dra_cases.stuck_jobs import FLAWS, MINIMUM, NOW, sound_job
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files
 from dra_cli.reports.wait_causes import cause_of
@@ -175,6 +175,18 @@ def test_a_gang_job_that_counts_evictions_is_warned_once(spec, count):
     ] * count
 
 
+def test_a_defect_in_the_check_of_a_gang_job_is_logged():
+    def broken(event):
+        raise KeyError(event)
+
+    world = VictimWorld([*objects_of({"nodes": NODES}), *gang(gpus=5)])
+
+    with capture_logs() as logs:
+        GangJobSampler(world.scheduler.cluster, broken).decided(next(one for one in world.run() if one.conditions))
+
+    assert [one["event"] for one in logs] == ["could not check the Jobs of gangs"]
+
+
 def test_a_defect_in_the_wording_is_logged_and_the_decisions_go_on():
     def broken(queue):
         raise KeyError(queue)
@@ -238,6 +250,11 @@ def with_a_hold(flaw, remark, tmp_path):
     """The message of a gang with this flaw, where room is held for somebody else."""
     stuck = sound_job(4, 2, 4, is_gang=True)
     FLAWS[flaw](stuck, Random(1))
+    if flaw == "rack":
+        # An empty rack would take it.
+        stuck.job["spec"]["parallelism"], stuck.notes[MINIMUM] = 2, "2"
+        stuck.run("n0", range(1))
+        stuck.run("n2", range(1))
     (path := tmp_path / "cluster.json").write_text(as_list(stuck.objects))
     world = VictimWorld(site_of_files("-f", path, "--now", NOW).snapshot.objects)
     outcome = next(one for each in world.run() for one in each.conditions)

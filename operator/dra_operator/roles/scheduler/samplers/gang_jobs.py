@@ -1,6 +1,7 @@
 """Warns of a Job that is a gang and counts evictions as failures: one move of the gang can use up its retries."""
 
 from dra_operator.api.events import ReportEvent, warning
+from dra_operator.logs import log
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.jobs.remedies import job_at_risk
@@ -22,6 +23,12 @@ class GangJobSampler:
 
     def decided(self, decisions: Decisions) -> None:
         """Check the Jobs of these pods."""
+        try:
+            self._check(decisions)
+        except Exception:  # noqa: BLE001  a defect in a warning must not end the scheduling thread
+            log("scheduler").exception("could not check the Jobs of gangs")
+
+    def _check(self, decisions: Decisions) -> None:
         for pod in (one.pod for one in decisions.outcomes):
             gang = self._jobs.group_of(pod)
             job = self._jobs.batch_job_of(pod) if gang and gang.is_gang else None

@@ -1,0 +1,103 @@
+"""Proves by counting that a job is too large for the nodes even if all of them were empty.
+
+No rule is asked and no selector evaluated: that would fill caches of the loop, whose work a replay must repeat. So the
+count is an upper bound, and a job that passes it may still never fit.
+"""
+
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from itertools import chain
+from typing import NamedTuple
+
+from dra_scheduling.allocation.claims.validation import class_selector_texts, selector_texts
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.device_criteria import Selection, selection
+from dra_scheduling.gangs.topology_domains import DomainPath, Levels, named_levels, path_of
+from dra_scheduling.model.claims import EXACT_COUNT
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.state.node_state import NodeState
+from kube_cel import CompileError
+
+
+class TooLarge(NamedTuple):
+    """Empty nodes have room for at most so many `pods` of the `wanted` ones, in one domain if there is a `level`."""
+
+    pods: int
+    wanted: int
+    level: str
+
+    def text(self, subject: str) -> str:
+        """Return the sentence about a job."""
+        if not self.pods:
+            return f"no node has what {subject} needs, even an empty one"
+        where = f"in one {self.level}, even an empty one" if self.level else "even on empty nodes"
+        return f"{subject} does not fit {where}: there is room for at most {self.pods} of {self.wanted} pods"
+
+
+class _Demand(NamedTuple):
+    """An amount of a node's `resource`; of `devices` on a node that does not offer that."""
+
+    amount: int
+    resource: str = ""
+    devices: Selection | None = None
+
+
+def too_large(cluster: Cluster, pod: Pod) -> TooLarge | None:
+    """Return the proof for a pending pod, or for the minimum of its gang; None if there is none."""
+    jobs, job = cluster.jobs, cluster.jobs.job_of(pod)
+    lacking = job.root.lacking(jobs.counts(job)) if job.is_gang else 0
+    pods = list(filter(cluster.is_pending, jobs.members(job))) if lacking else [pod]
+    levels = named_levels(cluster, job.root.constraint) if lacking else None
+    labels = levels.labels[: levels.required] if isinstance(levels, Levels) else ()
+    users = Counter(key for one in pods for key in claim_keys(one).values())
+    spare = max(len(pods) - max(lacking, 1), 0)
+    with suppress(CompileError):
+        for demands, count in Counter(tuple(_demands(cluster, one, users)) for one in pods).items():
+            if (wanted := count - spare) > 0 and (most := _most_pods(cluster, demands, labels, wanted)) < wanted:
+                return TooLarge(most, wanted, labels[-1] if labels else "")
+    return None
+
+
+def _demands(cluster: Cluster, pod: Pod, users: Counter[ObjectKey]) -> Iterator[_Demand]:
+    """Yield what the pod takes wherever it goes. Claims that it shares, and requests with a choice, are left out."""
+    classes = cluster.classes
+    for name, amount in pod_requests(pod).items():
+        if amount:
+            served = classes.serving(name)
+            yield _Demand(amount, name, selection(class_selector_texts(served)) if served else None)
+    claims = filter(None, (cluster.claims.get(key) for key in claim_keys(pod).values() if users[key] == 1))
+    for claim in (one for one in claims if one.status.allocation is None):
+        for one in filter(None, (request.exactly for request in claim.spec.devices.requests)):
+            if (
+                (known := classes.classes.get(one.device_class_name))
+                and one.mode == EXACT_COUNT
+                and not one.admin_access
+            ):
+                yield _Demand(one.wanted, devices=selection(selector_texts(one, known)))
+
+
+def _most_pods(cluster: Cluster, demands: tuple[_Demand, ...], labels: tuple[str, ...], wanted: int) -> int:
+    """Return how many such pods the largest domain holds. It ends at `wanted`, which held nodes often reach at once."""
+    held, found = cluster.holds.nodes, Counter[DomainPath]()
+    for name in chain(filter(cluster.nodes.__contains__, held), (one for one in cluster.nodes if one not in held)):
+        if (path := path_of(cluster, labels, name)) or not labels:
+            state = cluster.nodes[name]
+            found[path] += min((_pods_on(cluster, state, one, wanted) for one in demands), default=wanted)
+            if found[path] >= wanted:
+                return wanted
+    # Without any domain, the size of the nodes is not the cause.
+    return max(found.values(), default=wanted)
+
+
+def _pods_on(cluster: Cluster, state: NodeState, demand: _Demand, wanted: int) -> int:
+    if demand.resource in state.offered:
+        return state.allocatable[demand.resource] // demand.amount
+    if demand.devices is None:
+        return wanted
+    pools = [(pool, pool.may_match(demand.devices)) for pool in cluster.pools.on_node(state.place)]
+    if any(matching & pool.shareable for pool, matching in pools):
+        return wanted
+    return sum(matching.bit_count() for _, matching in pools) // demand.amount

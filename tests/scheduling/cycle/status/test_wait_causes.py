@@ -1,0 +1,140 @@
+"""A waiting pod's condition names the true cause first, and a start where the scheduler has committed to one."""
+
+from random import Random
+
+from msgspec.structs import replace
+
+from dra_builders.values import node
+from dra_builders.worlds import made
+from dra_cases.command import as_list, dra
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.stuck_jobs import CLASS, FLAWS, MINIMUM, NOW, sound_job
+from dra_cases.victim_worlds import VictimWorld
+from dra_cases.web_sites import site_of_files
+from dra_operating.planning import World
+from dra_operating.supply import cpu_pod, instance_type, node_pool
+from dra_scheduling.cycle.status.wait_messages import for_people
+from dra_scheduling.wire import read
+
+EVERY_RETRY_SECONDS = 400
+
+
+def says(world, seconds=0.0):
+    told = (for_people(world.scheduler.cluster, one) for one in world.run(seconds))
+    return {one.pod.metadata.name: one.message for each in told for one in each.conditions}
+
+
+def in_a_file(stuck, tmp_path):
+    (path := tmp_path / "cluster.json").write_text(as_list(stuck.objects))
+    return "-f", str(path), "--now", NOW
+
+
+def condition_of(stuck, tmp_path):
+    snapshot = site_of_files(*in_a_file(stuck, tmp_path)).snapshot
+    return next(text for name, text in says(VictimWorld(snapshot.objects)).items() if name.startswith("job"))
+
+
+def template(name):
+    spec = {"spec": {"devices": {"requests": [{"name": "r", "exactly": {"deviceClassName": "a"}}]}}}
+    return read(made("resource.k8s.io/v1", "ResourceClaimTemplate", name, spec=spec, namespace="default"))
+
+
+def test_a_pod_without_its_claims_says_whether_a_template_is_missing():
+    claims = [{"name": one, "resourceClaimTemplateName": one} for one in ("first", "second")]
+    spec = {"schedulerName": "dra-scheduler", "containers": [{"name": "c"}], "resourceClaims": claims}
+    pod = read(made("v1", "Pod", "p", spec=spec, namespace="default"))
+    world = VictimWorld([*objects_of({"nodes": {"n": {"gpus": 2}}}), template("first"), pod])
+
+    assert says(world)["p"] == "ResourceClaimTemplate second does not exist: create it in namespace default"
+    world.put(template("second"))
+    assert says(world, EVERY_RETRY_SECONDS)["p"].startswith("ResourceClaimTemplate first exists, but its claim is not")
+
+
+def beside_a_reservation(pods, gpus, nodes=4):
+    """A gang that wants one rack of two nodes, where the first node is reserved."""
+    stuck = sound_job(nodes, 2, 4, is_gang=True)
+    FLAWS["reserved"](stuck, Random(1))
+    FLAWS["rack"](stuck, Random(1))
+    del stuck.spec["nodeSelector"]
+    stuck.job["spec"]["parallelism"], stuck.notes[MINIMUM], stuck.request["count"] = pods, str(pods), gpus
+    return stuck
+
+
+def test_a_gang_that_is_larger_than_every_rack_blames_no_reservation(tmp_path):
+    stuck, cause = (
+        beside_a_reservation(3, 4),
+        "not fit in one rack, even an empty one: there is room for at most 2 of 3",
+    )
+
+    condition = condition_of(stuck, tmp_path)
+
+    assert condition.startswith(f"Job job does {cause}")
+    assert "reserved" not in condition
+    assert f"it does {cause}" in " ".join(dra("explain", "job", "job", *in_a_file(stuck, tmp_path)).out.split())
+
+
+def test_a_rack_with_enough_devices_of_another_model_does_not_count(tmp_path):
+    stuck = beside_a_reservation(3, 4, nodes=5)
+    stuck.nodes[4]["metadata"]["labels"]["rack"] = "r1"
+    for device in stuck.slices[4]["spec"]["devices"]:
+        device["attributes"]["productName"]["string"] = "T4"
+    stuck.request["selectors"] = [{"cel": {"expression": f'device.attributes["{CLASS}"].productName == "H100"'}}]
+
+    assert "even an empty one" in condition_of(stuck, tmp_path)
+
+
+def test_a_gang_that_an_empty_rack_would_take_names_the_reservation(tmp_path):
+    assert "reserved for Pod default/rival" in condition_of(beside_a_reservation(2, 4, nodes=2), tmp_path)
+
+
+def test_a_pod_that_is_larger_than_every_node_blames_no_reservation(tmp_path):
+    stuck = sound_job(2, 1, 1, is_gang=False)
+    FLAWS["reserved"](stuck, Random(1))
+    del stuck.spec["nodeSelector"]
+    stuck.request["count"] = 5
+
+    condition = condition_of(stuck, tmp_path)
+
+    assert condition.startswith("no node has what the pod needs, even an empty one; on 1: ")
+    assert "needs 5 matching" in condition
+    assert "reserved" not in condition
+
+
+def test_a_lasting_reason_comes_first_and_unwanted_nodes_last(tmp_path):
+    stuck = sound_job(10, 1, 4, is_gang=False)
+    stuck.spec["nodeSelector"] = {"pool": "mine"}
+    for one in stuck.nodes[:6]:
+        one["metadata"]["labels"]["pool"] = "mine"
+    stuck.nodes[0]["spec"]["unschedulable"] = True
+    for name in ("n1", "n2"):
+        stuck.run(name, range(1))
+    del stuck.slices[3:6]
+
+    condition = condition_of(stuck, tmp_path)
+
+    assert condition.startswith("0/10 nodes fit: on 1: node(s) were unschedulable (cordoned); on 2: ")
+    assert condition.index("needs 4 matching free") < condition.index("no device matches")
+
+
+def test_a_pod_that_waits_for_its_victims_says_one_time_throughout():
+    low = {"gpus": 4, "runs": {"n": 1}}
+    world = VictimWorld(
+        objects_of({"nodes": {"n": {"gpus": 4}}, "pods": {"low": low, "high": {"gpus": 4, "priority": 90}}})
+    )
+
+    first = says(world)["high"]
+    world.put(*objects({"nodes": {"other": {"gpus": 1}}}))
+    again = says(world, 20)["high"]
+
+    assert first == again
+    assert first.endswith(f"(Preempt); expected to start by {world.requests['high'].spec.promise.expires}")
+
+
+def test_a_pod_that_waits_for_a_terminating_one_says_when_that_ends():
+    world, old, end = World(), cpu_pod("old", "4"), "2130-01-01T00:10:00Z"
+    old = replace(old, spec=replace(old.spec, node_name="n"), metadata=replace(old.metadata, deletion_timestamp=end))
+    world.put(node_pool(), instance_type(), node("n", allocatable={"cpu": "4"}), old, cpu_pod("p", "4"))
+
+    last = for_people(world.scheduler.cluster, world.rest()).conditions[-1]
+
+    assert last.message == f"waits for the pods that are being deleted on node n; expected to start by {end}"
