@@ -3,7 +3,13 @@
 import pytest
 
 from dra_cases.gpu_clusters import cluster_of
-from dra_scheduling.allocation.refusals import NO_MATCH, NOT_ENOUGH, stored_device_reason, without_subject
+from dra_scheduling.allocation.refusals import (
+    NO_MATCH,
+    NOT_ENOUGH,
+    stored_counts,
+    stored_device_reason,
+    without_subject,
+)
 from dra_scheduling.basics.refusals import ClusterEvent, fold, one_line, read_line
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
@@ -54,7 +60,7 @@ def test_a_line_gives_back_its_reasons_and_their_nodes():
     found = read_line(f"{one_line(folded, 3)}; preemption: no victims")
 
     assert found == [(one.nodes, one.message) for one in folded]
-    assert [stored_shortage(message) for _, message in found] == ["cpu", "example.com/gpu"]
+    assert [stored_shortage(message) for _, message in found] == [("cpu", "2m", "1m"), ("example.com/gpu", "2", "1")]
 
 
 @pytest.mark.parametrize(
@@ -70,6 +76,7 @@ def test_a_refusal_of_devices_gives_back_its_reason(gpus, reason, short):
     (refused,) = allocate(cluster, *cluster.pending(), by_steps())[0].reasons
 
     assert stored_device_reason(refused.message) == refused.reason == reason
+    assert stored_counts(refused.message) == ((2, 1) if gpus else None)
     assert without_subject(refused.message, has_one_request=True) == short
 
 

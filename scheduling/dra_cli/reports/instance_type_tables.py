@@ -7,6 +7,7 @@ from dra_cli.reports.explain.node_rows import group_title
 from dra_cli.reports.explain.request_counts import COUNT_HEADERS, count_cells, request_in_plain_values
 from dra_cli.reports.instance_type_views import ProvisioningExplanation, TypeGroup
 from dra_cli.terminal.output import Block, Table, paragraph
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import FoldedReason, fold
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of, requested_drivers
@@ -77,12 +78,12 @@ def _ending_lines(explanation: ProvisioningExplanation) -> Iterator[str]:
     foreign = {(one.view.node_pool, name) for one in explanation.groups if one.view.is_foreign for name in one.names}
     for pool in sorted({pool for pool, _ in foreign}):
         names = sorted(name for other, name in foreign if other == pool)
-        yield f"NodePool {pool} does not take {shortened(names)}"
+        yield f"NodePool {pool} does not take {names_text(names)}"
     if (miss := explanation.nearest_miss) is not None:
         yield f"Nearest miss: instance type {miss.view.name} in NodePool {miss.view.node_pool}"
 
 
-def shortened(names: Sequence[str]) -> str:
+def names_text(names: Sequence[str]) -> str:
     """Return names in words, a few of them where there are many."""
     left = len(names) - MOST_NAMED
     return ", ".join(names[:MOST_NAMED]) + (f" and {left:,} others" if left > 0 else "")
@@ -143,3 +144,6 @@ def group_in_plain_values(group: TypeGroup) -> dict[str, object]:
 
 def _reasons(folded: tuple[FoldedReason, ...]) -> list[dict[str, object]]:
     return [{"reason": item.reason, "message": item.message} for item in folded]
+
+
+keep_old_names(__name__)

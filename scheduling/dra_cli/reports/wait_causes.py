@@ -70,8 +70,7 @@ _TITLES = {
 }
 """Any other reason is cut into its words."""
 _WORD_START = re.compile(r"(?<=[a-z])[A-Z]")
-_DEVICE_SHORTAGE = re.compile(r"(?:^|: )needs (\d{1,9}) matching free devices?(?: \(at most (\d{1,9}) free)?")
-_ROOM_SHORTAGE = re.compile(r"Insufficient ([^\s,]+), needs ([^\s;]+)(?: \((\S{1,30}) free at most)?")
+NO_SUCH_DEVICE = "no node has such a device"
 _MODEL = re.compile(rf"""\.(?:{"|".join(MODEL_ATTRIBUTES)}|profile) *== *["']([^"']+)["']""")
 
 
@@ -87,6 +86,12 @@ def free_text(free: int, amount: str = "") -> str:
     """Return how many are free on the best node, or which `amount`."""
     amount = amount or str(free)
     return f"at most {amount} {'are' if amount.isdigit() and amount != '1' else 'is'} free" if free else "none is free"
+
+
+def shortage_text(need: str, left: str, devices: int | None = None) -> str:
+    """Return what a pod needs, and what there is. `devices` is their number, if it needs devices."""
+    where = "" if devices == 1 or left == NO_SUCH_DEVICE else " on one node"
+    return f"needs {need}{where}{left and f'; {left}'}"
 
 
 def asked_devices(cluster: Cluster, pod: Pod, count: int) -> str:
@@ -121,7 +126,7 @@ def cause_of(
     known = [(one, nodes, text) for nodes, text in clauses if (one := _cause_on_nodes(text))]
     found, unmatched = [one for one in known if one[0] is not _NO_MATCH], [one for one in known if one[0] is _NO_MATCH]
     if unmatched and all(one[0] is not _DEVICES for one in found) and not has_devices():
-        text = f"needs {need}; no node has such a device" if (need := asked(0)) else ""
+        text = shortage_text(need, NO_SUCH_DEVICE) if (need := asked(0)) else ""
         if text and cause is not _NEW_NODE:
             return _NO_MATCH, text
         found = unmatched
@@ -146,21 +151,19 @@ def _bare(cause: PendingCause, text: str) -> str:
 
 def _shortage(text: str, every: Sequence[str], asked: Callable[[int], str]) -> str:
     """Return a shortage of devices or room in plain words; nothing for any other clause."""
-    if room := _ROOM_SHORTAGE.match(text):
-        name, wanted, free = room.groups()
-        left = "" if free is None else f"; {free_text(int(free) if free.isdigit() else 1, free)}"
-        return f"needs {wanted} {name} on one node{left}"
-    if not (short := _DEVICE_SHORTAGE.search(text)):
+    if (room := stored_shortage(text)) and room.wanted:
+        left = room.free and free_text(int(room.free) if room.free.isdigit() else 1, room.free)
+        return shortage_text(f"{room.wanted} {room.resource}", left)
+    if not (counts := refusals.stored_counts(text)):
         return ""
-    count, figures = int(short[1]), (_DEVICE_SHORTAGE.search(one) for one in every)
-    free = [int(one[2]) for one in figures if one and one[2] and one[1] == short[1]]
-    need = f"needs {asked(count) or refusals.devices(count)}{' on one node' if count > 1 else ''}"
-    return f"{need}; {free_text(max(free))}" if free else need
+    count, figures = counts[0], filter(None, map(refusals.stored_counts, every))
+    free = [found for wanted, found in figures if wanted == count and found is not None]
+    return shortage_text(asked(count) or refusals.devices(count), free_text(max(free)) if free else "", count)
 
 
 def _cause_on_nodes(message: str) -> PendingCause | None:
     if is_stored_reservation(message):
         return _RESERVED
-    if resource := stored_shortage(message):
-        return _DEVICES if "/" in resource else _ROOM if resource in {"cpu", "memory"} else None
+    if room := stored_shortage(message):
+        return _DEVICES if "/" in room.resource else _ROOM if room.resource in {"cpu", "memory"} else None
     return _BY_REASON.get(refusals.stored_device_reason(message))

@@ -13,7 +13,7 @@ from dra_scheduling.allocation.claims.validation import subject
 from dra_scheduling.allocation.partitionable_devices import Overdraft
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.features import LIST_ATTRIBUTES
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal, in_short
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection
 from dra_scheduling.devices.node_view import PoolOnNode
@@ -35,6 +35,7 @@ SHOWN = 2
 SHOWN_SELECTOR = 120
 NOTHING_PUBLISHED = "the node has published no ResourceSlices"
 _SHORTAGE = re.compile(r": needs? \d+ (matching )?free |: wants all matching|shared counter")
+_TOO_FEW = re.compile(r"(?:^|: )needs (\d{1,9}) matching free devices?(?: \(at most (\d{1,9}) free)?")
 SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
 REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
 _NAMED_REQUEST = re.compile(
@@ -145,8 +146,9 @@ def no_choice(asks: Sequence[FlatRequest]) -> Refusal:
 
 def gave_up(asks: Sequence[FlatRequest], budget: int) -> Refusal:
     """The budget ended."""
-    message = f"{claims_of(asks)}: no answer after {budget} search steps"
-    return Refusal(reason=OUT_OF_BUDGET, message=message, wake=ANY_DEVICE_CHANGE)
+    facts = ReasonFacts(steps=f"after {budget} search steps")
+    message = f"{claims_of(asks)}: no answer {facts.steps}"
+    return Refusal(reason=OUT_OF_BUDGET, message=message, wake=ANY_DEVICE_CHANGE, facts=facts)
 
 
 def out_of_time(asks: Sequence[FlatRequest]) -> Refusal:
@@ -180,6 +182,12 @@ def shorter_texts(message: str, asides: Iterable[str]) -> tuple[str, str]:
 def stored_device_reason(message: str) -> str:
     """Return `NOT_ENOUGH` for the stored message of any shortage of devices, `NO_MATCH` for that one, else nothing."""
     return NOT_ENOUGH if _SHORTAGE.search(message) else NO_MATCH if ": no device matches" in message else ""
+
+
+def stored_counts(message: str) -> tuple[int, int | None] | None:
+    """Return the wanted devices in a stored message of `too_few`, and the free ones unless those were cut off."""
+    found = _TOO_FEW.search(message)
+    return (int(found[1]), int(found[2]) if found[2] else None) if found else None
 
 
 def asides_of(asks: Sequence[FlatRequest]) -> tuple[str, ...]:

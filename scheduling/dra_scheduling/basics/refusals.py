@@ -13,6 +13,7 @@ from dra_scheduling.model.ids import ObjectKey
 
 SHOWN_REASONS = 6
 LONGEST_READ = 4_000
+AT_THE_LIMIT = "within the search limit"
 UNRECORDED = FOR_SHORT_TEXTS, FOR_THEIR_ORDER = "for short texts", "for their order"
 """The JSON names of fields that only the texts for people read. Recordings leave them out; no label has such a name."""
 _CLAUSE = re.compile(r"(?:nodes fit:|;) on (\d{1,9}): ((?:[^;()]|\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)|[()])+)")
@@ -81,6 +82,12 @@ class ReasonFacts(Value, frozen=True, kw_only=True):
 
     optional: str = ""
     """A part of the message that a short text may leave out or replace."""
+    steps: str = ""
+    """The part that counts search steps, for which people read `AT_THE_LIMIT`."""
+    resource: str = ""
+    """The resource of which a node has too little."""
+    answer: str = ""
+    """What a provider has said about a failed launch."""
     templates: tuple[ObjectKey, ...] = ()
     """The ResourceClaimTemplates from which claims are still to be made."""
     awaits_deletions: bool = False
@@ -140,14 +147,19 @@ def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = 
     distinct = {id(refusal): refusal for refusal in every}
     counts: Counter[tuple[str, str]] = Counter()
     nearest: dict[tuple[str, str], Refusal] = {}
+    passing: set[tuple[str, str]] = set()
     counted = [(distinct[identity], nodes) for identity, nodes in Counter(map(id, every)).items()]
     for refusal, nodes in (*counted, *(one for one in repeated if one[1])):
         key = (refusal.reason, refusal.message)
         counts[key] += nodes
+        if not refusal.is_lasting:
+            passing.add(key)
         best = nearest.get(key)
         if best is None or _nearness(refusal) > _nearness(best):
             nearest[key] = refusal
-    ordered = [(nearest[key], counts[key]) for key in sorted(counts, key=lambda key: (-counts[key], key))]
+    ordered = [
+        (nearest[key], counts[key], key not in passing) for key in sorted(counts, key=lambda key: (-counts[key], key))
+    ]
     return tuple(
         FoldedReason(
             reason=one.reason,
@@ -156,9 +168,9 @@ def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = 
             asides=one.asides,
             queue=one.queue,
             facts=one.facts,
-            is_lasting=one.is_lasting,
+            is_lasting=is_lasting,
         )
-        for one, nodes in ordered
+        for one, nodes, is_lasting in ordered
     )
 
 
@@ -192,6 +204,13 @@ def without_repeated_hints(text: str, reasons: Iterable[FoldedReason]) -> str:
         # With the bracket, since a selector may go on where another one ends.
         head, found, tail = text.partition(f"{aside})")
         text = head + found + tail.replace(f"{aside})", ")")
+    return text
+
+
+def without_steps(text: str, reasons: Iterable[Refusal | FoldedReason]) -> str:
+    """Return a text that was made of these reasons without their counts of search steps."""
+    for steps in filter(None, (one.facts.steps for one in reasons)):
+        text = text.replace(steps, AT_THE_LIMIT)
     return text
 
 

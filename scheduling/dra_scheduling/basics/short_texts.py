@@ -11,6 +11,8 @@ _KEPT_END = 12
 """Generated names differ at their end."""
 _MORE = " ..."
 SHORTEST_PART = 50
+LONGEST_CLAUSE = 100
+"""A longer clause is kept in part, if that leaves room for more important ones."""
 
 
 class Form(NamedTuple):

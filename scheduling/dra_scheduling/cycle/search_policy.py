@@ -21,11 +21,13 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.search_budget import DEFAULT_BUDGET, SECONDS_PER_POD, IsLate, SearchBudget, never
+from dra_scheduling.basics.refusals import FOR_SHORT_TEXTS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import RemarkPart
 from dra_scheduling.victims.actions import SearchAttempt, SearchResult
 from dra_scheduling.victims.preemptor import Preemptor
 
@@ -104,6 +106,7 @@ class PausedSearch(Value, frozen=True, kw_only=True):
     """When domains that were searched may have victims: a protection ends, or the cluster has changed."""
     is_enforced: bool = True
     """False for a short pause, which only counts towards the pauses of other jobs."""
+    parts: tuple[RemarkPart, ...] = field(default=(), name=FOR_SHORT_TEXTS)
 
     @property
     def retry_at(self) -> float:
@@ -149,14 +152,14 @@ class SearchPauses:
             own = self._by_job[preemptor.uid]
             # Whatever has woken it is looked at after the pause.
             self._by_job[preemptor.uid] = replace(own, restart_at=own.until)
-            return SearchResult(message=own.message, retry_at=own.until)
+            return SearchResult(message=own.message, parts=own.parts, retry_at=own.until)
         shared = self._by_signature.get(preemptor.signature) if self._by_signature else None
         if shared is None or shared.until <= now or shared.searcher not in self._by_job:
             return None
         # The searcher may have been woken since, by a change that this job came too late for.
         shared = self._by_job[preemptor.uid] = replace(shared, restart_at=self._by_job[shared.searcher].restart_at)
         self._recent.add(preemptor.uid)
-        return SearchResult(message=shared.message, retry_at=shared.retry_at)
+        return SearchResult(message=shared.message, parts=shared.parts, retry_at=shared.retry_at)
 
     def next_attempt(self, preemptor: Preemptor, now: float) -> SearchAttempt:
         """Return where the job's search goes on, and with how many others it shares the steps."""
@@ -173,6 +176,7 @@ class SearchPauses:
         restart_at = min(result.retry_at, earlier or inf)
         paused = self._by_job[preemptor.uid] = PausedSearch(
             message=result.message,
+            parts=result.parts,
             until=now + seconds,
             searched=result.searched,
             searcher=preemptor.uid,

@@ -7,7 +7,7 @@ from collections.abc import Set as AbstractSet
 
 import msgspec
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import is_extended_name
@@ -41,6 +41,7 @@ def split(requests: Resources, offered: AbstractSet[str], index: ClassIndex) -> 
         item = index.serving(name)
         if item is None:
             message = f"Insufficient {name}: no node resource and no DeviceClass serves it"
-            return Refusal(reason=NOT_SERVED, message=message, wake=ClusterEvent.NODE | ClusterEvent.CLASSES)
+            wake = ClusterEvent.NODE | ClusterEvent.CLASSES
+            return Refusal(reason=NOT_SERVED, message=message, wake=wake, facts=ReasonFacts(resource=name))
         dra[name] = item.metadata.name
     return Split(dra=dra, node=requests.without(dra))

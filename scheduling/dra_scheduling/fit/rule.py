@@ -13,7 +13,7 @@ from typing import Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.charges.queue_limits import Headroom
 from dra_scheduling.fit.backfill import ReservedNodes
@@ -210,6 +210,7 @@ class Check(NamedTuple):
         return self.rule.narrow(self.prepared)
 
 
-def refused(reason: str, message: str) -> Refusal:
-    """Return the refusal of a rule that only a change of the node lifts."""
-    return Refusal(reason=reason, message=message, wake=ClusterEvent.NODE)
+def refused(reason: str, message: str, optional: str = "") -> Refusal:
+    """Return the refusal of a rule that only a change of the node lifts. A short text may lack its `optional` end."""
+    facts = ReasonFacts(optional=optional) if optional else NO_FACTS
+    return Refusal(reason=reason, message=message + optional, wake=ClusterEvent.NODE, facts=facts)

@@ -5,8 +5,7 @@ count is an upper bound, and a job that passes it may still never fit.
 """
 
 from collections import Counter
-from collections.abc import Iterator
-from contextlib import suppress
+from collections.abc import Container, Iterator
 from itertools import chain
 from typing import NamedTuple
 
@@ -37,7 +36,7 @@ class TooLarge(NamedTuple):
         return f"{subject} does not fit {where}: there is room for at most {self.pods} of {self.wanted} pods"
 
 
-class _Demand(NamedTuple):
+class Demand(NamedTuple):
     """An amount of a node's `resource`; of `devices` on a node that does not offer that."""
 
     amount: int
@@ -53,22 +52,29 @@ def too_large(cluster: Cluster, pod: Pod) -> TooLarge | None:
     levels = named_levels(cluster, job.root.constraint) if lacking else None
     labels = levels.labels[: levels.required] if isinstance(levels, Levels) else ()
     users = Counter(key for one in pods for key in claim_keys(one).values())
+    shared = {key for key, count in users.items() if count > 1}
     spare = max(len(pods) - max(lacking, 1), 0)
-    with suppress(CompileError):
-        for demands, count in Counter(tuple(_demands(cluster, one, users)) for one in pods).items():
-            if (wanted := count - spare) > 0 and (most := _most_pods(cluster, demands, labels, wanted)) < wanted:
-                return TooLarge(most, wanted, labels[-1] if labels else "")
+    for demands, count in Counter(demands_of(cluster, one, shared) for one in pods).items():
+        if (wanted := count - spare) > 0 and (most := _most_pods(cluster, demands, labels, wanted)) < wanted:
+            return TooLarge(most, wanted, labels[-1] if labels else "")
     return None
 
 
-def _demands(cluster: Cluster, pod: Pod, users: Counter[ObjectKey]) -> Iterator[_Demand]:
-    """Yield what the pod takes wherever it goes. Claims that it shares, and requests with a choice, are left out."""
+def demands_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[Demand, ...]:
+    """Return what the pod takes wherever it goes. The `shared` claims, and requests with a choice, are left out."""
+    try:
+        return tuple(_demands(cluster, pod, shared))
+    except CompileError:
+        return ()
+
+
+def _demands(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> Iterator[Demand]:
     classes = cluster.classes
     for name, amount in pod_requests(pod).items():
         if amount:
             served = classes.serving(name)
-            yield _Demand(amount, name, selection(class_selector_texts(served)) if served else None)
-    claims = filter(None, (cluster.claims.get(key) for key in claim_keys(pod).values() if users[key] == 1))
+            yield Demand(amount, name, selection(class_selector_texts(served)) if served else None)
+    claims = filter(None, (cluster.claims.get(key) for key in claim_keys(pod).values() if key not in shared))
     for claim in (one for one in claims if one.status.allocation is None):
         for one in filter(None, (request.exactly for request in claim.spec.devices.requests)):
             if (
@@ -76,10 +82,10 @@ def _demands(cluster: Cluster, pod: Pod, users: Counter[ObjectKey]) -> Iterator[
                 and one.mode == EXACT_COUNT
                 and not one.admin_access
             ):
-                yield _Demand(one.wanted, devices=selection(selector_texts(one, known)))
+                yield Demand(one.wanted, devices=selection(selector_texts(one, known)))
 
 
-def _most_pods(cluster: Cluster, demands: tuple[_Demand, ...], labels: tuple[str, ...], wanted: int) -> int:
+def _most_pods(cluster: Cluster, demands: tuple[Demand, ...], labels: tuple[str, ...], wanted: int) -> int:
     """Return how many such pods the largest domain holds. It ends at `wanted`, which held nodes often reach at once."""
     held, found = cluster.holds.nodes, Counter[DomainPath]()
     for name in chain(filter(cluster.nodes.__contains__, held), (one for one in cluster.nodes if one not in held)):
@@ -92,7 +98,7 @@ def _most_pods(cluster: Cluster, demands: tuple[_Demand, ...], labels: tuple[str
     return max(found.values(), default=wanted)
 
 
-def _pods_on(cluster: Cluster, state: NodeState, demand: _Demand, wanted: int) -> int:
+def _pods_on(cluster: Cluster, state: NodeState, demand: Demand, wanted: int) -> int:
     if demand.resource in state.offered:
         return state.allocatable[demand.resource] // demand.amount
     if demand.devices is None:

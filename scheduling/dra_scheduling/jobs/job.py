@@ -152,8 +152,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
 
     Such a job has no queue.
     """
-    claims_remark: str = ""
-    """What a member with claims adds to its message if no node takes it."""
+    claims_remark: tuple[str, ...] = ()
+    """What a member with claims adds to its message if no node takes it: a short form, and the whole text."""
     deadline: float | None = None
     """When its manager stops it, in seconds since 1970."""
     is_unread: bool = False

@@ -1,11 +1,11 @@
 """Machines that have failed lately and are not made for the time being."""
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 
 import msgspec
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal, in_short
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
@@ -143,7 +143,13 @@ def refusal_of(backed_off: Iterable[TypeBackoff], who: str) -> Refusal:
     backed_off = tuple(backed_off)
     reason = next(word for failure, word in REASONS.items() if any(one.failure is failure for one in backed_off))
     message = f"{who} have failed to {_deeds(backed_off)} lately{_end(backed_off)}"
-    return Refusal(reason=reason, message=message, wake=ClusterEvent.NODE | ClusterEvent.SUPPLY)
+    facts = ReasonFacts(answer=last_answer(backed_off))
+    return Refusal(reason=reason, message=message, wake=ClusterEvent.NODE | ClusterEvent.SUPPLY, facts=facts)
+
+
+def last_answer(backed_off: Sequence[TypeBackoff]) -> str:
+    """Return what a provider has said about the launch of one of these machines, or nothing."""
+    return next((one.answer for one in reversed(backed_off) if one.answer), "")
 
 
 def _is_for_all(backoff: TypeBackoff) -> bool:
@@ -163,5 +169,5 @@ def _end(backed_off: tuple[TypeBackoff, ...]) -> str:
     offerings = [one.offering for one in backed_off if one.offering is not None]
     where = in_offerings(offerings) if len(offerings) == len(backed_off) else ""
     when = f", tried again at {min(known)}" if known else ""
-    why = next((f" ({one.answer})" for one in reversed(backed_off) if one.answer), "")
+    why = f" ({answer})" if (answer := last_answer(backed_off)) else ""
     return f"{where}{when}{why}"

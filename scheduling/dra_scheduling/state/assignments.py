@@ -6,7 +6,7 @@ from typing import TypeVar
 
 import msgspec
 
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
+from dra_scheduling.basics.refusals import FOR_SHORT_TEXTS, ClusterEvent, FoldedReason
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds import bindrequests
@@ -97,12 +97,36 @@ class RemarkKind(StrEnum):
     HINT = "hint"
 
 
+class Topic(StrEnum):
+    """What a part of a remark is about, where that decides whether people are shown it."""
+
+    OTHER = "other"
+    RESERVED_NODE = "reservedNode"
+    MOVES = "moves"
+    """Why no other pods can be moved."""
+    REPORTED_VICTIMS = "reportedVictims"
+    """Who would be evicted if evictions were on."""
+
+
+class RemarkPart(Value, frozen=True):
+    """A sentence of a remark as its writer words it for people: in `forms` that say more and more, the last whole."""
+
+    forms: tuple[str, ...]
+    topic: Topic = Topic.OTHER
+
+
+def parts_of(text: str, parts: tuple[RemarkPart, ...]) -> tuple[RemarkPart, ...]:
+    """Return the parts of a text; one without any is its own only form."""
+    return parts or ((RemarkPart((text,)),) if text else ())
+
+
 class RefusalRemark(Value, frozen=True):
     """A text that was added to the message of a refusal, together with so many `reasons`."""
 
     kind: RemarkKind
     text: str
     reasons: int = 0
+    parts: tuple[RemarkPart, ...] = msgspec.field(default=(), name=FOR_SHORT_TEXTS)
 
 
 class _NotPlaced(msgspec.Struct, frozen=True, kw_only=True, tag=True):
@@ -154,13 +178,19 @@ Outcome = Assignment | Unschedulable | Waiting | OutOfBudget
 _Remarked = TypeVar("_Remarked", bound=_NotPlaced)
 
 
-def remarked(outcome: _Remarked, kind: RemarkKind, text: str, reasons: tuple[FoldedReason, ...] = ()) -> _Remarked:
+def remarked(
+    outcome: _Remarked,
+    kind: RemarkKind,
+    text: str,
+    reasons: tuple[FoldedReason, ...] = (),
+    parts: tuple[RemarkPart, ...] = (),
+) -> _Remarked:
     """Return the outcome with a remark behind its message, and the remark's reasons behind its own."""
     return msgspec.structs.replace(
         outcome,
         message=f"{outcome.message}; {text}",
         reasons=(*outcome.reasons, *reasons),
-        remarks=(*outcome.remarks, RefusalRemark(kind, text, len(reasons))),
+        remarks=(*outcome.remarks, RefusalRemark(kind, text, len(reasons), parts)),
     )
 
 

@@ -68,7 +68,7 @@ class GangRefusal(Value, frozen=True):
     gave_up: str = ""
     """How the search has ended, if that was before it had tried everything."""
 
-    def text(self, known_domain: str = "", *, is_job_known: bool = False) -> str:
+    def text(self, known_domain: str = "", *, is_job_known: bool = False, where: str = "") -> str:
         """Return the sentence with which each member's message begins, without the names that the reader knows."""
         subject = "" if is_job_known else f"{self.job} "
         if self.obstacle.kind is ObstacleKind.MEMBER:
@@ -77,17 +77,20 @@ class GangRefusal(Value, frozen=True):
         dead_end = f"{placed}{self.domain.text(known_domain) if self.domain else ''}{self.obstacle}"
         if self.gave_up:
             return f"the search for {self.job} {self.gave_up}; {dead_end}"
-        verdict = f"{subject}{'has its minimum, but the surplus ' if self.is_surplus else ''}does not fit"
+        verdict = f"{subject}{'has its minimum, but the surplus ' if self.is_surplus else ''}does not fit{where}"
         if self.later:
             verdict += f" with the {f'{self.later} pods that are' if self.later > 1 else 'pod that is'} not created yet"
         return f"{verdict}: {dead_end}"
 
+    def without_steps(self) -> "GangRefusal":
+        """Return the refusal for people, whom the figures of a search that has given up tell nothing."""
+        return replace(self, gave_up="reached its limit") if self.gave_up else self
+
     def brief(self) -> str:
         """Return `text` with only the level of the domain, and without the members that were placed."""
-        text, domain = replace(self, domain=None, placed=0).text(), self.domain
-        if domain is None or domain.subgroup:
-            return text
-        return text.replace("does not fit", f"does not fit in one {domain.level}", 1)
+        domain = self.domain
+        where = "" if domain is None or domain.subgroup else f" in one {domain.level}"
+        return replace(self, domain=None, placed=0).text(where=where)
 
     def of_equal(self, job: str, members: Mapping[str, str]) -> "GangRefusal":
         """Return the same refusal of an equal job, given its pod for each of this one's."""

@@ -8,7 +8,14 @@ from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.outcomes import Impossible
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.refusals import ANY_DEVICE_CHANGE, OUT_OF_BUDGET, claims_of
-from dra_scheduling.basics.refusals import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
+from dra_scheduling.basics.refusals import (
+    SHOWN_REASONS,
+    ClusterEvent,
+    ReasonFacts,
+    Refusal,
+    fold,
+    without_repeated_hints,
+)
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.model.ids import ObjectKey
@@ -93,13 +100,14 @@ def denied(pruned: Sequence[Pruned], question: Question, published: Sequence[Poo
 
 def gave_up(question: Question, steps: int, types: Sequence[str]) -> Refusal:
     """The budget ended."""
-    claims = claims_of([alternatives[0] for alternatives in question.query.asks])
+    claims, spent = claims_of([alternatives[0] for alternatives in question.query.asks]), f"{steps} search steps"
     return Refusal(
         reason=OUT_OF_BUDGET,
         message=f"{claims}: no answer for instance types {', '.join(types[:SHOWN_REASONS])}",
         wake=ANY_DEVICE_CHANGE,
         found=steps,
-        found_text="{found} search steps",
+        found_text=spent,
+        facts=ReasonFacts(steps=spent),
     )
 
 

@@ -1,6 +1,5 @@
 """Tries consolidation, reclaim and preemption for a job, in KAI's order."""
 
-import re
 from collections.abc import Callable, Iterator, Mapping
 from math import inf
 
@@ -11,7 +10,7 @@ from dra_scheduling.allocation.search_budget import IsLate, SearchBudget, never
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.queues.amounts import Amounts
-from dra_scheduling.state.assignments import PreemptionDelay
+from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
@@ -20,7 +19,7 @@ from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.trials import Trials
-from dra_scheduling.victims.search.victim_search import ALL_GONE, STAYING, NoVictims, Victims, VictimSearch
+from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
 
 SPARING_STEPS = 2_000
@@ -29,8 +28,6 @@ MEMBER_STEPS = 2_000
 """What a search may spend for each pod to be placed, on top of the steps in the settings."""
 SMALLEST_PART = 10
 """Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
-_TITLES = "|".join(one.title for one in (Consolidate, Reclaim, Preempt, ReclaimAndPreempt))
-_NEXT_FAILURE = re.compile(rf"; (?=(?:{_TITLES}): |ResourceClaim )")
 
 
 class SearchAttempt(msgspec.Struct, frozen=True, kw_only=True):
@@ -58,6 +55,8 @@ class SearchResult(msgspec.Struct, frozen=True, kw_only=True):
     steps: int = 0
     placements: int = 0
     is_delayed: bool = False
+    parts: tuple[RemarkPart, ...] = ()
+    """The message for people."""
 
 
 def find_victims(
@@ -87,17 +86,9 @@ def find_victims(
     return msgspec.structs.replace(results[-1], steps=steps, placements=placements)
 
 
-def read_failures(message: str) -> Iterator[tuple[str, ...]]:
-    """Yield what the message of a result says for each kind of rights: in forms that say more and more, the last whole.
-
-    Moving other pods is left out. Nobody asked for that, and it fails wherever the cluster is full.
-    """
-    for failure in _NEXT_FAILURE.split(message):
-        verdict, mark, staying = failure.partition(f"; {STAYING}")
-        short = verdict.partition(f"{ALL_GONE}: ")[0] + ALL_GONE if f"{ALL_GONE}: " in verdict else verdict
-        pods = (f"{failure.partition(': ')[0]}: {STAYING}{staying}", short + mark + staying) if mark else ()
-        if not failure.startswith(Consolidate.title):
-            yield short, *pods, failure
+def _part(title: str, failure: NoVictims) -> RemarkPart:
+    forms = tuple(f"{title}: {one}" for one in failure.forms or (failure.message,))
+    return RemarkPart(forms, Topic.MOVES if title == Consolidate.title else Topic.OTHER)
 
 
 def _displaced(cluster: Cluster, result: SearchResult) -> frozenset[str]:
@@ -132,6 +123,7 @@ class _Searches(msgspec.Struct):
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
         return SearchResult(
             message="; ".join(f"{title}: {one.message}" for title, one in failures.items()),
+            parts=tuple(_part(title, one) for title, one in failures.items()),
             retry_at=min((one.retry_at for one in failures.values()), default=inf),
             searched=searched if any(one.is_cut for one in failures.values()) else {},
             steps=self.steps,

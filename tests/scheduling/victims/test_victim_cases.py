@@ -14,6 +14,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.victims.search.candidates import LIMIT_VICTIMS
 from dra_scheduling.wire import read
 
@@ -63,5 +64,5 @@ def test_the_example_of_the_page_gives_the_condition_that_it_shows() -> None:
     page = (Path(__file__).parents[3] / "docs/use/preemption.md").read_text()
     manifests = page.partition("```yaml")[2].partition("```")[0]
     world = VictimWorld(list(map(read, yaml.safe_load_all(manifests))))
-    world.run()
-    assert f"```text\n{world.says['urgent']}\n```" in page
+    *_, outcome = (one for decisions in world.run() for one in decisions.conditions)
+    assert f"```text\n{wait_message(world.scheduler.cluster, outcome)}\n```" in page

@@ -9,14 +9,13 @@ from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import by_steps, other_members
-from dra_scheduling.cycle.status.wait_messages import without_steps
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Refused
+from dra_scheduling.state.assignments import Refused, parts_of
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -62,13 +61,14 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
     has_no_queue = not job.manager and cluster.queues.refusal(job.queue) is not None
     search = SearchResult(message=awaited) if awaited or has_no_queue else _search(kept, tried, settings, now)
     victims = None if search.victims is None else choice_of(cluster, search.victims)
+    why_not = "; ".join(one.forms[-1] for one in parts_of(search.message, search.parts))
     return JobExplanation(
         name=job_title(cluster, pod),
         queue=job.queue if cluster.queues and not job.manager else None,
         priority=job.priority,
         preemptible=not job.manager and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
-        preemption=without_steps(cluster.jobs.named(search.message)) if victims is None else choice_text(victims),
+        preemption=cluster.jobs.named(why_not) if victims is None else choice_text(victims),
         victims=victims,
     )
 
@@ -109,7 +109,7 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
         minimum=_minimum(job.root),
         placed=len(cluster.jobs.placed(job)),
         pending=sum(cluster.is_pending(one) and not is_stand_in(one) for one in cluster.jobs.members(job)),
-        verdict=without_steps(cluster.jobs.named(_verdict(job, tried))) if pods else "",
+        verdict=cluster.jobs.named(_verdict(job, tried)) if pods else "",
         level=job.root.constraint.required_topology_level,
         domains={name: _verdict(job, _tried(cluster, pods, nodes), name) for name, nodes in shown},
         domains_not_shown=max(len(domains) - MOST_DOMAINS, 0),
@@ -126,7 +126,7 @@ def _verdict(job: Job, tried: JobPlacement, domain: str = "") -> str:
     refusal = tried.refusal
     if refusal is not None:
         gang = refusal.gang if isinstance(refusal, Refused) else None
-        return gang.text(domain, is_job_known=True) if gang else job.key.predicate_of(refusal.message)
+        return gang.without_steps().text(domain, is_job_known=True) if gang else job.key.predicate_of(refusal.message)
     return f"fits on {in_short(sorted({one.node for one in tried.assignments}), SHOWN)}"
 
 

@@ -4,13 +4,12 @@ from collections.abc import Iterator, Sequence
 
 from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, ResourceServer, wanted_groups
 from dra_cli.reports.explain.request_counts import RequestCount
-from dra_cli.reports.wait_causes import devices_text, free_text
+from dra_cli.reports.wait_causes import NO_SUCH_DEVICE, devices_text, free_text, shortage_text
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET, without_subject
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.basics.resources import amount_text, in_base_units
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.remedies import UnservedResource, unserved_resource
 from dra_scheduling.model.pods import Pod
@@ -48,9 +47,9 @@ def nodes_cause(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup], who: st
     shortage = group.view.shortage
     refusal = shortage if shortage and (is_busy or _is_lasting(cluster, pod, group, shortage)) else refusals[0]
     if refusal is shortage and (text := _device_shortage(group.view, groups)):
-        return f"{who} needs {text}"
-    if (name := stored_shortage(refusal.message)) and (wanted := pod_requests(pod).get(name)):
-        return f"{who} needs {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=is_busy)}"
+        return f"{who} {text}"
+    if (name := refusal.facts.resource) and (wanted := pod_requests(pod).get(name)):
+        return f"{who} {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=is_busy)}"
     if refusal.reason == OUT_OF_BUDGET:
         return "the search for its devices has not found an answer in time"
     said = refusal.after_name or without_subject(fold([refusal])[0].message, has_one_request=True)
@@ -83,7 +82,7 @@ def _noun(level: str) -> str:
 
 def _is_lasting(cluster: Cluster, pod: Pod, group: NodeGroup, refusal: Refusal) -> bool:
     """Whether the refusal lasts by its kind, or is a shortage that these nodes have even when they are empty."""
-    if name := stored_shortage(refusal.message):
+    if name := refusal.facts.resource:
         return _largest_node(cluster, name, group.names) < pod_requests(pod).get(name)
     if refusal is group.view.shortage and any(_had(one) < (one.wanted or 1) for one in _short(group.view)):
         return True
@@ -118,7 +117,7 @@ def _need(view: NodeView, count: RequestCount) -> str:
 
 
 def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
-    """Return what completes "it needs"; nothing where counts do not tell the story."""
+    """Return what completes "it"; nothing where counts do not tell the story."""
     count = min(_short(view), key=lambda one: _had(one) - (one.wanted or 1), default=None)
     if count is None or count.wanted is None or count.needing_feature or count.pool_not_ready:
         return ""
@@ -133,32 +132,31 @@ def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
             if one.request == count.request and one.claim == count.claim
         ],
     )
-    where = " on one node" if count.wanted > 1 else ""
+    most = max(map(_had, same))
     if _had(count) >= count.wanted:
         elsewhere = " where it may run" if any(one.available > count.available for one in same) else ""
         left = "none has enough left" if count.without_room and not count.available else free_text(count.available)
-        return f"{need}{where}; {left}{elsewhere}"
-    if count.tainted:
-        return (
-            f"{need}{where}; {view.node} has {_had(count)}, and {count.tainted} with a taint that it does not tolerate"
-        )
-    most = max(map(_had, same))
-    if most >= count.wanted:
-        return f"{need}{where}; {view.node}, the nearest node where it may run, has {_had(count) or 'none'}"
-    return f"{need}{where}; no node has more than {most}" if most else f"{need}; no node has such a device"
+        left += elsewhere
+    elif count.tainted:
+        left = f"{view.node} has {_had(count)}, and {count.tainted} with a taint that it does not tolerate"
+    elif most >= count.wanted:
+        left = f"{view.node}, the nearest node where it may run, has {_had(count) or 'none'}"
+    else:
+        left = f"no node has more than {most}" if most else NO_SUCH_DEVICE
+    return shortage_text(need, left, count.wanted)
 
 
 def _room_shortage(
     cluster: Cluster, wanted: tuple[str, int], refusal: Refusal, groups: Sequence[NodeGroup], *, is_busy: bool
 ) -> str:
     name, amount = wanted
-    need = f"{amount_text(name, amount)} {name} on one node"
+    need = f"{amount_text(name, amount)} {name}"
     largest = _largest_node(cluster, name, [node for one in groups for node in one.names])
     if largest < amount:
-        return f"{need}; no node has more than {amount_text(name, largest)}"
+        return shortage_text(need, f"no node has more than {amount_text(name, largest)}")
     if not is_busy:
-        return f"{need}; none of the nodes that suit it otherwise is that large"
+        return shortage_text(need, "none of the nodes that suit it otherwise is that large")
     is_everywhere = all(any(one.message == refusal.message for one in group.view.refusals) for group in groups)
     free = max(one.found or 0 for group in groups for one in group.view.refusals if one.message == refusal.message)
     left = free_text(free, amount_text(name, free))
-    return f"{need}; {left}" if is_everywhere else f"{need}; {left} where it may run"
+    return shortage_text(need, left if is_everywhere else f"{left} where it may run")

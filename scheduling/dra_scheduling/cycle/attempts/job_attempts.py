@@ -221,7 +221,7 @@ class JobAttempts:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             explained = self._forced.explained(outcome)
             for remark in remarks:
-                explained = with_remark(explained, remark.text, remark.kind)
+                explained = with_remark(explained, remark)
             outcomes[outcome.pod.metadata.uid] = explained
             if isinstance(outcome, Assignment):
                 # Before the next attempt, so that the next job in queue order can reserve.

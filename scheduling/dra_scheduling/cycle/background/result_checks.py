@@ -73,6 +73,7 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
     if (found := result.victims) is None:
         return FoundVictims(
             message=result.message,
+            parts=result.parts,
             retry_at=result.retry_at if result.retry_at < inf else None,
             searched=result.searched,
             steps=result.steps,
@@ -128,6 +129,7 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
     if not found.places:
         return SearchResult(
             message=found.message,
+            parts=found.parts,
             retry_at=inf if found.retry_at is None else found.retry_at,
             searched=found.searched,
             steps=found.steps,

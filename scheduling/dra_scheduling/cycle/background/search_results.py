@@ -4,10 +4,11 @@ from typing import Literal
 
 from msgspec import field
 
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason
+from dra_scheduling.basics.refusals import FOR_SHORT_TEXTS, ClusterEvent, FoldedReason
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.provisioning.result import ProvisioningResult
+from dra_scheduling.state.assignments import RemarkPart
 from dra_scheduling.state.gang_refusals import GangRefusal
 from dra_scheduling.victims.eviction_units import Tier
 
@@ -56,6 +57,7 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     searched: dict[str, int] = field(default_factory=dict)
     steps: int = 0
     is_delayed: bool = False
+    parts: tuple[RemarkPart, ...] = field(default=(), name=FOR_SHORT_TEXTS)
 
 
 class BackgroundResult(Value, frozen=True, kw_only=True):

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.refusals import ClusterEvent, in_short
+from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, shortened
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.background.result_checks import as_victims
@@ -27,7 +28,17 @@ from dra_scheduling.cycle.search_policy import PausedSearch, SearchPauses
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
-from dra_scheduling.state.assignments import Outcome, PreemptionDelay, Refused, RemarkKind, Unschedulable, remarked
+from dra_scheduling.state.assignments import (
+    Outcome,
+    PreemptionDelay,
+    Refused,
+    RemarkKind,
+    RemarkPart,
+    Topic,
+    Unschedulable,
+    parts_of,
+    remarked,
+)
 from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
 from dra_scheduling.victims.eviction_units import FREE
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
@@ -128,7 +139,7 @@ class Preemption(LoopPart):
             is_running = preemptor.job.key in self._cluster.reached_minimums
             woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
             return woken, result.steps
-        noted = _explained(refused, result.message)
+        noted = _explained(refused, result.message, result.parts)
         return _as_delayed(noted, PreemptionDelay(result.retry_at)) if result.is_delayed else noted, result.steps
 
     def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
@@ -154,14 +165,17 @@ class Preemption(LoopPart):
         if (found := result.victims) is None:
             idle, steps = idle_claims_in_the_way(self._cluster, preemptor)
             message = "; ".join(filter(None, (result.message, idle)))
-            return replace(result, message=message, steps=result.steps + steps)
+            parts = parts_of(result.message, result.parts) + parts_of(idle, ())
+            return replace(result, message=message, parts=parts, steps=result.steps + steps)
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
         if taker := self._outranked.taker(preemptor, found, now):
             message = f"reclaim: {taker} has a higher priority, and would take the place"
             return replace(result, victims=None, message=message, retry_at=now + RETRY_SECONDS)
-        is_on = self.settings.mode is EvictionMode.ON
-        return result if is_on else replace(result, victims=None, message=_report(found))
+        if self.settings.mode is EvictionMode.ON:
+            return result
+        report = _report(found)
+        return replace(result, victims=None, message=report.forms[-1], parts=(report,))
 
     def follow(self, found: Victims, now: float) -> None:
         """Have the evictions counted and finished, once the cluster knows the victims as such."""
@@ -210,8 +224,8 @@ class Preemption(LoopPart):
         return self._results[key]
 
 
-def _explained(refused: Iterable[Refused], why: str) -> list[Refused]:
-    return [replace(remarked(one, RemarkKind.VICTIMS, why), wake=one.wake | MAY_EVICT) for one in refused]
+def _explained(refused: Iterable[Refused], why: str, parts: tuple[RemarkPart, ...] = ()) -> list[Refused]:
+    return [replace(remarked(one, RemarkKind.VICTIMS, why, parts=parts), wake=one.wake | MAY_EVICT) for one in refused]
 
 
 def _as_delayed(refused: Iterable[Refused], delay: PreemptionDelay | None = None) -> list[Refused]:
@@ -219,12 +233,14 @@ def _as_delayed(refused: Iterable[Refused], delay: PreemptionDelay | None = None
     return [replace(one, is_delayed=True) if isinstance(one, Unschedulable) else one for one in noted]
 
 
-def _report(found: Victims) -> str:
+def _report(found: Victims) -> RemarkPart:
     nodes = in_short(sorted({one.node for one in found.assignments}), SHOWN_VICTIMS)
     names = sorted(one.title for one in found.pods if not one.is_leaving)
     if not found.pods:
-        return f"the search for victims found free room on {nodes}, but DRA_EVICTION is report"
+        return RemarkPart((f"the search for victims found free room on {nodes}, but DRA_EVICTION is report",))
     if not names:
-        return f"it fits on {nodes} once terminating pods are gone"
-    victims = in_short(names, SHOWN_VICTIMS)
-    return f"it would fit on {nodes} by evicting {victims} ({found.reason}), but DRA_EVICTION is report"
+        return RemarkPart((f"it fits on {nodes} once terminating pods are gone",))
+    victims, lead = in_short(names, SHOWN_VICTIMS), "with DRA_EVICTION=on it would evict "
+    first = shortened(lead + names[0], LONGEST_CLAUSE) + (" and others" if names[1:] else "")
+    whole = f"it would fit on {nodes} by evicting {victims} ({found.reason}), but DRA_EVICTION is report"
+    return RemarkPart((first, lead + victims, whole), Topic.REPORTED_VICTIMS)

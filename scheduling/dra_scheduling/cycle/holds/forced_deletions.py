@@ -20,6 +20,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help
+from dra_scheduling.cycle.holds.hold_messages import with_remark, worded
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
 from dra_scheduling.model.base import Value
@@ -28,7 +29,7 @@ from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindReques
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold, hold_key
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, RemarkKind, Unschedulable, remarked
+from dra_scheduling.state.assignments import Outcome, RemarkKind, Unschedulable
 from dra_scheduling.state.held_room import source_of
 
 
@@ -112,8 +113,9 @@ class CooldownHolds(LoopPart):
         if node is None:
             return outcome
         first = by_node[node]
-        remark = f"devices on node {node} are in cool-down until {time_of(first.until)}: {_why(first.pod)}"
-        return remarked(outcome, RemarkKind.HELD, remark)
+        where = f"devices on node {node} are in cool-down"
+        whole = f"{where} until {time_of(first.until)}: {_why(first.pod)}"
+        return with_remark(outcome, worded(RemarkKind.HELD, where, whole))
 
     def _first_by_node(self) -> _ByNode:
         first: dict[str, PodCooldown] = {}

@@ -12,20 +12,28 @@ from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.model.crds.holds import RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, RefusalRemark, RemarkKind, Unschedulable, remarked
+from dra_scheduling.state.assignments import (
+    Outcome,
+    RefusalRemark,
+    RemarkKind,
+    RemarkPart,
+    Topic,
+    Unschedulable,
+    remarked,
+)
 from dra_scheduling.state.hold_book import PLACE_FREED
 
 SHOWN_NODES = 3
 _OF_NODES = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS
 
 
-def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
-    """Return in words the first place that is held for others and could help a refused job; empty if there is none."""
+def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> RefusalRemark | None:
+    """Return the remark on the first place that is held for others and could help a refused job."""
     if not cluster.holds or len(cluster.holds) == cluster.holds.count_of(RESERVATION):
-        return ""
+        return None
     outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
     if outcome is None or not outcome.wake & PLACE_FREED:
-        return ""
+        return None
     if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in outcome.reasons):
         found = _in_queue(cluster, outcome.pod)
     else:
@@ -33,17 +41,18 @@ def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     own = {cluster.jobs.job_of(outcome.pod).key, controller_of(outcome.pod)}
     hold = next((one for one in found if one.pod is not None and one.beneficiary not in own), None)
     if hold is None:
-        return ""
+        return None
     end = "" if hold.until is None else f" until {time_of(hold.until)}"
-    return f"a place on node {hold.node} is held {hold.reason}{end}"
+    whose = f"a place on node {hold.node} is held {hold.reason}"
+    return worded(RemarkKind.HELD, whose, whose + end)
 
 
-def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
-    """Return in words a refused job's own reservation, or one that keeps it out and that its message does not name."""
+def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> RefusalRemark | None:
+    """Return the remark on a refused job's own reservation, or on one that keeps it out and that no reason names."""
     reserved = cluster.reservations
     outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None) if reserved.terms else None
     if outcome is None:
-        return ""
+        return None
     job = cluster.jobs.job_of(outcome.pod)
     if own := reserved.of(job.key):
         when = "at an unknown time" if own.free_at is None else f"by {time_of(own.free_at)}"
@@ -52,22 +61,23 @@ def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
             pools = f"in the limits of NodePool {', '.join(one.name for one in hold.node_pools)}"
             where = f"{where} and {pools}" if own.nodes else pools
             when = "once empty nodes are removed" if own.free_at is None and own.terms.is_end_known else when
-        return f"room {where} is reserved for it, and is expected to be free {when}"
+        return worded(RemarkKind.RESERVED, f"room {where} is reserved for it, and is expected to be free {when}")
     # The gang's own reason comes before those of the nodes.
     if not job.is_gang or any(one.reason == NODE_RESERVED for one in outcome.reasons[: 1 + SHOWN_REASONS]):
-        return ""
+        return None
     pod_class = present_class(cluster, outcome.pod)
     checks = () if isinstance(pod_class, Refusal) else pod_class.checks
-    nodes = (cluster.nodes.get(one.node) for key in sorted(reserved.terms) for one in reserved.holds_of(key))
-    for state in filter(None, nodes):
-        if (refusal := first_refusal(checks, state)) is not None and refusal.reason == NODE_RESERVED:
-            return f"node {state.node.name} is {refusal.message}"
-    return ""
+    for hold in (one for key in sorted(reserved.terms) for one in reserved.holds_of(key)):
+        state = cluster.nodes.get(hold.node)
+        if state and (refusal := first_refusal(checks, state)) is not None and refusal.reason == NODE_RESERVED:
+            whole = f"node {hold.node} is {refusal.message}"
+            return worded(RemarkKind.HELD, whole.removesuffix(refusal.facts.optional), whole, topic=Topic.RESERVED_NODE)
+    return None
 
 
-def is_of_reserved_node(remark: str) -> bool:
-    """Whether `reservation_remark` has written this about the reservation of another job."""
-    return remark.startswith("node ")
+def worded(kind: RemarkKind, *forms: str, topic: Topic = Topic.OTHER) -> RefusalRemark:
+    """Return a remark of one sentence, given its forms. The last is the whole text."""
+    return RefusalRemark(kind, forms[-1], parts=(RemarkPart(forms, topic),))
 
 
 def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[RefusalRemark]:
@@ -75,18 +85,17 @@ def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[RefusalRem
     refused = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
     if refused is None:
         return []
-    remarks = [RefusalRemark(RemarkKind.HELD, held_place_remark(cluster, outcomes))]
-    if not remarks[0].text and (text := reservation_remark(cluster, outcomes)):
-        is_own = cluster.jobs.job_of(refused.pod).key in cluster.reservations.terms
-        remarks.append(RefusalRemark(RemarkKind.RESERVED if is_own else RemarkKind.HELD, text))
-    if refused is outcomes[0] and refused.pod.spec.resource_claims:
-        remarks.append(RefusalRemark(RemarkKind.HINT, cluster.jobs.job_of(refused.pod).claims_remark))
-    return [one for one in remarks if one.text]
+    held = held_place_remark(cluster, outcomes) or reservation_remark(cluster, outcomes)
+    has_claims = refused is outcomes[0] and refused.pod.spec.resource_claims
+    hint = cluster.jobs.job_of(refused.pod).claims_remark if has_claims else ()
+    return list(filter(None, (held, worded(RemarkKind.HINT, *hint) if hint else None)))
 
 
-def with_remark(outcome: Outcome, remark: str, kind: RemarkKind = RemarkKind.HELD) -> Outcome:
+def with_remark(outcome: Outcome, remark: RefusalRemark | None) -> Outcome:
     """Return the outcome of a pod that no node takes with the remark behind its message."""
-    return remarked(outcome, kind, remark) if remark and isinstance(outcome, Unschedulable) else outcome
+    if remark is None or not isinstance(outcome, Unschedulable):
+        return outcome
+    return remarked(outcome, remark.kind, remark.text, parts=remark.parts)
 
 
 def _in_queue(cluster: Cluster, pod: Pod) -> Iterator[Hold]:

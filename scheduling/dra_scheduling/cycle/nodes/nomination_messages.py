@@ -1,6 +1,5 @@
 """The texts of pod conditions and Events about NodeClaims."""
 
-import re
 from enum import Enum
 from typing import TypeVar
 
@@ -18,11 +17,6 @@ from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Uns
 NOMINATED = "Nominated"
 R = TypeVar("R", bound=Refused)
 TIED_TO_PLAN = "WaitingForPlannedPods"
-_POOL_AND_TYPES = re.compile(r" \(NodePool [^()]*\)(?=, which is not launched yet: )")
-_NOT_LAUNCHED = re.compile(r" was not launched, another one is made after a pause: (.+)")
-_BACKED_OFF = re.compile(
-    r" failed to launch[a-z ]*? lately(?:(?: in|,) \S+ \([-\w]+\))*+(?:, tried again at \S+)? \((.+)\)$"
-)
 
 
 class WaitFor(Enum):
@@ -39,24 +33,14 @@ def stored_nomination(message: str) -> WaitFor | None:
     return next((one for one in WaitFor if message.startswith(f"{one.value} ")), None)
 
 
-def providers_answer(message: str) -> str:
-    """Return the provider's words in a message about a failed launch, or nothing."""
-    found = _NOT_LAUNCHED.search(message) or _BACKED_OFF.search(message)
-    return found[1] if found else ""
-
-
-def without_pool_and_types(message: str) -> str:
-    """Return a nomination with more room for the provider's words at its end. Any other message stays as it is."""
-    return _POOL_AND_TYPES.sub("", message, count=1)
-
-
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
-    message = f"{WaitFor.NODE_CLAIM.value} {claim.name} ({_pool_and_types(claim)})"
+    facts = ReasonFacts(optional=f" ({_pool_and_types(claim)})")
+    message = f"{WaitFor.NODE_CLAIM.value} {claim.name}{facts.optional}"
     if answer := launch_answer(claim):
         message += f", which is not launched yet: {answer}"
     wake, place = _events_for(pod), place_in(claim, pod)
-    reasons = (_reason(message),)
+    reasons = (_reason(message, facts=facts),)
     return Nominated(pod=pod, message=message, reasons=reasons, wake=wake, node_claim=claim.name, place=place)
 
 
@@ -105,7 +89,7 @@ def not_launched(pod: Pod, claim: NodeClaim) -> Unschedulable:
     """Return the message for a pod whose NodeClaim could not be launched, until another one is made."""
     why = launch_answer(claim)
     message = f"no new node: NodeClaim {claim.name} was not launched, another one is made after a pause"
-    return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message)
+    return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message, ReasonFacts(answer=why))
 
 
 def plan_failed(pod: Pod) -> Unschedulable:
@@ -123,8 +107,9 @@ def _reason(message: str, reason: str = NOMINATED, facts: ReasonFacts = NO_FACTS
     return FoldedReason(reason=reason, message=message, nodes=0, facts=facts)
 
 
-def _without_node(pod: Pod, reason: str, message: str) -> Unschedulable:
-    return Unschedulable(pod=pod, message=message, reasons=(_reason(message, reason),), wake=ClusterEvent.SUPPLY)
+def _without_node(pod: Pod, reason: str, message: str, facts: ReasonFacts = NO_FACTS) -> Unschedulable:
+    reasons = (_reason(message, reason, facts),)
+    return Unschedulable(pod=pod, message=message, reasons=reasons, wake=ClusterEvent.SUPPLY)
 
 
 def _events_for(pod: Pod) -> ClusterEvent:

@@ -1,12 +1,12 @@
 """The message of a waiting pod, for people: the cause, when it will start, and what would help, in 250 characters.
 
-It is made of an outcome's reasons and remarks, with no search. The outcome's own `message` has all details, for
-`dra explain` and recordings. A remedy is named only if it is sure to remove the cause. An expected start is given only
+It is made of the facts and forms that the writers of reasons and remarks give, with no search. The outcome's own
+`message` has all details, for `dra explain` and recordings.
+A remedy is named only if it is sure to remove the cause. An expected start is given only
 where the scheduler has committed to one: a forecast changes all the time, and would rewrite every pod. Nothing says how
 long a new node takes.
 """
 
-import re
 from collections.abc import Callable, Iterator, Sequence
 from enum import IntEnum
 from functools import partial
@@ -15,18 +15,17 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, without_repeated_hints
-from dra_scheduling.basics.short_texts import SHORTEST_PART, Clause, Form, beginnings, fitted, shortened
+from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, one_line, without_repeated_hints, without_steps
+from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, SHORTEST_PART, Clause, Form, beginnings, fitted, shortened
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
-from dra_scheduling.cycle.holds.hold_messages import is_of_reserved_node
-from dra_scheduling.cycle.nodes.nomination_messages import providers_answer, without_pool_and_types
+from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
-from dra_scheduling.gangs.empty_nodes import TooLarge, too_large
+from dra_scheduling.gangs.empty_nodes import TooLarge, demands_of, too_large
 from dra_scheduling.jobs.remedies import (
     MissingQueue,
     QueueInOtherShard,
@@ -34,29 +33,29 @@ from dra_scheduling.jobs.remedies import (
     absent_template,
     unserved_resource,
 )
-from dra_scheduling.jobs.sources.kueue_workloads import SHORT_REMARKS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.plan import NOT_PLANNED
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.queues.queue_tree import NO_QUEUE, no_other_shard
-from dra_scheduling.state.assignments import Nominated, OutOfBudget, RefusalRemark, Refused, RemarkKind
+from dra_scheduling.state.assignments import (
+    Nominated,
+    OutOfBudget,
+    RefusalRemark,
+    Refused,
+    RemarkKind,
+    RemarkPart,
+    Topic,
+    parts_of,
+)
 from dra_scheduling.state.gang_refusals import ObstacleKind
-from dra_scheduling.victims.actions import read_failures
 
 LONGEST_MESSAGE = 250
-LONGEST_CLAUSE = 100
-"""A longer clause is kept in part, if that leaves room for more important ones."""
 OtherShardOf = Callable[[str], QueueInOtherShard | None]
 _OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
 _OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResource": 1, "TooManyPods": 1}
 NOT_WANTED = ("NodeSelectorMismatch", "NodeAffinityMismatch", "NodeNameMismatch")
 _NEARNESS = _OF_ROOM | {"UntoleratedTaint": -1} | dict.fromkeys(NOT_WANTED, -2)
 """Nodes that only lack room say more about a wait than any number of nodes that are not for the pod."""
-_STEPS = re.compile(r" (after|in) \d+ (?:search )?steps|\d+ search steps")
-_UNTIL = re.compile(r", except | until ")
-_REPORTED = re.compile(
-    r" by evicting (?P<victims>(?P<first>.+?)(?P<others>(?:,| and) .+)?) \(\w+\), but DRA_EVICTION is "
-)
 
 
 class Keep(IntEnum):
@@ -73,7 +72,7 @@ class Keep(IntEnum):
     REST = 8
 
 
-_EXPECTED = "expected to start by"
+_EXPECTED, _AT_ITS_LIMIT = "expected to start by", "the search reached its limit"
 _POINTER = (Form(Keep.ESSENTIAL, "see `dra explain`"), Form(Keep.REST, "`dra explain` says what would help"))
 
 
@@ -86,8 +85,18 @@ def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf
         # Thousands of equal pods are refused at once.
         job = jobs.job_of(one.pod)
         own = job.key if job.is_gang or job.key in cluster.reservations.terms else job.key.namespace
+        # Reserved nodes say the same to pods of any size.
+        is_reserved = not job.is_gang and any(each.reason == NODE_RESERVED for each in one.reasons)
+        size = demands_of(cluster, one.pod) if is_reserved else ()
         # The message has only the most frequent reasons, and the nearest one may be another.
-        key = one.message, one.reasons, own, in_other_shard(cluster, one.pod, other_shard), _awaited_until(cluster, one)
+        key = (
+            one.message,
+            one.reasons,
+            own,
+            size,
+            in_other_shard(cluster, one.pod, other_shard),
+            _awaited_until(cluster, one),
+        )
         if key not in known:
             known[key] = wait_message(cluster, one, other_shard)
         conditions.append(replace(one, message=known[key]))
@@ -112,7 +121,9 @@ def wait_message(cluster: Cluster, outcome: PodCondition, other_shard: OtherShar
         until = _awaited_until(cluster, outcome)
         text, start = named(_of_template(cluster, outcome)), until and f"; {_EXPECTED} {until}"
         room = LONGEST_MESSAGE - len(start)
-        return (text if len(text) <= room else shortened(without_pool_and_types(text), room)) + start
+        if len(text) > room and outcome.reasons:
+            text = text.replace(outcome.reasons[0].facts.optional, "", 1)
+        return shortened(text, room) + start
     clauses = _with_room_for_the_end(list(_clauses(cluster, _reworded(outcome, named))))
     return fitted(clauses, LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons))
 
@@ -146,65 +157,64 @@ def _of_template(cluster: Cluster, outcome: PodCondition) -> str:
     return outcome.message.replace(facts.optional, str(text))
 
 
-def without_steps(text: str) -> str:
-    """Return a text of the loop without its counts of search steps."""
-    return _STEPS.sub(lambda one: " within the search limit" if one[1] else "at the search limit", text)
-
-
 def _reworded(outcome: Refused, named: Callable[[str], str]) -> Refused:
     """Return the outcome in the user's names and without steps. That comes first: a text that is cut hides them."""
 
     def plain(text: str) -> str:
-        return without_steps(named(text))
+        return named(without_steps(text, outcome.reasons))
 
-    gang = outcome.gang
+    def reworded(remark: RefusalRemark) -> RefusalRemark:
+        parts = (replace(one, forms=tuple(map(plain, one.forms))) for one in parts_of(remark.text, remark.parts))
+        return replace(remark, text=plain(remark.text), parts=tuple(parts))
+
+    gang = outcome.gang and outcome.gang.without_steps()
     return replace(
         outcome,
-        message=plain(outcome.message),
         reasons=tuple(replace(one, message=plain(one.message)) for one in outcome.reasons),
-        remarks=tuple(replace(one, text=plain(one.text)) for one in outcome.remarks),
+        remarks=tuple(map(reworded, outcome.remarks)),
         gang=gang and replace(gang, obstacle=replace(gang.obstacle, detail=plain(gang.obstacle.detail))),
     )
 
 
 def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
     """Yield the causes, the lasting ones first, then the time, why nobody is evicted, and the remedy."""
-    remarks = {kind: [one for one in outcome.remarks if one.kind is kind] for kind in RemarkKind}
+    parts = {kind: [each for one in outcome.remarks if one.kind is kind for each in one.parts] for kind in RemarkKind}
     own = outcome.reasons[: len(outcome.reasons) - sum(one.reasons for one in outcome.remarks)]
     unserved = _unserved(cluster, outcome.pod, own)
-    holds = [one for one in remarks[RemarkKind.HELD] if _may_keep_out(one.text, own)]
+    holds = [one for one in parts[RemarkKind.HELD] if _may_keep_out(one, own)]
     if size := _too_large(cluster, outcome.pod, own, holds):
         yield from _of_size(cluster, outcome, size, own)
-        holds, remarks[RemarkKind.VICTIMS] = [], []
+        holds, parts[RemarkKind.VICTIMS] = [], []
     else:
         yield from _causes(cluster, outcome, own)
-    for remark in remarks[RemarkKind.NEW_NODE][-1:]:
+    for remark in [one for one in outcome.remarks if one.kind is RemarkKind.NEW_NODE][-1:]:
         yield from _of_new_nodes(remark.text, outcome.reasons[len(outcome.reasons) - remark.reasons :][:SHOWN_REASONS])
-    yield from (_of_hold(one.text) for one in holds)
-    reserved = (Form(Keep.DETAIL, one.text) for one in remarks[RemarkKind.RESERVED])
+    # Until when room is held is less important than the figures of the cause.
+    yield from (Clause([*_in_part(one.forms[0], Keep.CAUSE), Form(Keep.OTHER_CAUSE, one.forms[-1])]) for one in holds)
+    reserved = (Form(Keep.DETAIL, one.forms[-1]) for one in parts[RemarkKind.RESERVED])
     yield Clause([*_start(cluster, outcome.pod), *reserved])
     # A resource that nobody serves is not freed by any eviction.
-    for remark in remarks[RemarkKind.VICTIMS] if unserved is None or len(own) > 1 + bool(outcome.gang) else ():
-        yield from _of_victims(remark.text)
-    for remark in remarks[RemarkKind.HINT]:
-        yield Clause([Form(Keep.CAUSE, SHORT_REMARKS.get(remark.text, remark.text)), Form(Keep.DETAIL, remark.text)])
+    if unserved is None or len(own) > 1 + bool(outcome.gang):
+        # Nobody has asked to move other pods, and that fails wherever the cluster is full.
+        yield from (_of_victims(one) for one in parts[RemarkKind.VICTIMS] if one.topic is not Topic.MOVES)
+    for hint in parts[RemarkKind.HINT]:
+        yield Clause([Form(Keep.CAUSE, hint.forms[0]), Form(Keep.DETAIL, hint.forms[-1])])
     yield Clause([Form(Keep.ESSENTIAL, unserved.remedy)] if unserved else _POINTER)
 
 
 def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
-    lead, gang = "the search reached its limit: " if isinstance(outcome, OutOfBudget) else "", outcome.gang
+    lead, gang = f"{_AT_ITS_LIMIT}: " if isinstance(outcome, OutOfBudget) else "", outcome.gang
     if gang is not None:
         job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short
-        gang, reasons = replace(gang, job=job, gave_up=gang.gave_up and "reached its limit"), reasons[1:]
+        gang, reasons = replace(gang, job=job), reasons[1:]
         if not reasons or gang.obstacle.kind is not ObstacleKind.NODES:
             yield Clause([*_in_part(gang.brief(), Keep.ESSENTIAL), Form(Keep.FIGURES, gang.text())])
             return
         # Which member the nodes refuse is a detail, and its name is long.
         lead = replace(gang, obstacle=replace(gang.obstacle, detail="", member="")).text()
     if not reasons:
-        remarks = sum(len(one.text) + len("; ") for one in outcome.remarks)
-        yield Clause(_in_part(outcome.message[: len(outcome.message) - remarks], Keep.ESSENTIAL))
-    elif not reasons[0].nodes or outcome.message.startswith(reasons[0].message):
+        yield Clause([Form(Keep.ESSENTIAL, _AT_ITS_LIMIT if isinstance(outcome, OutOfBudget) else one_line((), 0))])
+    elif not reasons[0].nodes or is_tied_to_plan(outcome):
         yield from (Clause(_forms(one, Keep.ESSENTIAL), lead) for one in reasons)
     else:
         lead += f"0/{len(cluster.nodes)} nodes fit: "
@@ -225,10 +235,12 @@ def _order(reason: FoldedReason, *, has_devices: bool) -> tuple[bool, bool]:
 
 
 def _too_large(
-    cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason], holds: Sequence[RefusalRemark]
+    cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason], holds: Sequence[RemarkPart]
 ) -> TooLarge | None:
     """Return why the job would not fit anyway, if somebody's hold is about to be blamed. New nodes may be larger."""
-    is_blamed = any(one.reason == NODE_RESERVED or (holds and one.nodes) for one in reasons)
+    # For a lone pod, only holds on nodes that would take it are remarked on.
+    is_held = bool(holds) and cluster.jobs.job_of(pod).is_gang
+    is_blamed = any(one.reason == NODE_RESERVED or (is_held and one.nodes) for one in reasons)
     return too_large(cluster, pod) if is_blamed and not cluster.inventory.pools else None
 
 
@@ -245,19 +257,13 @@ def _on_nodes(reason: FoldedReason, rank: Keep, lead: str = "") -> Clause:
     return Clause([form._replace(text=f"on {reason.nodes}: {form.text}") for form in _forms(reason, rank)], lead)
 
 
-def _may_keep_out(remark: str, reasons: Sequence[FoldedReason]) -> bool:
+def _may_keep_out(remark: RemarkPart, reasons: Sequence[FoldedReason]) -> bool:
     """Whether the hold or reservation of a remark can be what a pod with these reasons waits for."""
     if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in reasons):
         # A held place is charged to its queue, and a reserved node is not.
-        return not is_of_reserved_node(remark)
+        return remark.topic is not Topic.RESERVED_NODE
     of_nodes = [one for one in reasons if one.nodes and one.reason != "GangDoesNotFit"]
     return not (of_nodes and all(one.is_lasting for one in of_nodes))
-
-
-def _of_hold(remark: str) -> Clause:
-    """Return for whom room is held. Until when is less important than the figures of the cause."""
-    whose = _UNTIL.split(remark)[0]
-    return Clause([*_in_part(whose, Keep.CAUSE), Form(Keep.OTHER_CAUSE, remark)])
 
 
 def _rank_of_other(reason: FoldedReason, place: int) -> Keep:
@@ -272,7 +278,7 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
     main = next((one for one in reasons if one.reason != NOT_PLANNED), reasons[-1] if reasons else None)
     for one in reasons:
         lead = "" if one.message == text else NO_NEW_NODE_LEAD
-        if one is main and (answer := providers_answer(one.message)):
+        if one is main and (answer := one.facts.answer):
             # It ends the text, which a cut would lose, and nothing else says what to mend.
             brief = f"{'' if lead else NO_NEW_NODE_LEAD}a launch failed: {answer}"
             cut = Form(Keep.CAUSE, shortened(brief, LONGEST_CLAUSE)), Form(Keep.CAUSE, brief, may_cut=True)
@@ -281,19 +287,13 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
             yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
 
 
-def _of_victims(text: str) -> Iterator[Clause]:
-    if reported := _REPORTED.search(text):
-        # With DRA_EVICTION=report nothing else names the victims.
-        lead = "with DRA_EVICTION=on it would evict "
-        first = shortened(lead + reported["first"], LONGEST_CLAUSE) + (" and others" if reported["others"] else "")
-        yield Clause(
-            [Form(Keep.ESSENTIAL, first), Form(Keep.CAUSE, lead + reported["victims"]), Form(Keep.DETAIL, text)]
-        )
-        return
-    for *shorter, whole in read_failures(text):
-        # What protects the pods may end in a long error. With the verdict before it, too little would be left.
-        forms = (Form(Keep.EVICTIONS, one, may_cut=place == 1) for place, one in enumerate(shorter))
-        yield Clause([*forms, Form(Keep.REST, whole)])
+def _of_victims(part: RemarkPart) -> Clause:
+    if part.topic is Topic.REPORTED_VICTIMS:
+        # Nothing else names them.
+        return Clause(list(map(Form, (Keep.ESSENTIAL, Keep.CAUSE, Keep.DETAIL), part.forms)))
+    # What protects the pods may end in a long error. With the verdict before it, too little would be left.
+    shorter = (Form(Keep.EVICTIONS, one, may_cut=place == 1) for place, one in enumerate(part.forms[:-1] or part.forms))
+    return Clause([*shorter, Form(Keep.REST, part.forms[-1])])
 
 
 def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
@@ -310,7 +310,10 @@ def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     """Return a reason without and with the claim, class and selector that it is about."""
     if reason.reason in NOT_WANTED and rank is Keep.ESSENTIAL:
         # The pod's own terms give way to why it gets no new node.
-        return [Form(rank, reason.message.partition(": ")[0]), Form(Keep.FIGURES, reason.message, may_cut=True)]
+        return [
+            Form(rank, reason.message.replace(reason.facts.optional, "", 1)),
+            Form(Keep.FIGURES, reason.message, may_cut=True),
+        ]
     bare, without_selector = refusals.shorter_texts(reason.message, reason.asides)
     return [*_in_part(bare, rank), Form(max(rank, Keep.WORDING), without_selector), Form(Keep.REST, reason.message)]
 

@@ -41,7 +41,7 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
         if all(labels.get(key) == value for key, value in prepared.items()):
             return None
         pairs = ",".join(f"{key}={prepared[key]}" for key in sorted(prepared))
-        return refused("NodeSelectorMismatch", f"{MISMATCH}: nodeSelector {pairs}")
+        return refused("NodeSelectorMismatch", MISMATCH, f": nodeSelector {pairs}")
 
 
 class NodeAffinityRule(Rule[NodeSelector]):
@@ -90,7 +90,7 @@ def preferred_weight(pod: Pod, node: Node) -> int:
 
 def _mismatch(selector: NodeSelector) -> Refusal:
     terms = terms_text(selector.node_selector_terms)
-    return refused("NodeAffinityMismatch", f"{MISMATCH}: required affinity ({terms})")
+    return refused("NodeAffinityMismatch", MISMATCH, f": required affinity ({terms})")
 
 
 def _named_nodes(term: NodeSelectorTerm) -> tuple[str, ...]:

@@ -3,8 +3,9 @@
 import re
 from collections.abc import Sequence
 from functools import lru_cache
+from typing import NamedTuple
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.resources import Resources, amount_text
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
@@ -60,10 +61,19 @@ def insufficient(name: str, wanted: int, left: int, wake: ClusterEvent) -> Refus
         wake=wake,
         found=found,
         found_text=f"{amount_text(name, found)} free at most",
+        facts=ReasonFacts(resource=name),
     )
 
 
-def stored_shortage(message: str) -> str:
-    """Return the resource that a stored message calls insufficient; empty for any other message."""
-    found = re.match(r"Insufficient ([^\s,:]+)", message)
-    return found[1] if found else ""
+class StoredShortage(NamedTuple):
+    """The texts in a stored message of `insufficient`. An amount is empty where the message lacks it."""
+
+    resource: str
+    wanted: str
+    free: str
+
+
+def stored_shortage(message: str) -> StoredShortage | None:
+    """Return what a stored message calls insufficient; None for any other message."""
+    found = re.match(r"Insufficient ([^\s,:]+)(?:, needs ([^\s;]+)(?: \((\S{1,30}) free at most)?)?", message)
+    return StoredShortage(*found.groups("")) if found else None

@@ -37,9 +37,7 @@ CHOSEN_NODES = (
     "Kueue's topology has chosen the nodes, and does not count the devices of claims: "
     "if those are lacking, use a ResourceFlavor without a topologyName"
 )
-SHORT_REMARKS = {
-    CHOSEN_NODES: "if the nodes that Kueue chose lack devices, use a ResourceFlavor without a topologyName"
-}
+_CHOSEN_IN_SHORT = "if the nodes that Kueue chose lack devices, use a ResourceFlavor without a topologyName"
 
 
 class _Member(NamedTuple):
@@ -227,7 +225,7 @@ class KueueWorkloads:
             priority=job.priority if workload.spec.priority is None else workload.spec.priority,
             root=root,
             deadline=_deadline(workload),
-            claims_remark=CHOSEN_NODES if _assigned(workload) else "",
+            claims_remark=(_CHOSEN_IN_SHORT, CHOSEN_NODES) if _assigned(workload) else (),
             fault=job.fault or _fault(workload, requests.values()),
         )
 

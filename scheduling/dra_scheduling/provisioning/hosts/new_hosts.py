@@ -17,7 +17,7 @@ from dra_scheduling.provisioning.hosts.refusals import NOT_FOR_THE_POD
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodeclaim_builder import claim_name
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.offering_backoff import REASONS, TypeBackoffs
+from dra_scheduling.provisioning.offering_backoff import REASONS, TypeBackoffs, last_answer
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import Variant
@@ -132,7 +132,9 @@ class NewHosts:
         if isinstance(placement, Refusal) or not backoffs.among(placement.types, has_devices=has_devices):
             return refusal
         backed_off = backoffs.describe(placement.types, has_devices=has_devices)
-        return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {backed_off}")
+        answer = last_answer(backoffs.among(placement.types, has_devices=has_devices))
+        facts = msgspec.structs.replace(refusal.facts, answer=answer)
+        return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {backed_off}", facts=facts)
 
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
         if not may_plan_in(self._cluster, template, asked.pod):

@@ -16,7 +16,7 @@ from math import inf
 
 import msgspec
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold, in_short
+from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_units import (
@@ -78,6 +78,8 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
     retry_at: float = inf
     searched: int = 0
     is_cut: bool = False
+    forms: tuple[str, ...] = ()
+    """The message for people, as in `RemarkPart`."""
 
 
 class VictimSearch:
@@ -366,8 +368,10 @@ class VictimSearch:
             texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
             lacking = in_short(texts, SHOWN, "; ") or "there is no eligible node"
             message = f"{ALL_GONE}: {lacking}"
+            forms = [ALL_GONE, message]
         else:
             message = f"no victims found in {trials.limit} steps"
+            forms = [f"no victims found {AT_THE_LIMIT}"]
         helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]
         if helpful:
             # Domains that counting could not rule out were the closest.
@@ -377,8 +381,9 @@ class VictimSearch:
                 self._protections.unprotected(self._candidates.units(nodes))
             if staying := self._protections.staying(nodes):
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
-                message += f"; {STAYING} {place}: {in_short(staying, SHOWN)}"
-        return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched)
+                stay = f"{STAYING} {place}: {in_short(staying, SHOWN)}"
+                message, forms = f"{message}; {stay}", [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
+        return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched, forms=tuple(forms))
 
 
 def _with_surplus_for(gang: Unit, chosen: Iterable[Unit], units: Sequence[Unit]) -> list[Unit]:

@@ -1,5 +1,6 @@
 """A waiting pod's condition names the true cause first, and a start where the scheduler has committed to one."""
 
+from copy import deepcopy
 from random import Random
 
 from msgspec.structs import replace
@@ -98,6 +99,20 @@ def test_a_pod_that_is_larger_than_every_node_blames_no_reservation(tmp_path):
     assert condition.startswith("no node has what the pod needs, even an empty one; on 1: ")
     assert "needs 5 matching" in condition
     assert "reserved" not in condition
+
+
+def test_pods_of_different_sizes_before_one_reserved_node_do_not_share_a_message(tmp_path):
+    stuck = sound_job(1, 1, 1, is_gang=False)
+    FLAWS["reserved"](stuck, Random(1))
+    pod, claim = deepcopy(stuck.others[:2])
+    pod["metadata"]["name"] = claim["metadata"]["name"] = pod["spec"]["resourceClaims"][0]["resourceClaimName"] = "huge"
+    claim["spec"]["devices"]["requests"][0]["exactly"]["count"] = 5
+    stuck.others += [pod, claim]
+
+    said = says(VictimWorld(site_of_files(*in_a_file(stuck, tmp_path)).snapshot.objects))
+
+    assert said["huge"].startswith("no node has what the pod needs")
+    assert "on 1: reserved for" in next(text for name, text in said.items() if name.startswith("job"))
 
 
 def test_a_lasting_reason_comes_first_and_unwanted_nodes_last(tmp_path):

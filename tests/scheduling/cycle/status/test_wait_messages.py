@@ -13,7 +13,7 @@ from dra_builders.values import node
 from dra_builders.worlds import made
 from dra_cases.command import as_list, dra
 from dra_cases.foreign_site import ForeignSite
-from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.gpu_clusters import cluster_of, objects, objects_of
 from dra_cases.stuck_jobs import FLAWS, MINIMUM, NOW, sound_job
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files
@@ -23,9 +23,15 @@ from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.roles.scheduler.role import with_short_messages
 from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
-from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, one_line
+from dra_scheduling.allocation.refusals import gave_up
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.refusals import SHOWN_REASONS, UNRECORDED, FoldedReason, fold, one_line
 from dra_scheduling.basics.short_texts import Clause, Form, fitted, shortened
+from dra_scheduling.cluster.pod_prechecks import present_class
+from dra_scheduling.cycle.allocate import allocate
 from dra_scheduling.cycle.decisions import decided
+from dra_scheduling.cycle.holds.hold_messages import with_remark, worded
+from dra_scheduling.cycle.recording.file_format import header_line
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.wait_messages import for_people, wait_message
 from dra_scheduling.jobs.job import JobKey
@@ -39,9 +45,9 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass
-from dra_scheduling.state.assignments import RemarkKind, remarked
+from dra_scheduling.state.assignments import RemarkKind, Topic
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
-from dra_scheduling.wire import read, write
+from dra_scheduling.wire import read, write, write_value
 
 UID = "10a9e307-7abb-4571-a575-0ee6bac12b96"
 NODES = {"n1": {"gpus": 4}, "n2": {"gpus": 4}}
@@ -108,6 +114,41 @@ def test_the_mode_report_names_a_victim_however_long_the_names_are(length, victi
     assert "default/vv" in message
     assert "DRA_EVICTION" in message
     assert message.count("default/vv") == victims or " and others" in message
+
+
+def without_victims():
+    """A pod that does not fit even without the one pod that it may evict."""
+    pods = {"low": {"gpus": 1, "runs": {"n1": 1}}, "top": {"gpus": 3, "priority": 99, "runs": {"n1": 1}}}
+    return VictimWorld(objects_of({"nodes": {"n1": {"gpus": 4}}, "pods": {**pods, "p": {"gpus": 4, "priority": 90}}}))
+
+
+def test_a_condition_does_not_depend_on_the_words_of_the_long_message():
+    world = without_victims()
+    cluster, outcome = world.scheduler.cluster, next(one for each in world.run() for one in each.conditions)
+
+    other = replace(outcome, message="other", remarks=tuple(replace(one, text="words") for one in outcome.remarks))
+
+    assert "pods that stay on node n1" in wait_message(cluster, other) == wait_message(cluster, outcome)
+
+
+def test_a_recording_has_no_short_forms():
+    world = without_victims()
+    world.run()
+
+    state, header = str(write_value(world.scheduler.state)), header_line(world.settings, world.scheduler.state).decode()
+
+    assert any(one in state for one in UNRECORDED)
+    assert not any(one in header for one in UNRECORDED)
+
+
+def test_a_search_that_gave_up_names_no_steps():
+    cluster = cluster_of({"nodes": NODES, "pods": {"p": {"gpus": 5}}})
+    outcome, _ = allocate(cluster, *cluster.pending(), SearchBudget())
+    query = present_class(cluster, outcome.pod).needs.on(frozenset(), cluster.classes).query
+
+    message = wait_message(cluster, replace(outcome, reasons=fold([gave_up(query.asks[0], 7)])))
+
+    assert ": no answer within the search limit; " in message
 
 
 def test_pods_whose_rarest_reasons_differ_do_not_share_a_message():
@@ -242,8 +283,14 @@ def test_a_gang_says_in_which_domain_the_room_is_lacking():
     assert f"in the {RACK} that comes closest" in wait_message(site.scheduler.cluster, outcome)
 
 
-RESERVED = "node d1 is reserved for Job big, except for jobs that end by 2026-12-29T18:19:03Z"
-HELD = "a place on node b1 is held for the replacement of pod default/other until 2026-12-29T18:19:03Z"
+def reserved_for(job):
+    whose = f"node d1 is reserved for Job {job}"
+    whole = f"{whose}, except for jobs that end by 2026-12-29T18:19:03Z"
+    return worded(RemarkKind.HELD, whose, whole, topic=Topic.RESERVED_NODE)
+
+
+RESERVED = reserved_for("big")
+HELD = worded(RemarkKind.HELD, "a place on node b1 is held for the replacement of pod default/other")
 
 
 def with_a_hold(flaw, remark, tmp_path):
@@ -258,7 +305,7 @@ def with_a_hold(flaw, remark, tmp_path):
     (path := tmp_path / "cluster.json").write_text(as_list(stuck.objects))
     world = VictimWorld(site_of_files("-f", path, "--now", NOW).snapshot.objects)
     outcome = next(one for each in world.run() for one in each.conditions)
-    return wait_message(world.scheduler.cluster, remarked(outcome, RemarkKind.HELD, remark))
+    return wait_message(world.scheduler.cluster, with_remark(outcome, remark))
 
 
 @pytest.mark.parametrize(
@@ -273,12 +320,12 @@ def with_a_hold(flaw, remark, tmp_path):
     ],
 )
 def test_a_hold_is_named_only_if_it_can_keep_the_pod_out(flaw, remark, is_named, tmp_path):
-    assert (remark[:26] in with_a_hold(flaw, remark, tmp_path)) == is_named
+    assert (remark.text[:26] in with_a_hold(flaw, remark, tmp_path)) == is_named
 
 
 @pytest.mark.parametrize("length", range(3, 60, 8))
 def test_a_gang_keeps_its_level_beside_a_reservation_which_is_cut_at_a_comma(length, tmp_path):
-    message = with_a_hold("rack", RESERVED.replace("big", "b" * length), tmp_path)
+    message = with_a_hold("rack", reserved_for("b" * length), tmp_path)
 
     assert " rack" in message
     assert "is reserved for Job bbb" in message
