@@ -36,7 +36,7 @@ class TooLarge(NamedTuple):
         return f"{subject} does not fit {where}: there is room for at most {self.pods} of {self.wanted} pods"
 
 
-class Demand(NamedTuple):
+class LeastAmount(NamedTuple):
     """An amount of a node's `resource`; of `devices` on a node that does not offer that."""
 
     amount: int
@@ -60,7 +60,7 @@ def too_large(cluster: Cluster, pod: Pod) -> TooLarge | None:
     return None
 
 
-def demands_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[Demand, ...]:
+def demands_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[LeastAmount, ...]:
     """Return what the pod takes wherever it goes. The `shared` claims, and requests with a choice, are left out."""
     try:
         return tuple(_demands(cluster, pod, shared))
@@ -68,12 +68,12 @@ def demands_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) ->
         return ()
 
 
-def _demands(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> Iterator[Demand]:
+def _demands(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> Iterator[LeastAmount]:
     classes = cluster.classes
     for name, amount in pod_requests(pod).items():
         if amount:
             served = classes.serving(name)
-            yield Demand(amount, name, selection(class_selector_texts(served)) if served else None)
+            yield LeastAmount(amount, name, selection(class_selector_texts(served)) if served else None)
     claims = filter(None, (cluster.claims.get(key) for key in claim_keys(pod).values() if key not in shared))
     for claim in (one for one in claims if one.status.allocation is None):
         for one in filter(None, (request.exactly for request in claim.spec.devices.requests)):
@@ -82,10 +82,10 @@ def _demands(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> Iterat
                 and one.mode == EXACT_COUNT
                 and not one.admin_access
             ):
-                yield Demand(one.wanted, devices=selection(selector_texts(one, known)))
+                yield LeastAmount(one.wanted, devices=selection(selector_texts(one, known)))
 
 
-def _most_pods(cluster: Cluster, demands: tuple[Demand, ...], labels: tuple[str, ...], wanted: int) -> int:
+def _most_pods(cluster: Cluster, demands: tuple[LeastAmount, ...], labels: tuple[str, ...], wanted: int) -> int:
     """Return how many such pods the largest domain holds. It ends at `wanted`, which held nodes often reach at once."""
     held, found = cluster.holds.nodes, Counter[DomainPath]()
     for name in chain(filter(cluster.nodes.__contains__, held), (one for one in cluster.nodes if one not in held)):
@@ -98,7 +98,7 @@ def _most_pods(cluster: Cluster, demands: tuple[Demand, ...], labels: tuple[str,
     return max(found.values(), default=wanted)
 
 
-def _pods_on(cluster: Cluster, state: NodeState, demand: Demand, wanted: int) -> int:
+def _pods_on(cluster: Cluster, state: NodeState, demand: LeastAmount, wanted: int) -> int:
     if demand.resource in state.offered:
         return state.allocatable[demand.resource] // demand.amount
     if demand.devices is None:
