@@ -21,7 +21,9 @@ from dra_scheduling.cluster.pod_prechecks import class_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec
 from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceSelector
+from dra_scheduling.state.assignments import Unschedulable
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated:DeprecationWarning")
 
@@ -332,3 +334,12 @@ def test_charges_are_still_read_like_tuples():
     assert (payer[0], payer[:2], least, len(entry)) == ("a", ("a", Stage.PLACED), {"gpu": 1}, 2)
     assert payer._replace(queue="b") == Payer("b", Stage.PLACED)
     assert entry._asdict() == dict(zip(entry._fields, entry, strict=True)) == {"payer": payer, "demand": entry.demand}
+
+
+def test_remarks_on_holds_are_still_sentences():
+    names = ("held_place_remark", "reservation_remark", "with_remark")
+    held, reserved, add = (resolve("dra_scheduling.cycle.hold_remarks", name) for name in names)
+    refused = Unschedulable(pod=Pod(metadata=ObjectMeta(name="p")), message="no room", reasons=(), wake=0)
+
+    assert (held(Cluster(), [refused]), reserved(Cluster(), [refused])) == ("", "")
+    assert [add(refused, one).message for one in ("", "it is held")] == ["no room", "no room; it is held"]

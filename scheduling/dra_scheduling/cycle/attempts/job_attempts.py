@@ -26,7 +26,7 @@ from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
 from dra_scheduling.cycle.evictions.neighbouring_promises import beside_promises
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
-from dra_scheduling.cycle.holds.hold_messages import remarks_on, with_remark
+from dra_scheduling.cycle.holds.hold_messages import add_remark, remarks_on
 from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to, passing_reservations
 from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
@@ -221,7 +221,7 @@ class JobAttempts:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             explained = self._forced.explained(outcome)
             for remark in remarks:
-                explained = with_remark(explained, remark)
+                explained = add_remark(explained, remark)
             outcomes[outcome.pod.metadata.uid] = explained
             if isinstance(outcome, Assignment):
                 # Before the next attempt, so that the next job in queue order can reserve.

@@ -20,7 +20,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help
-from dra_scheduling.cycle.holds.hold_messages import with_remark, worded
+from dra_scheduling.cycle.holds.hold_messages import add_remark, worded
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
 from dra_scheduling.model.base import Value
@@ -115,7 +115,7 @@ class CooldownHolds(LoopPart):
         first = by_node[node]
         where = f"devices on node {node} are in cool-down"
         whole = f"{where} until {time_of(first.until)}: {_why(first.pod)}"
-        return with_remark(outcome, worded(RemarkKind.HELD, where, whole))
+        return add_remark(outcome, worded(RemarkKind.HELD, where, whole))
 
     def _first_by_node(self) -> _ByNode:
         first: dict[str, PodCooldown] = {}

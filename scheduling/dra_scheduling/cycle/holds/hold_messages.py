@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import SHOWN_REASONS, ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
@@ -27,7 +28,7 @@ SHOWN_NODES = 3
 _OF_NODES = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS
 
 
-def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> RefusalRemark | None:
+def remark_on_held_place(cluster: Cluster, outcomes: Sequence[Outcome]) -> RefusalRemark | None:
     """Return the remark on the first place that is held for others and could help a refused job."""
     if not cluster.holds or len(cluster.holds) == cluster.holds.count_of(RESERVATION):
         return None
@@ -47,7 +48,7 @@ def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> RefusalR
     return worded(RemarkKind.HELD, whose, whose + end)
 
 
-def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> RefusalRemark | None:
+def remark_on_reservation(cluster: Cluster, outcomes: Sequence[Outcome]) -> RefusalRemark | None:
     """Return the remark on a refused job's own reservation, or on one that keeps it out and that no reason names."""
     reserved = cluster.reservations
     outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None) if reserved.terms else None
@@ -85,13 +86,13 @@ def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[RefusalRem
     refused = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
     if refused is None:
         return []
-    held = held_place_remark(cluster, outcomes) or reservation_remark(cluster, outcomes)
+    held = remark_on_held_place(cluster, outcomes) or remark_on_reservation(cluster, outcomes)
     has_claims = refused is outcomes[0] and refused.pod.spec.resource_claims
     hint = cluster.jobs.job_of(refused.pod).claims_remark if has_claims else ()
     return list(filter(None, (held, worded(RemarkKind.HINT, *hint) if hint else None)))
 
 
-def with_remark(outcome: Outcome, remark: RefusalRemark | None) -> Outcome:
+def add_remark(outcome: Outcome, remark: RefusalRemark | None) -> Outcome:
     """Return the outcome of a pod that no node takes with the remark behind its message."""
     if remark is None or not isinstance(outcome, Unschedulable):
         return outcome
@@ -111,3 +112,6 @@ def _on_nodes(cluster: Cluster, pod: Pod) -> Iterator[Hold]:
     for node in nodes if is_gang else nodes_that_may_help(cluster, pod, dict.fromkeys(nodes, _OF_NODES)):
         if is_usable(cluster, node, pod):
             yield from cluster.holds.on(node)
+
+
+keep_old_names(__name__)

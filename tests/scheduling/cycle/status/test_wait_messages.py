@@ -30,7 +30,7 @@ from dra_scheduling.basics.short_texts import Clause, Form, fitted, shortened
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.allocate import allocate
 from dra_scheduling.cycle.decisions import decided
-from dra_scheduling.cycle.holds.hold_messages import with_remark, worded
+from dra_scheduling.cycle.holds.hold_messages import add_remark, worded
 from dra_scheduling.cycle.recording.file_format import header_line
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.wait_messages import for_people, wait_message
@@ -305,7 +305,7 @@ def with_a_hold(flaw, remark, tmp_path):
     (path := tmp_path / "cluster.json").write_text(as_list(stuck.objects))
     world = VictimWorld(site_of_files("-f", path, "--now", NOW).snapshot.objects)
     outcome = next(one for each in world.run() for one in each.conditions)
-    return wait_message(world.scheduler.cluster, with_remark(outcome, remark))
+    return wait_message(world.scheduler.cluster, add_remark(outcome, remark))
 
 
 @pytest.mark.parametrize(
