@@ -1,4 +1,4 @@
-"""Both clients, the operator's and that of `dra`, ask the real API server who they are."""
+"""The operator's two transports and the client of `dra` ask the real API server who they are."""
 
 import asyncio
 import ssl
@@ -28,7 +28,7 @@ from dra_kube.errors import ApiError
 from dra_operating.clock import ManualClock
 from dra_operating.http import ignore_lists, serving
 from dra_operating.processes import started
-from dra_operator.api.client import HttpApi
+from dra_operator.api.client import HttpApi, SessionTransport
 from dra_operator.api.credentials import Access
 from dra_operator.watch.session import open_session
 from dra_operator.watch.watches import Watches
@@ -44,7 +44,7 @@ BEHIND = "https://cluster.invalid:6443"
 
 
 class Client:
-    """One of the two, with a kubeconfig in the test's folder."""
+    """One of them, with a kubeconfig in the test's folder."""
 
     def __init__(self, kind: str, path: Path) -> None:
         self._kind, self._path = kind, path
@@ -60,7 +60,7 @@ class Client:
                 partial(open_session, Watches(clock, ignore_lists)), clock=clock, read=partial(connect, path)
             )
             self.access.load()
-            self.api = HttpApi(self.access)
+            self.api = HttpApi(SessionTransport(self.access.connection) if self._kind == "aiohttp" else self.access)
 
     async def whoami(self) -> dict:
         if self.api is not None:
@@ -84,7 +84,7 @@ class Client:
         return f"{error} {error.__cause__!r} {getattr(error, 'problems', '')}"
 
 
-@pytest.fixture(params=["operator", "dra"])
+@pytest.fixture(params=["operator", "aiohttp", "dra"])
 async def client(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Client]:
     client = Client(request.param, tmp_path / "config")
     yield client

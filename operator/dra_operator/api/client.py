@@ -1,8 +1,8 @@
-"""Requests to the API server over one session, with every other end than success as a `dra_kube.errors.ApiError`."""
+"""Requests to the API server, with every other end than success as a `dra_kube.errors.ApiError`."""
 
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Mapping
-from contextlib import aclosing
+from contextlib import AbstractContextManager, aclosing, nullcontext
 from functools import partial
 from http import HTTPStatus
 from typing import NamedTuple, Protocol, runtime_checkable
@@ -16,11 +16,14 @@ from dra_kube.api import JSON, Json
 from dra_kube.errors import UnclearError, error_of
 from dra_kube.resources import Target
 from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_operator.api.connection_pool import ConnectionPool
 from dra_operator.api.credentials import Access
-from dra_operator.api.sessions import new_session
+from dra_operator.api.sessions import SEND_AGAIN, is_redirect, new_session
 from dra_operator.metrics import API_REQUESTS, counted
 
 CONNECTIONS = 64
+"""So many for writes, and as many for reads."""
+OWN_HEADERS = {"User-Agent": "dra-operator"}
 REQUEST_SECONDS = 10.0
 LONGEST_SECONDS = 60.0
 """The API server's own limit."""
@@ -59,21 +62,23 @@ class Transport(Protocol):
         """Close every connection."""
 
 
-class _Sockets:
-    """The `Transport` to a real server."""
+class SessionTransport:
+    """The `Transport` to a real server by aiohttp, which can carry every request."""
 
     def __init__(self, connection: Connection) -> None:
         self._origin = connection.origin
-        self._session = new_session(connection, limit=CONNECTIONS, headers={"User-Agent": "dra-operator"})
+        self._session = new_session(connection, limit=CONNECTIONS, headers=OWN_HEADERS)
 
     async def exchange(
         self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
     ) -> HttpAnswer:
+        """Return the whole answer."""
         url, timeout = self._origin + path, aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS)
         async with self._session.request(method, url, data=payload, headers=headers, timeout=timeout) as response:
             return HttpAnswer(response.status, await response.read(), response.headers)
 
     async def stream(self, path: str, headers: Mapping[str, str], seconds: float) -> AsyncGenerator[HttpAnswer]:
+        """Yield the answer to a GET piece by piece; a refusal is one piece."""
         timeout = aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS)
         async with self._session.get(self._origin + path, headers=headers, timeout=timeout) as response:
             if response.status >= HTTPStatus.BAD_REQUEST:
@@ -83,7 +88,35 @@ class _Sockets:
                 yield HttpAnswer(response.status, chunk, response.headers)
 
     async def close(self) -> None:
+        """Close every connection."""
         await self._session.close()
+
+
+class PoolTransport(SessionTransport):
+    """The `Transport` that sends writes by a `ConnectionPool` where that can. Lists are left to aiohttp, for gzip."""
+
+    def __init__(self, connection: Connection) -> None:
+        super().__init__(connection)
+        self._pool = ConnectionPool(connection, limit=CONNECTIONS, connect_seconds=CONNECT_SECONDS, headers=OWN_HEADERS)
+
+    async def exchange(
+        self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
+    ) -> HttpAnswer:
+        """Return the whole answer."""
+        if method == "GET" or not self._pool.can_send(path, headers):
+            return await super().exchange(method, path, payload, headers, seconds)
+        async with asyncio.timeout(seconds):
+            answer = HttpAnswer(*await self._pool.exchange(method, path, payload or b"", headers))
+            if not is_redirect(answer.status):
+                return answer
+            if answer.status in SEND_AGAIN:
+                return await super().exchange(method, path, payload, headers, seconds)
+        raise ConnectionError(f"the server answered a write with the redirect {answer.status}")
+
+    async def close(self) -> None:
+        """Close every connection."""
+        await self._pool.close()
+        await super().close()
 
 
 class HttpApi:
@@ -91,9 +124,11 @@ class HttpApi:
 
     def __init__(self, access: Access | Connection | Transport) -> None:
         way = access.connection if isinstance(access, Access) else access
-        self._transport = way if isinstance(way, Transport) else _Sockets(way)
+        self._transport = way if isinstance(way, Transport) else PoolTransport(way)
         self.learn: Callable[[Json], None] = lambda _: None
         """Called with the answer to every write that was no dry run."""
+        self.sending_binding: Callable[[Json], AbstractContextManager[object]] = nullcontext
+        """The context in which a Binding is sent that is no dry run."""
 
     async def close(self) -> None:
         """Close every connection."""
@@ -104,6 +139,9 @@ class HttpApi:
     ) -> Json:
         """Return the decoded answer. Raises `ApiError`."""
         send = partial(self._send, method, path, body, content_type=content_type, accept=accept)
+        if body is not None and body.get("kind") == "Binding" and "dryRun=" not in path:
+            with self.sending_binding(body):
+                return await send()
         return await retry(send, READS, asyncio.sleep) if method == "GET" else await send()
 
     async def watch(

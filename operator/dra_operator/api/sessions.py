@@ -10,11 +10,13 @@ from aiohttp.client_proto import ResponseHandler
 from multidict import CIMultiDict
 from yarl import URL
 
-from dra_access.connection import Connection
+from dra_access.connection import Connection, Credentials
 from dra_access.errors import NoAccessError
 from dra_access.proxies import Proxy, socks_tunnel
 
 TUNNEL_SECONDS = 10.0
+SEND_AGAIN = frozenset({HTTPStatus.TEMPORARY_REDIRECT, HTTPStatus.PERMANENT_REDIRECT})
+"""The redirects that ask for the same request at another URL. After others a write may be applied, or become a GET."""
 
 
 def new_session(connection: Connection, *, limit: int, **options: Any) -> aiohttp.ClientSession:  # noqa: ANN401  aiohttp's
@@ -29,6 +31,14 @@ def new_session(connection: Connection, *, limit: int, **options: Any) -> aiohtt
         middlewares=(_Route(connection),),
         **options,
     )
+
+
+async def current_credentials(connection: Connection) -> Credentials:
+    """Return the credentials, renewed on a thread if they are due. Raises `ConnectionError`."""
+    try:
+        return connection.at_hand() or await asyncio.to_thread(connection.credentials)
+    except NoAccessError as error:
+        raise ConnectionError(str(error)) from None
 
 
 class _Route:
@@ -46,10 +56,8 @@ class _Route:
         if (url.scheme, url.raw_host, url.port) != self._origin:
             raise aiohttp.ClientConnectionError(f"{connection.server} redirects to another server, {url.host}")
         try:
-            credentials = connection.at_hand()
-            if credentials is None:
-                credentials = await asyncio.to_thread(connection.credentials)
-        except NoAccessError as error:
+            credentials = await current_credentials(connection)
+        except ConnectionError as error:
             raise aiohttp.ClientConnectionError(str(error)) from None
         if request.session.closed:
             # Kopf closes it after a 401, and aiohttp would fail an assertion that ends the process.
@@ -64,15 +72,33 @@ class _Route:
             request.update_proxy(self._proxy[0], None, CIMultiDict(self._proxy[1]))
             if not request.is_ssl():
                 request.headers.update(self._proxy[1])
-        try:
-            response = await send(request)
-        except aiohttp.ClientResponseError as error:
-            # Its repr, which Kopf logs, has the headers of the request; and Kopf would not try again.
-            who = "the proxy" if isinstance(error, aiohttp.ClientHttpProxyError) else "the server"
-            raise aiohttp.ClientConnectionError(f"{who} answered {error.status} {error.message}") from None
+        response = await _send_once(request, send)
         if response.status == HTTPStatus.UNAUTHORIZED:
             connection.refused(credentials)
         return response
+
+
+async def _send_once(request: aiohttp.ClientRequest, send: aiohttp.ClientHandlerType) -> aiohttp.ClientResponse:
+    try:
+        response = await send(request)
+    except aiohttp.ClientResponseError as error:
+        # Its repr, which Kopf logs, has the headers of the request; and Kopf would not try again.
+        who = "the proxy" if isinstance(error, aiohttp.ClientHttpProxyError) else "the server"
+        raise aiohttp.ClientConnectionError(f"{who} answered {error.status} {error.message}") from None
+    except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError) as error:
+        if request.method == "GET":
+            raise
+        # After these aiohttp would repeat a PUT or DELETE, and a conflict would hide that the first was applied.
+        raise aiohttp.ClientConnectionError(str(error)) from error
+    if request.method != "GET" and is_redirect(response.status) and response.status not in SEND_AGAIN:
+        response.close()
+        raise aiohttp.ClientConnectionError(f"the server answered a write with the redirect {response.status}")
+    return response
+
+
+def is_redirect(status: int) -> bool:
+    """Whether the status is one of 3xx."""
+    return HTTPStatus.MULTIPLE_CHOICES <= status < HTTPStatus.BAD_REQUEST
 
 
 class _SocksConnector(aiohttp.BaseConnector):

@@ -8,7 +8,7 @@ from dra_kube.api import STRATEGIC_PATCH
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_operating.clock import ManualClock
 from dra_operating.http import access_to, serving
-from dra_operator.api.client import HttpApi
+from dra_operator.api.client import HttpApi, PoolTransport, SessionTransport
 
 
 class Server:
@@ -34,10 +34,15 @@ def server() -> Server:
     return Server()
 
 
+@pytest.fixture(params=[PoolTransport, SessionTransport])
+def kind(request: pytest.FixtureRequest) -> type[SessionTransport]:
+    return request.param
+
+
 @pytest.fixture
-async def api(server: Server) -> AsyncIterator[HttpApi]:
+async def api(server: Server, kind: type[SessionTransport]) -> AsyncIterator[HttpApi]:
     async with serving(server.answer) as url:
-        api = HttpApi(access_to(url, ManualClock()))
+        api = HttpApi(kind(access_to(url, ManualClock()).connection))
         yield api
         await api.close()
 
@@ -118,16 +123,18 @@ async def test_an_answer_that_is_not_json_is_quoted(api: HttpApi, server: Server
         await api.request("POST", "/api/v1/pods", {})
 
 
-async def test_nobody_at_home_is_unclear_too() -> None:
-    api = HttpApi(access_to("http://127.0.0.1:1", ManualClock()))
+@pytest.mark.parametrize("method", ["GET", "POST"])
+async def test_nobody_at_home_is_unclear_too(kind: type[SessionTransport], method: str) -> None:
+    api = HttpApi(kind(access_to("http://127.0.0.1:1", ManualClock()).connection))
 
     with pytest.raises(UnclearError):
-        await api.request("GET", "/api/v1/nodes")
+        await api.request(method, "/api/v1/nodes")
 
     await api.close()
 
 
-async def test_a_token_that_changed_is_used_from_then_on(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("method", ["GET", "POST"])
+async def test_a_token_that_changed_is_used_from_then_on(kind: type[SessionTransport], method: str) -> None:
     seen: list[str] = []
 
     async def answer(request: web.Request) -> web.StreamResponse:
@@ -137,11 +144,11 @@ async def test_a_token_that_changed_is_used_from_then_on(monkeypatch: pytest.Mon
     tokens = ["first"]
     async with serving(answer) as url:
         access = access_to(url, ManualClock(), lambda: tokens[-1])
-        api = HttpApi(access)
-        await api.request("GET", "/api/v1/nodes")
+        api = HttpApi(kind(access.connection))
+        await api.request(method, "/api/v1/nodes")
         tokens.append("second")
         await access.refresh()
-        await asyncio.gather(*(api.request("GET", "/api/v1/nodes") for _ in range(3)))
+        await asyncio.gather(*(api.request(method, "/api/v1/nodes") for _ in range(3)))
         await api.close()
 
     assert seen == ["Bearer first", *["Bearer second"] * 3]
