@@ -38,6 +38,7 @@ from dra_operator.roles.scheduler.leadership.leaderless_shards import Leaderless
 from dra_operator.roles.scheduler.role import SchedulerRole
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.settings import Role, Settings
+from dra_operator.watch.binding_echoes import BindingEchoes
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.device_problems import DeviceProblems
 from dra_operator.watch.intake import BadInput, CacheListener, Intake
@@ -52,6 +53,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.metadata.revocations import TermStart
+from dra_scheduling.model.pods import Pod
 
 FINISH_SECONDS = 4.0
 POLL_SECONDS = 2.0
@@ -244,6 +246,9 @@ class Runtime:
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
         self._intake = self._new_intake(api, recorder, bad_input, (self.view, device_problems, *self._roles.values()))
         api.learn = self._intake.learn
+        if Pod in self.watches:
+            bindings = self.watches[Pod].bindings = BindingEchoes(partial(self.observe, Pod))
+            api.sending_binding = bindings.sending
         if ResourceClaim in self.watches:
             DEVICES.labels("allocated").set_function(self.view.devices_taken)
             PUBLISHED_DEVICES.set_function(self.view.devices_published)

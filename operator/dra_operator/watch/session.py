@@ -1,9 +1,8 @@
 """HTTP sessions for Kopf that report their lists and watches to `dra_operator.watch.watches`.
 
 Kopf accepts a session of the operator's own (`kopf.AiohttpSession`). Every event of a watch goes on to Kopf and its
-handlers without its managed fields; only the echoes of own writes do not, whose content is known already. Versions,
-bookmarks and signs of life are noted on the way. A list is taken in a page at a time: Kopf would start a task for each
-entry.
+handlers without its managed fields; only the echoes of own writes do not. Versions, bookmarks and signs of life are
+noted on the way. A list is taken in a page at a time: Kopf would start a task for each entry.
 """
 
 import asyncio
@@ -24,7 +23,7 @@ from dra_operator.api.sessions import new_session
 from dra_operator.api_resources import BY_PATH
 from dra_operator.logs import log
 from dra_operator.metrics import WATCH_EVENTS, counted
-from dra_operator.watch.watches import Watch, Watches
+from dra_operator.watch.watches import Raw, Watch, Watches
 from dra_scheduling.wire.objects import read_list
 
 CHANGES = frozenset({"ADDED", "MODIFIED", "DELETED"})
@@ -38,6 +37,7 @@ _log = log("session")
 
 
 class _Metadata(msgspec.Struct, frozen=True, rename="camel"):
+    uid: str | None = None
     resource_version: str | None = None
     managed_fields: msgspec.Raw = msgspec.Raw()
 
@@ -209,13 +209,26 @@ class WatchStream:
     def _for_kopf(self, lines: list[bytes]) -> tuple[list[bytes], str]:
         """Return what Kopf has to read, and the error that ends the watch unless that is an expired version."""
         kept: list[bytes] = []
+        echoes: list[Raw] = []
+        failure, bindings = "", self._observed.bindings
         for line in lines:
             event = _decoded(line)
             if event.type == "ERROR" and event.object.code != HTTPStatus.GONE:
-                return kept, line[:500].decode(errors="replace")
-            if self._goes_on(event, line):
+                failure = line[:500].decode(errors="replace")
+                break
+            uid = event.object.metadata.uid or ""
+            echo = bindings.echo_in(uid, _slimmed(line, event)) if bindings is not None and uid in bindings else None
+            if not self._goes_on(event, line):
+                continue
+            if echo is None:
                 kept.append(_slimmed(line, event))
-        return kept, ""
+            else:
+                echoes.append(echo)
+        if bindings is not None:
+            # Only now that all are noted, so that they are taken in as one batch.
+            for echo in echoes:
+                bindings.take(echo)
+        return kept, failure
 
     def _goes_on(self, event: _Line, line: bytes) -> bool:
         version = _number(event.object.metadata.resource_version)

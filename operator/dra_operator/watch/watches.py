@@ -13,6 +13,7 @@ from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.resources import Kind, Resource
 from dra_operator.api_resources import WATCHED
+from dra_operator.watch.binding_echoes import BindingEchoes
 from dra_scheduling.wire import KubernetesObject
 
 Listed = Callable[[Resource, frozenset[str]], None]
@@ -41,6 +42,8 @@ class Watch:
         """The kinds that have to be listed first."""
         self.drops: Callable[[bytes], bool] | None = None
         """Is given each event on the wire, and returns whether it has dealt with it, so that Kopf need not."""
+        self.bindings: BindingEchoes | None = None
+        """Only the watch of pods has them."""
         self.lists = 0
         self.last_word = self.last_attempt = self.last_news = clock()
         """`last_news` is the time of the last list, event or bookmark: that a watch was accepted is none."""
@@ -129,6 +132,8 @@ class Watch:
         self._is_listing = self.is_mute = False
         self._unhandled.clear()
         self._awaited.clear()
+        if self.bindings is not None:
+            self.bindings.clear()
         self._list_version = self._sent = version
         self.lists += 1
         self._on_listed(self.resource, uids)
