@@ -37,8 +37,8 @@ class HttpConnection(asyncio.Protocol):
         """Return the answer to a request, which is sent once. Raises `OSError`."""
         if not self.is_open:
             raise ConnectionResetError("the server closed the connection")
-        answer = self._answer = asyncio.get_running_loop().create_future()
-        self._received = 0
+        answer: asyncio.Future[Answer] = asyncio.get_running_loop().create_future()
+        self._answer, self._received = answer, 0
         try:
             self._transport.write(request)
             return await answer

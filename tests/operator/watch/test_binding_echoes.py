@@ -1,5 +1,6 @@
 """The echo of an own Binding goes past Kopf. Here the test stands in Kopf's place."""
 
+import asyncio
 import json
 from contextlib import suppress
 
@@ -13,6 +14,7 @@ from dra_operator.watch.binding_echoes import BindingEchoes
 from dra_operator.watch.session import WatchStream, version_of
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.pods import Pod
+from dra_soak.small_site import SmallSite
 
 
 def event(version, uid, node="", kind="MODIFIED"):
@@ -114,3 +116,23 @@ async def test_no_echo_is_expected_after_a_new_list(world):
     await world.send(event(7, "a", "n1"))
 
     assert len(world.for_kopf) == 1
+
+
+def test_the_operator_knows_its_pod_as_bound_without_kopf():
+    async def story(site):
+        runtime = next(one for one in site.replicas if "binder" in one.leads).runtime
+        observe, delivered = runtime.observe, []
+
+        def by_kopf(kind, one):
+            if kind is Pod:
+                delivered.append(one["object"]["spec"].get("nodeName"))
+            observe(kind, one)
+
+        runtime.observe = by_kopf
+        site.add_pod("p")
+        await asyncio.sleep(3)
+
+        assert [bool(pod.spec.node_name) for pod in runtime.cache.of_kind(Pod)] == [True]
+        assert set(delivered) == {None}
+
+    SmallSite(gpus=1).run(story)
