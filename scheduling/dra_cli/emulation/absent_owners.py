@@ -22,8 +22,9 @@ _LABELS = (REPLICATED_JOB, JOB_INDEX, RESTART_ATTEMPT, LWS_NAME)
 def absent_owners(workloads: Iterable[Workload], pods: Iterable[Pod], given: Container[Subject]) -> Iterator[Raw]:
     """Yield the controllers of living pods that are not `given`, and a JobSet's Jobs that its status calls complete."""
     by_name = {(one.kind, one.key): one for one in workloads}
+    namespaces = {key.namespace for _, key in by_name}
     orphans: dict[Subject, tuple[OwnerReference, Pod]] = {}
-    for pod in pods:
+    for pod in (one for one in pods if one.metadata.namespace in namespaces):
         if (owner := pod.metadata.controller) is not None and not (pod.is_finished or pod.metadata.is_deleting):
             orphans.setdefault((owner.kind, ObjectKey(pod.key.namespace, owner.name)), (owner, pod))
     jobsets: dict[ObjectKey, Workload] = {}

@@ -127,20 +127,22 @@ def in_runtime_class(pod: Pod, classes: Mapping[str, RuntimeClass]) -> tuple[Pod
 
 def prioritized(pod: Pod, classes: Iterable[PriorityClass]) -> Pod:
     """Return the pod with the priority of its class; a pod without class gets the global default while it is new."""
-    if pod.spec.priority:
-        return pod
     wanted = pod.spec.priority_class_name
+    if pod.spec.priority or (pod.metadata.uid and not wanted):
+        return pod
     found = [one for one in classes if (one.metadata.name == wanted if wanted else one.global_default)]
-    chosen = max(found, key=lambda one: one.value, default=None) if wanted or not pod.metadata.uid else None
+    chosen = max(found, key=lambda one: one.value, default=None)
     priority = BUILT_IN_PRIORITIES.get(wanted, 0) if chosen is None else chosen.value
     policy = pod.spec.preemption_policy or ("" if chosen is None else chosen.preemption_policy)
+    if not priority and policy == pod.spec.preemption_policy:
+        return pod
     spec = msgspec.structs.replace(pod.spec, priority=priority, preemption_policy=policy)
-    return msgspec.structs.replace(pod, spec=spec) if priority or policy else pod
+    return msgspec.structs.replace(pod, spec=spec)
 
 
 def time_after(values: Iterable[KubernetesObject]) -> str:
     """Return a moment after the creation of all of these as RFC 3339 text; nothing where no time is known."""
-    moments = (_moment(value.metadata.creation_timestamp) for value in values)
+    moments = map(_moment, {value.metadata.creation_timestamp for value in values})
     last = max((moment for moment in moments if moment is not None), default=None)
     return "" if last is None else (last + timedelta(seconds=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
 

@@ -34,6 +34,8 @@ class ClaimMaker:
 
     def serve(self, pod: Pod) -> Pod:
         """Return the pod with a status entry for each of its template claims, as far as the templates exist."""
+        if not pod.spec.resource_claims:
+            return pod
         known = {entry.name for entry in pod.status.resource_claim_statuses}
         from_templates = (entry for entry in pod.spec.resource_claims if entry.resource_claim_template_name)
         missing = [entry for entry in from_templates if entry.name not in known]

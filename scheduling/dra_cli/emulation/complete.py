@@ -4,8 +4,9 @@ It adds names, uids, namespaces and times; nodes as kubelets register them; prio
 claims of templates; volumes that are bound without a scheduler.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from operator import attrgetter
 
 from msgspec.structs import replace
 
@@ -34,6 +35,7 @@ from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of
 
 NO_OBJECT = "documents that are no objects"
+_KIND_AND_NAME = attrgetter("__class__.__name__", "metadata.namespace", "metadata.name")
 
 
 def complete(  # noqa: PLR0913 - independent options, each with a default
@@ -63,7 +65,7 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     reader.play_operators()
     objects = with_budget_statuses(tuple(_with_controllers(reader, settings)), reader.without_status)
     return LoadedManifests(
-        objects=tuple(sorted(objects, key=lambda value: (type(value).__name__, key_of(value)))),
+        objects=in_order(objects),
         files=reader.files,
         ignored=dict(sorted(reader.ignored.items())),
         problems=each_once((*loaded.problems, *reader.problems, *reader.budget.problems())),
@@ -77,6 +79,11 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     )
 
 
+def in_order(objects: Iterable[KubernetesObject]) -> tuple[KubernetesObject, ...]:
+    """Return the objects by kind, namespace and name."""
+    return tuple(sorted(objects, key=_KIND_AND_NAME))
+
+
 def _with_controllers(reader: ManifestReader, settings: SchedulerSettings) -> Iterator[KubernetesObject]:
     now, owners = time_after(reader.values), list(reader.add_absent_owners())
     given = [one if isinstance(one, PodGroup) else created(one, now) for one in reader.values]
@@ -86,9 +93,11 @@ def _with_controllers(reader: ManifestReader, settings: SchedulerSettings) -> It
     controllers = PodMaker(reader.workloads, pods, nodes, reader.scheduler_names, owners)
     made = _pods_of_workloads(reader, controllers)
     pods += [pod for one in made for pod in _admitted(reader, fractions, created(one, now))]
-    pods = sorted(map(with_uid, pods), key=key_of)
+    pods = sorted(map(with_uid, pods), key=_KIND_AND_NAME)
     templates = reader.volume_templates | controllers.volume_templates
-    claims = (claim for pod in pods if (own := templates.get(pod.key)) for claim in claims_for(pod, own))
+    claims = (
+        claim for pod in pods if pod.spec.volumes and (own := templates.get(pod.key)) for claim in claims_for(pod, own)
+    )
     given = [
         *(value for value in given if not isinstance(value, Pod)),
         *(created(value, now) for value in fractions.templates_for(pods)),
@@ -122,6 +131,7 @@ def _admitted(reader: ManifestReader, fractions: FractionAdmission, pod: Pod) ->
     faults += more
     if not faults:
         yield admitted
+        return
     subject = subject_of(pod)
     reader.problems += (InputProblem(reader.files[subject], str(subject), *fault) for fault in faults)
 

@@ -5,6 +5,7 @@ share, so `dra check` warns of such a pod.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import cached_property
 
 from dra_scheduling.cluster.gpu_fractions import SharedGpus, fraction_template_keys, gpu_requests
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
@@ -26,7 +27,6 @@ class FractionAdmission:
         self, objects: Sequence[KubernetesObject], gpu: DeviceResource, scheduler_names: frozenset[str]
     ) -> None:
         self._objects, self._gpu, self._scheduler_names = objects, gpu, scheduler_names
-        self._claims = {one.key: one.spec for one in objects if isinstance(one, ResourceClaim)}
         self._templates = {key_of(one): one.spec.spec for one in objects if isinstance(one, ResourceClaimTemplate)}
         self._shared: SharedGpus | str | None = None
 
@@ -62,6 +62,10 @@ class FractionAdmission:
                 self._gpu,
             )
         return self._shared if isinstance(self._shared, str) else self._shared.template(key)
+
+    @cached_property
+    def _claims(self) -> dict[ObjectKey, ResourceClaimSpec]:
+        return {one.key: one.spec for one in self._objects if isinstance(one, ResourceClaim)}
 
     def _specs_of(self, pod: Pod) -> Iterator[ResourceClaimSpec]:
         for entry in pod.spec.resource_claims:

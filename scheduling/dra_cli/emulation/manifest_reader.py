@@ -27,17 +27,11 @@ from dra_cli.terminal.problems import InputProblem
 from dra_scheduling import wire
 from dra_scheduling.jobs.opt_in import OptIn
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.crds.holds import HoldSet
-from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.crds.podgroups import PodGroup, PriorityClass
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.workloads import (
     BatchJob,
     DaemonSet,
@@ -50,7 +44,8 @@ from dra_scheduling.wire import InvalidObjectError, KubernetesObject, UnknownKin
 
 CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
 """The kinds that the scheduler reads and that also create pods."""
-_PLAIN_KINDS = (ResourceClaim, ResourceSlice, BindRequest, PodGroup, EvictionEvent, HoldSet, NodeClaim)
+_TELLING_KINDS = frozenset({DaemonSet, Namespace, PodDisruptionBudget, PriorityClass})
+"""Of their stored objects the reader takes note. No other stored controller keeps its pod template."""
 _STORED = Manifest(file="cluster", raw={})
 Faults = tuple[WireFault, ...]
 
@@ -261,10 +256,11 @@ class ManifestReader:
 def _is_plain(value: KubernetesObject) -> bool:
     """Whether the reader neither changes a stored object nor learns anything from it."""
     if isinstance(value, Pod):
-        return bool(value.status.phase) and not any(one.ephemeral for one in value.spec.volumes)
+        volumes = value.spec.volumes
+        return bool(value.status.phase) and not (volumes and any(one.ephemeral for one in volumes))
     if isinstance(value, Node):
         return HOSTNAME in value.metadata.labels and "pods" in value.status.allocatable
-    return isinstance(value, _PLAIN_KINDS)
+    return type(value) not in _TELLING_KINDS
 
 
 def _called(raw: Mapping[str, object]) -> str:

@@ -30,7 +30,9 @@ def derived_groups(
         with reader.noting_problems(manifest.file):
             add_workload(grouper, manifest.raw)
     for value in objects:
-        grouper.apply(value)
+        # Only an owner gives a pod a group.
+        if not isinstance(value, Pod) or value.metadata.owner_references:
+            grouper.apply(value)
     generations = {one.metadata.uid: one.metadata.generation for one in objects if isinstance(one, CONTROLLERS)}
     for key in grouper.groups:
         if (group := grouper.group(key)) is None:
@@ -54,7 +56,7 @@ def dated_groups(groups: Iterable[PodGroup], pods: Iterable[Pod], grouper: PodGr
     named: dict[ObjectKey, list[Pod]] = {}
     for pod in pods:
         if name := pod.metadata.annotations.get(POD_GROUP_ANNOTATION):
-            named.setdefault(ObjectKey(pod.key.namespace, name), []).append(pod)
+            named.setdefault(ObjectKey(pod.metadata.namespace, name), []).append(pod)
     for group in groups:
         members = (*named.get(group.key, ()), *grouper.members(JobKey(*group.key)))
         yield created(group, min([now, *filter(None, (pod.status.start_time for pod in members))]))

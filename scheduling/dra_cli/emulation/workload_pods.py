@@ -172,6 +172,7 @@ class PodMaker:
         owners: Iterable[ObjectMeta] = (),
     ) -> None:
         """`owners` are further controllers, which create no pods here."""
+        workloads = tuple(workloads)
         self._scheduler_names = scheduler_names
         self.custom_workloads: list[Mapping[str, object]] = []
         self.replica_sets: list[ReplicaSet] = []
@@ -181,7 +182,8 @@ class PodMaker:
         self._pods: defaultdict[str, list[Pod]] = defaultdict(list)
         self._own: dict[tuple[str, str, str], list[Pod]] = {}
         self._parents = {_owner(workload.metadata) for workload in workloads} | set(map(_owner, owners))
-        for pod in pods:
+        namespaces = {workload.metadata.namespace for workload in workloads}
+        for pod in (one for one in pods if one.metadata.namespace in namespaces):
             self._names.add(pod.key)
             self._pods[pod.metadata.namespace].append(pod)
 

@@ -39,7 +39,7 @@ class SimulatedApi:
         self.time = time
         self.objects: dict[tuple[type, ObjectKey], KubernetesObject] = {}
         self._held: dict[str, set[ObjectKey]] = {}
-        """By pod UID, the claims that have named it as their consumer or owner."""
+        self._unread_claims: list[ResourceClaim] = []
         self.watchers: list[ObjectWatcher] = []
 
     def get(self, kind: type[T], key: ObjectKey) -> T | None:
@@ -65,14 +65,22 @@ class SimulatedApi:
 
     def _keep(self, value: KubernetesObject) -> None:
         self.objects[type(value), key_of(value)] = value
-        for _, uid in consumer_keys(value) if isinstance(value, ResourceClaim) else ():
-            self._held.setdefault(uid, set()).add(key_of(value))
+        if isinstance(value, ResourceClaim):
+            self._unread_claims.append(value)
+
+    def _claims_by_pod(self) -> dict[str, set[ObjectKey]]:
+        """Return by pod UID the claims that have named it as their consumer or owner. Only the end of a pod asks."""
+        for claim in self._unread_claims:
+            for _, uid in consumer_keys(claim):
+                self._held.setdefault(uid, set()).add(claim.key)
+        self._unread_claims.clear()
+        return self._held
 
     def remove(self, value: KubernetesObject) -> None:
         """Delete an object."""
         self.objects.pop((type(value), key_of(value)), None)
         if isinstance(value, Pod):
-            self._held.pop(value.metadata.uid, None)
+            self._claims_by_pod().pop(value.metadata.uid, None)
         self._scheduler.observe(ObjectRemoved(value), self.time)
         for watcher in self.watchers:
             watcher(value, exists=False)
@@ -161,7 +169,7 @@ class SimulatedApi:
 
     def claims_of(self, pod: Pod) -> list[ResourceClaim]:
         """Return the claims that the pod names, and those that name the pod."""
-        keys = (*claim_keys(pod).values(), *sorted(self._held.get(pod.metadata.uid, ())))
+        keys = (*claim_keys(pod).values(), *sorted(self._claims_by_pod().get(pod.metadata.uid, ())))
         return [claim for key in dict.fromkeys(keys) if (claim := self.get(ResourceClaim, key))]
 
     def _renewed(self, value: T) -> T:

@@ -28,6 +28,7 @@ from dra_scheduling.wire import KubernetesObject, key_of
 
 STALE, DEVICE_TAINT = "Stale", "DeviceTaint"
 BY_EVICTION = PodCondition(DISRUPTION_TARGET, "True", "EvictionByEvictionAPI")
+_TAINTING_KINDS = (ResourceSlice, DeviceTaintRule)
 MOST_REPLACEMENTS = 10
 """A pod that keeps being evicted is replaced so many times, so that every simulation ends."""
 
@@ -75,11 +76,12 @@ class SimulatedEvictions:
 
     def _observe(self, value: KubernetesObject, *, exists: bool) -> None:
         if isinstance(value, Pod):
-            exchange(self._terminating, value.key, value if exists and value.metadata.is_deleting else None)
+            if (is_terminating := exists and value.metadata.is_deleting) or self._terminating:
+                exchange(self._terminating, value.key, value if is_terminating else None)
         elif isinstance(value, BindRequest):
             is_new = exists and value.spec.promise is not None and not value.status.phase
             exchange(self._new_promises, value.key, value if is_new else None)
-        elif isinstance(value, ResourceSlice | DeviceTaintRule):
+        elif isinstance(value, _TAINTING_KINDS):
             change = self._tainting.add if exists and _evicts(value) else self._tainting.discard
             change((type(value), key_of(value)))
 

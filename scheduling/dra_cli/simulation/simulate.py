@@ -20,6 +20,7 @@ from dra_cli.simulation.provider import Provider
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.scheduler import Scheduler
@@ -102,6 +103,7 @@ def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = 
     outcomes = [outcome for _, outcome in sorted(played.outcomes.items())]
     pods = (pod for pod in played.cluster.placements.pods.values() if not is_stand_in(pod))
     everything = (*given, *played.api.objects.values(), *pods)
+    by_kind = grouped_by(dict(zip(map(id, everything), everything, strict=True)).values(), type)
     evictions = (*played.evictions.done, *played.evictions.planned())
     held = played.cluster.ledger.held.values()
     return Simulation(
@@ -113,10 +115,10 @@ def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = 
         choices=tuple(played.choices),
         start=played.start,
         cluster=played.cluster,
-        pods=_number_of(Pod, everything),
-        nodes=_number_of(Node, everything),
+        pods=_number_of(by_kind.get(Pod, ())),
+        nodes=_number_of(by_kind.get(Node, ())),
         steps=played.steps,
-        published=_published(value for value in everything if isinstance(value, ResourceSlice)),
+        published=_published(value for value in by_kind.get(ResourceSlice, ()) if isinstance(value, ResourceSlice)),
         allocated=frozenset(device for one in held for device in one.everything),
     )
 
@@ -144,8 +146,8 @@ def _objects(manifests: LoadedManifests, whose: Whose) -> Iterator[KubernetesObj
             yield value
 
 
-def _number_of(kind: type[KubernetesObject], objects: Iterable[KubernetesObject]) -> int:
-    return len({(one.metadata.namespace, one.metadata.name) for one in objects if isinstance(one, kind)})
+def _number_of(objects: Iterable[KubernetesObject]) -> int:
+    return len({(one.metadata.namespace, one.metadata.name) for one in objects})
 
 
 def _published(specs: Iterable[ResourceSlice]) -> frozenset[DeviceID]:

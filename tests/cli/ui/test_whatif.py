@@ -23,7 +23,7 @@ from dra_builders.queue_lines import line_world
 from dra_cases.web_sites import NOW, site_of_files, site_of_objects
 from dra_cli.__main__ import main
 from dra_cli.emulation.complete import complete
-from dra_cli.manifests.load import load_text
+from dra_cli.manifests.load import Manifest, RawManifests, load, load_text
 from dra_cli.manifests.shipped_files import ROOT, WEB_VIEW_EXAMPLE
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.simulate import settings_of
@@ -104,6 +104,18 @@ def test_a_sample_gets_the_answer_of_dra_simulate_on_a_dump(example, tmp_path, c
     assert {one.pod.name: one.node for one in found.pods} == {k: v for k, v in places.items() if "what-if" in k}
     assert [str(one.pod) for one in found.victims] == [one["pod"] for one in result["evictions"]]
     assert [note for note in found.notes if "namespace" not in note] == []
+
+
+@pytest.mark.parametrize(
+    "folder", [WEB_VIEW_EXAMPLE, ROOT / "docs/examples/pod-rules.yaml", ROOT / "manifests/samples/instancetypes"]
+)
+def test_stored_objects_are_completed_as_their_dump_is(folder):
+    objects = complete(load([str(folder)]), now=NOW).objects
+    dump = tuple(Manifest(file="dump", raw=write(one)) for one in objects)
+
+    stored, dumped = complete(RawManifests(stored=objects)), complete(RawManifests(manifests=dump))
+
+    assert (stored.objects, stored.workloads) == (dumped.objects, dumped.workloads)
 
 
 def test_what_would_happen_anyway_is_not_shown():
@@ -239,6 +251,14 @@ def test_the_page_says_what_another_limit_changes(terms, limit, verdict):
     page = site.get("/what-if", {"manifest": text_of(changed_queue(site, "a", limit=limit))})
 
     assert (verdict in page.html, "spec.resources.gpu.limit" in page.html) == (True, True)
+
+
+def test_a_queue_alone_is_compared_with_the_same_cluster_as_one_with_other_objects():
+    site = in_queues("2 | a q0 w0; b q0 | b1=2 | a1=2")
+    changed = changed_queue(site, "a", quota=2), queue("new", {"quota": 0})
+
+    assert answer(site, *changed) == answer(site, *changed, TEMPLATE)
+    assert answer(site, *changed).others
 
 
 def test_an_edited_copy_of_a_queue_is_validated_despite_its_uid():

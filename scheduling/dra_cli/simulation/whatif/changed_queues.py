@@ -4,9 +4,11 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
+from dra_cli.emulation.complete import in_order
+from dra_cli.emulation.loaded_manifests import LoadedManifests, subject_of
 from dra_cli.manifests.load import RawManifests
 from dra_cli.simulation.whatif.pasted_manifest import value_of
-from dra_cli.simulation.whatif.question_and_answer import QueueChange
+from dra_cli.simulation.whatif.question_and_answer import PASTED, QueueChange
 from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, NO_LIMIT, DeviceQuota, Queue
 from dra_scheduling.wire import KubernetesObject
 
@@ -19,6 +21,14 @@ def replaced_queues(loaded: RawManifests) -> tuple[Sequence[KubernetesObject], l
     replaced = [one for one in loaded.stored if isinstance(one, Queue) and one.metadata.name in names]
     gone = set(map(id, replaced))
     return [one for one in loaded.stored if id(one) not in gone], replaced
+
+
+def with_former_queues(manifests: LoadedManifests, replaced: Iterable[Queue]) -> LoadedManifests:
+    """Return the cluster as it is without the pasted Queues. No controller reads them, so none has to run again."""
+    kept = (
+        one for one in manifests.objects if not isinstance(one, Queue) or manifests.files[subject_of(one)] != PASTED
+    )
+    return msgspec.structs.replace(manifests, objects=in_order((*kept, *replaced)))
 
 
 def queue_changes(replaced: Iterable[Queue], queues: Iterable[Queue]) -> Iterator[QueueChange]:

@@ -16,8 +16,9 @@ from dra_cli.manifests.load import RawManifests
 from dra_cli.reports.instance_type_tables import claims_table
 from dra_cli.reports.simulation_result import devices_text
 from dra_cli.simulation.simulate import manifests_of, simulate
-from dra_cli.simulation.whatif.changed_queues import queue_changes, replaced_queues
+from dra_cli.simulation.whatif.changed_queues import queue_changes, replaced_queues, with_former_queues
 from dra_cli.simulation.whatif.forks import Fork
+from dra_cli.simulation.whatif.pasted_manifest import value_of
 from dra_cli.simulation.whatif.pasted_waits import wait_summaries
 from dra_cli.simulation.whatif.question_and_answer import (
     PASTED,
@@ -70,8 +71,12 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
         return _begun(lambda: _Played(manifests, own, passed_over, queues, warm).result(), warm)
 
     def without_it(passed_over: Sequence[Pod] = ()) -> Callable[[], _Result]:
-        bare = RawManifests(stored=loaded.stored)
-        return _begun(lambda: _Played(_manifests(question, bare), (), passed_over, queues, warm).result(), warm)
+        return _begun(lambda: _Played(bare(), (), passed_over, queues, warm).result(), warm)
+
+    def bare() -> LoadedManifests:
+        if all(isinstance(value_of(one.raw), Queue) for one in loaded.manifests):
+            return with_former_queues(manifests, replaced)
+        return _manifests(question, RawManifests(stored=loaded.stored))
 
     is_long = len(waiting) * len(manifests.of(Node)) > MOST_TRIES
     if waiting and (own or (queues and is_long)):
@@ -101,9 +106,10 @@ def _pasted(manifests: LoadedManifests, kind: type[Pod | Queue]) -> set[ObjectKe
 def _own_and_waiting(manifests: LoadedManifests) -> tuple[list[Pod], list[Pod]]:
     """Return the pods of the manifest, and those that wait already."""
     pasted = _pasted(manifests, Pod)
+    names = {key.name for key in pasted}
     own, waiting, schedulers = [], [], manifests.settings.scheduler_names
     for pod in manifests.of(Pod):
-        if pod.key in pasted:
+        if pod.metadata.name in names and pod.key in pasted:
             own.append(pod)
         elif not (pod.spec.node_name or pod.is_finished) and pod.spec.scheduler_name in schedulers:
             waiting.append(pod)
