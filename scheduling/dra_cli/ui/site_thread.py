@@ -158,6 +158,8 @@ class SiteThread:
 
     def _first_pages(self) -> Iterator[PageRequest]:
         """Yield the pages whose indexes take long at first use, and follow the changes from then on."""
+        # The worker of what-ifs builds its cluster while the other pages are built.
+        yield PageRequest("whatif")
         yield from (PageRequest(name) for name, route in ROUTES.items() if "{" not in route.path)
         yield PageRequest("jobs", query={"sort": "job"})
         waiting = (key for key, pod in self.site.snapshot.by_key(Pod).items() if not pod.spec.node_name)

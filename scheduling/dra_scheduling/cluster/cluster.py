@@ -328,7 +328,7 @@ class Cluster:
 
     def pending(self) -> tuple[Pod, ...]:
         """Return the pods to place, in scheduling order."""
-        return in_scheduling_order(pod for pod in self.placements.pods.values() if self.is_pending(pod))
+        return in_scheduling_order(filter(self.is_pending, self.placements.unbound.values()))
 
     def _apply_node(self, node: Node) -> ClusterEvent:
         self._images.apply(node)

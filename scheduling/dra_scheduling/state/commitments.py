@@ -62,6 +62,8 @@ class Commitments:
     ) -> None:
         self._use_volumes = use_volumes
         self.pods: dict[ObjectKey, Pod] = {}
+        self.unbound: dict[ObjectKey, Pod] = {}
+        """Those of the `pods` whose spec names no node, in no order."""
         self.pod_watchers: list[Callable[[ObjectKey], object]] = []
         """Each is called with a pod that has changed in any way, also by trial."""
         self._topology = topology
@@ -153,8 +155,7 @@ class Commitments:
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over a pod's state; a pod of the same name with another uid is another pod."""
-        before = self.pods.get(pod.key)
-        self.pods[pod.key] = pod
+        before = self._store(pod)
         self.lowest_priority = min(self.lowest_priority, pod.spec.priority)
         if before is not None and before.metadata.uid != pod.metadata.uid:
             self.plans.set(before.metadata.uid, None)
@@ -171,6 +172,7 @@ class Commitments:
         pod = self.pods.pop(key, None)
         if pod is None:
             return ClusterEvent.NOTHING
+        self.unbound.pop(key, None)
         self.plans.set(pod.metadata.uid, None)
         return self._settle(key)
 
@@ -248,8 +250,19 @@ class Commitments:
 
     def put(self, pod: Pod, plan: PlannedPlacement | None) -> None:
         """Let the pod be as it is here, with this decision about it. The caller notes the inverse."""
-        self.pods[pod.key] = pod
+        self._store(pod)
         self._set_plan(pod, plan)
+
+    def _store(self, pod: Pod) -> Pod | None:
+        """Return the pod that had the name before."""
+        key = pod.key
+        before = self.pods.get(key)
+        self.pods[key] = pod
+        if not pod.spec.node_name:
+            self.unbound[key] = pod
+        elif before is not None:
+            self.unbound.pop(key, None)
+        return before
 
     def assumed(self) -> tuple[Assignment, ...]:
         """Return the placements that the API does not show yet."""

@@ -152,8 +152,7 @@ def refusal_when_idle(cluster: Cluster, pod: Pod, effort: int) -> Unschedulable 
     trial = JobTrial(cluster, [pod], effort)
     needs_others = any(one.spec.affinity.pod_affinity != NO_POD_AFFINITY for one in trial.pods)
     # No eviction frees room that is promised.
-    has_promises = any(placements.promise_of(one.metadata.uid) for one in placements.pods.values())
-    if needs_others or has_promises:
+    if needs_others or placements.promised():
         return None
     holds = list(cluster.holds)
     cluster.holds.lift(holds)

@@ -25,7 +25,7 @@ class WaitingJob(NamedTuple):
 def jobs_in_queue_order(cluster: Cluster) -> dict[JobKey, WaitingJob]:
     """Return the jobs that have pending pods; those of one queue are in the order of their positions."""
     positions, lengths = JobPositions(cluster), dict[str, int]()
-    pending = (pod for pod in cluster.placements.pods.values() if cluster.is_pending(pod) and not is_stand_in(pod))
+    pending = (pod for pod in cluster.placements.unbound.values() if cluster.is_pending(pod) and not is_stand_in(pod))
     found: dict[JobKey, WaitingJob] = {}
     for pod in sorted(pending, key=lambda pod: _within_its_queue(positions.sort_key(pod, 0.0))):
         job = cluster.jobs.job_of(pod)
