@@ -11,6 +11,9 @@ import yaml
 from dra_binder.binder import Binder
 from dra_binder.ports import Ports
 from dra_binder.settings import BinderSettings
+from dra_cli.emulation.complete import complete
+from dra_cli.manifests.load import RawManifests
+from dra_cli.simulation.simulate import simulate
 from dra_deprecated.old_places import aliases, dropped, moved
 from dra_releases.names import resolve
 from dra_releases.offers import opened
@@ -18,12 +21,17 @@ from dra_scheduling import Cluster, __version__, read
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, Stage
 from dra_scheduling.cluster.pod_prechecks import class_of
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceSelector
+from dra_scheduling.queues.queue_tree import missing_queue_text
 from dra_scheduling.state.assignments import Unschedulable
+from dra_simulator.testing import builders
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated:DeprecationWarning")
 
@@ -167,6 +175,24 @@ def test_a_cycle_with_a_clock():
     assert isinstance(outcome, Assignment)
     (claim,) = bind_request(outcome).spec.resource_claim_allocations
     assert [one.device for one in claim.allocation.devices.results] == ["gpu-2"]
+
+
+def test_pods_that_are_passed_over_get_no_turn():
+    skipped = builders.pod("skipped")
+    manifests = complete(RawManifests(stored=(builders.node("a"), skipped, builders.pod("other"))))
+
+    with pytest.warns(DeprecationWarning, match="pass_over of Scheduler is deprecated: use freeze"):
+        found = simulate(manifests, passed_over=[skipped])
+
+    assert ([one.pod.metadata.name for one in found.assignments], found.pending) == (["other"], ())
+
+
+def test_a_message_is_corrected_for_a_queue_of_another_shard():
+    elsewhere = Queue(ObjectMeta(name="q", labels={SHARD_LABEL: "a"}))
+    scope = ShardScope(Shard("default"), frozenset({"dra-scheduler"}), [elsewhere])
+
+    assert scope.with_shard_of_queue(missing_queue_text("q")).startswith("queue q is in the shard a")
+    assert scope.with_shard_of_queue(missing_queue_text("x")) == missing_queue_text("x")
 
 
 def test_the_marks_of_a_ledger():

@@ -173,9 +173,10 @@ class SimulatedCluster:
         """The search steps so far."""
         return self._reporter.steps + self._daemon_steps
 
-    def pass_over(self, pods: Iterable[Pod]) -> None:
-        """Skip these pending pods. Their queues still ask for them, and what is held for them stays held."""
-        self._scheduler.pass_over(pods)
+    @property
+    def pass_over(self) -> Callable[[Iterable[Pod]], None]:
+        """The deprecated method of the scheduler, which warns its caller."""
+        return self._scheduler.pass_over
 
     def freeze(self, pods: Iterable[Pod]) -> None:
         """Skip these pending pods even if they have a reservation, and spend no time on reviews of reservations."""

@@ -66,8 +66,8 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
     """Return what the scheduler decides about the pending pods of the manifests, and the nodes it plans for the rest.
 
     `features` and `profile` take the place of those in its settings. Evictions are carried out for so many `seconds`:
-    infinity until nothing changes any more, None not at all. The pending pods that are `passed_over` are skipped.
-    So are those that `frozen` picks from the built cluster, and then no reservation is made or moved.
+    infinity until nothing changes any more, None not at all. The pending pods that `frozen` picks from the built
+    cluster are skipped, and then no reservation is made or moved. `passed_over` is its deprecated form.
     A `warm` cluster with the same settings saves the work for the objects that it has already, and is used up.
 
     Searches end by steps alone, by no clock, so that the same input has the same outcome on every machine.
@@ -80,7 +80,8 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
         warm.replace_all(objects)
     scheduler_of = partial(_scheduler, warm=warm)
     played = SimulatedCluster(objects, settings, watchers, manifests.now, scheduler_of, is_warm=warm is not None)
-    played.pass_over(passed_over)
+    if passed_over:
+        played.pass_over(passed_over)
     played.freeze(frozen(played.cluster))
     if seconds is None:
         played.plan()

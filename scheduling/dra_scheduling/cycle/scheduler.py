@@ -19,6 +19,7 @@ from dra_scheduling.cycle import steps
 from dra_scheduling.cycle.background.searches import NO_BACKGROUND, Background
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
 from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved, changes_cluster
+from dra_scheduling.cycle.old_methods import OldScheduler
 from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
@@ -75,7 +76,7 @@ class Backlog(msgspec.Struct, frozen=True, kw_only=True):
     reserved_nodes: int = 0
 
 
-class Scheduler:
+class Scheduler(OldScheduler):
     """The scheduling loop. It observes a cluster, and decides about its pods and nodes."""
 
     def __init__(  # noqa: PLR0913 - the ports
@@ -147,12 +148,6 @@ class Scheduler:
                 return NO_DECISIONS
             loop.begin_cycle()
         return self._run(Cycle(now, steps, loop.most_pods))
-
-    def pass_over(self, pods: Iterable[Pod]) -> None:
-        """Take pending pods out of the queue until they change, except those of jobs with a reservation."""
-        for pod in pods:
-            if self.cluster.jobs.job_of(pod).key not in self.cluster.reservations.terms:
-                self._loop.pods.queue.withdraw(pod.metadata.uid)
 
     def freeze(self, pods: Iterable[Pod]) -> None:
         """Take any pending pods out of the queue until they change. If there is one, all reservations stay for good."""

@@ -26,6 +26,7 @@ from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.jobs.families.family import GroupedBy
 from dra_scheduling.jobs.job import POD_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import is_relay, named_group
+from dra_scheduling.jobs.old_methods import OldShardScope
 from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE
 from dra_scheduling.jobs.owners.owner_kinds import owner_kind, parent_of
 from dra_scheduling.jobs.remedies import QueueInOtherShard
@@ -49,7 +50,6 @@ from dra_scheduling.model.shards import (
     scheduler_of,
 )
 from dra_scheduling.model.workloads import OwnerObject
-from dra_scheduling.queues.queue_tree import missing_queue_text
 
 Marked = TypeVar("Marked", QueueUsage, HoldSet, Pod)
 SpeakingObject = PodGroup | KubernetesPodGroup | OtherPodGroup | OwnerObject
@@ -58,7 +58,7 @@ REMEMBERED = 4096
 """So many deleted owners still count. Their pods outlive them, and no other shard is to start or charge those."""
 
 
-class ShardScope:
+class ShardScope(OldShardScope):
     """What one shard's scheduler is shown. It follows the labels of groups, owners and Queues, which pods depend on."""
 
     def __init__(self, shard: Shard, scheduler_names: frozenset[str], objects: Iterable[KubernetesObject] = ()) -> None:
@@ -99,17 +99,6 @@ class ShardScope:
         """Return why the shard's pods cannot use the queue, if another shard has it."""
         mistake = self.other_shard_of(queue)
         return None if mistake is None else str(mistake)
-
-    def with_shard_of_queue(self, message: str) -> str:
-        """Return a message of the scheduling loop, corrected if it misses a queue that another shard has.
-
-        For code written against earlier releases. Conditions take `other_shard_of`.
-        """
-        # A copy, since the scheduling thread asks while the watch changes them.
-        for queue in tuple(self._other_queues):
-            missing = missing_queue_text(queue)
-            message = message.replace(missing, self.queue_elsewhere(queue) or missing)
-        return message
 
     def named_by(self, speaker: str) -> str:
         """Return the shard that a group or an owner names, empty for none."""

@@ -7,13 +7,11 @@ from msgspec.structs import replace
 
 from dra_cli.__main__ import main
 from dra_cli.commands.doctor.shard_checks import grouper_findings, shard_findings
-from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.crds.queues import Queue, QueueSpec
 from dra_scheduling.model.shards import NO_LEADER, NODE_ELSEWHERE, SHARD_LABEL, Shard
 from dra_scheduling.model.workloads import BatchJob
-from dra_scheduling.queues.queue_tree import missing_queue_text
 from dra_scheduling.wire import write
 from dra_simulator.testing.builders import node, pod
 
@@ -201,9 +199,3 @@ def test_the_shard_of_a_queue_is_named_to_a_pod_of_another(command, tmp_path, ca
     out = capsys.readouterr().out
     assert "queue q is in the shard a, but the pod is in the shard default" in out
     assert "does not exist" not in out
-
-
-def test_the_operator_corrects_the_message_of_its_loop():
-    scope = ShardScope(Shard("default"), NAMES, [of("a", queue("q"))])
-    assert scope.with_shard_of_queue(missing_queue_text("q")).startswith("queue q is in the shard a")
-    assert scope.with_shard_of_queue(missing_queue_text("x")) == missing_queue_text("x")

@@ -67,11 +67,11 @@ def answers(question: WhatIfQuestion, loaded: RawManifests, warm: WarmCluster | 
     queues = {one.queue for one in changes} if own else {key.name for key in _pasted(manifests, Queue)}
     known = WhatIfAnswer(waiting=len(waiting), queues=changes)
 
-    def with_it(passed_over: Sequence[Pod] = ()) -> Callable[[], _Result]:
-        return _begun(lambda: _Played(manifests, own, passed_over, queues, warm).result(), warm)
+    def with_it(frozen: Sequence[Pod] = ()) -> Callable[[], _Result]:
+        return _begun(lambda: _Played(manifests, own, frozen, queues, warm).result(), warm)
 
-    def without_it(passed_over: Sequence[Pod] = ()) -> Callable[[], _Result]:
-        return _begun(lambda: _Played(bare(), (), passed_over, queues, warm).result(), warm)
+    def without_it(frozen: Sequence[Pod] = ()) -> Callable[[], _Result]:
+        return _begun(lambda: _Played(bare(), (), frozen, queues, warm).result(), warm)
 
     def bare() -> LoadedManifests:
         if all(isinstance(value_of(one.raw), Queue) for one in loaded.manifests):
@@ -158,18 +158,18 @@ def _answer(known: WhatIfAnswer, played: _Result, before: _Result | None = None)
 
 
 class _Played:
-    """One simulation. `own` are the pods of the manifest. Of those `passed_over`, the first in `queues` get a turn."""
+    """One simulation. `own` are the pods of the manifest. Of those `frozen`, the first in `queues` get a turn."""
 
     def __init__(
         self,
         manifests: LoadedManifests,
         own: Sequence[Pod],
-        passed_over: Sequence[Pod],
+        frozen: Sequence[Pod],
         queues: AbstractSet[str],
         warm: WarmCluster | None,
     ) -> None:
         self._manifests, self._own = manifests, own
-        self.simulation = found = simulate(manifests, frozen=partial(_skipped, passed_over, queues), warm=warm)
+        self.simulation = found = simulate(manifests, frozen=partial(_skipped, frozen, queues), warm=warm)
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}
 
