@@ -16,6 +16,7 @@ from dra_builders.values import (
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.claims import (
     AllocationResult,
@@ -306,3 +307,16 @@ def test_pods_that_share_a_claim_are_decided_about_the_same_one() -> None:
 
     assert decided[0] == decided[1]
     assert decided[0][0].claim_uid == "uid-default-shared"
+
+
+def test_pending_pods_follow_binds_successors_and_trials() -> None:
+    first, second, third = map(gpu_pod, "abc")
+    successor = msgspec.structs.replace(second, metadata=msgspec.structs.replace(second.metadata, uid="next"))
+    world = cluster(first, bound(first, "n1"), bound(second, "n1"), successor, third)
+
+    with world.statement() as statement:
+        statement.evict(third, EvictedAs.GONE)
+        assert world.pending() == (successor,)
+
+    assert world.pending() == (successor, third)
+    assert set(world.placements.unbound) == {second.key, third.key}

@@ -191,7 +191,7 @@ def as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None]
     cluster.reservations.now, cluster.reservations.is_protected = now, partial(is_protected, cluster)
     try:
         with standing_in(cluster, filter(cluster.is_pending, [pod])):
-            pods = cluster.placements.unbound.values() if cluster.inventory.claims else ()
+            pods = (one for claim in cluster.inventory.claims.values() for one in cluster.nominated_pods(claim))
             cluster.gang_nodes.update(node_holds(cluster, filter(cluster.is_pending, pods), {}, now))
             yield
     finally:
