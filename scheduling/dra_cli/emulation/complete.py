@@ -4,7 +4,7 @@ It adds names, uids, namespaces and times; nodes as kubelets register them; prio
 claims of templates; volumes that are bound without a scheduler.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from operator import attrgetter
 
@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from dra_cli.emulation.admission import created, time_after
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_cli.emulation.fraction_admission import FractionAdmission
+from dra_cli.emulation.idle_objects import idle_and_others
 from dra_cli.emulation.loaded_manifests import FILE_SETTINGS, LoadedManifests, ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import Kept, ManifestReader, PodBudget
 from dra_cli.emulation.pod_disruption_budgets import with_budget_statuses
@@ -27,7 +28,7 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
-from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import DaemonSet
@@ -58,12 +59,13 @@ def complete(  # noqa: PLR0913 - independent options, each with a default
     reader = ManifestReader(namespace, kept, settings.scheduler_names, PodBudget(most_pods))
     if loaded.others:
         reader.ignored[NO_OBJECT] = loaded.others
-    for value in loaded.stored:
+    idle, stored = idle_and_others(loaded, namespace)
+    for value in stored:
         reader.take_stored(value)
     for manifest in loaded.manifests:
         reader.take_written(manifest)
     reader.play_operators()
-    objects = with_budget_statuses(tuple(_with_controllers(reader, settings)), reader.without_status)
+    objects = (*with_budget_statuses(tuple(_with_controllers(reader, settings, idle)), reader.without_status), *idle)
     return LoadedManifests(
         objects=in_order(objects),
         files=reader.files,
@@ -84,8 +86,10 @@ def in_order(objects: Iterable[KubernetesObject]) -> tuple[KubernetesObject, ...
     return tuple(sorted(objects, key=_KIND_AND_NAME))
 
 
-def _with_controllers(reader: ManifestReader, settings: SchedulerSettings) -> Iterator[KubernetesObject]:
-    now, owners = time_after(reader.values), list(reader.add_absent_owners())
+def _with_controllers(
+    reader: ManifestReader, settings: SchedulerSettings, idle: Sequence[KubernetesObject]
+) -> Iterator[KubernetesObject]:
+    now, owners = time_after((*reader.values, *idle)), list(reader.add_absent_owners())
     given = [one if isinstance(one, PodGroup) else created(one, now) for one in reader.values]
     fractions = FractionAdmission(given, settings.gpu, reader.scheduler_names)
     pods = [pod for one in given if isinstance(one, Pod) for pod in _admitted(reader, fractions, one)]
@@ -106,13 +110,14 @@ def _with_controllers(reader: ManifestReader, settings: SchedulerSettings) -> It
     ]
     given = [with_uid(value) for value in with_claims_bound(given)]
     given = [reader.policies.admit_template(one) if isinstance(one, DaemonSet) else one for one in given]
-    grouper = PodGrouper(frozenset(pod.spec.scheduler_name for pod in pods))
+    members = pods + sorted((one for one in idle if type(one) is Pod and _may_be_member(one)), key=_KIND_AND_NAME)
+    grouper = PodGrouper(frozenset(pod.spec.scheduler_name for pod in members))
     groups = {one.key: one for one in given if isinstance(one, PodGroup)}
     if settings.grouping is not Grouping.OFF:
-        groups |= {one.key: with_uid(one) for one in derived_groups(reader, controllers, grouper, [*given, *pods])}
+        groups |= {one.key: with_uid(one) for one in derived_groups(reader, controllers, grouper, [*given, *members])}
     given = [
         *(one for one in given if not isinstance(one, PodGroup)),
-        *dated_groups(groups.values(), pods, grouper, now),
+        *dated_groups(groups.values(), members, grouper, now),
     ]
     maker = ClaimMaker(
         {value.key: value for value in given if isinstance(value, ResourceClaim)},
@@ -122,6 +127,10 @@ def _with_controllers(reader: ManifestReader, settings: SchedulerSettings) -> It
     yield from map(maker.serve, pods)
     yield from maker.claims.values()
     yield from (value for value in given if not isinstance(value, ResourceClaim))
+
+
+def _may_be_member(pod: Pod) -> bool:
+    return bool(pod.metadata.owner_references) or POD_GROUP_ANNOTATION in pod.metadata.annotations
 
 
 def _admitted(reader: ManifestReader, fractions: FractionAdmission, pod: Pod) -> Iterator[Pod]:

@@ -37,6 +37,8 @@ from dra_cli.terminal.problems import UnusableInputError
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.basics.features import DEFAULT_FEATURES
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import key_of, write
@@ -116,6 +118,30 @@ def test_stored_objects_are_completed_as_their_dump_is(folder):
     stored, dumped = complete(RawManifests(stored=objects)), complete(RawManifests(manifests=dump))
 
     assert (stored.objects, stored.workloads) == (dumped.objects, dumped.workloads)
+
+
+@pytest.mark.parametrize("lost", [PodGroup, ResourceClaim])
+def test_controllers_catch_up_in_a_stored_cluster_as_in_its_dump(lost):
+    def as_it_runs(one):
+        one = replace(one, metadata=replace(one.metadata, creation_timestamp=NOW))
+        if not isinstance(one, Pod):
+            return one
+        claims = () if lost is ResourceClaim else one.status.resource_claim_statuses
+        return replace(one, status=replace(one.status, phase="Pending", resource_claim_statuses=claims))
+
+    gang = manifests.workload("Job", "gang", 2, resourceClaims=[manifests.from_template("gpu", "gpus")])
+    gang["metadata"]["annotations"] = {"kai.scheduler/batch-min-member": "2"}
+    whole = complete(load_text("cluster.json", text_of(node("a"), TEMPLATE, gang)), now=NOW)
+    objects = [as_it_runs(one) for one in whole.objects if not isinstance(one, lost)]
+
+    found = complete(RawManifests(stored=objects)).objects
+
+    assert not whole.problems
+    assert (
+        found
+        == complete(RawManifests(manifests=tuple(Manifest(file="dump", raw=write(one)) for one in objects))).objects
+    )
+    assert lost in map(type, found)
 
 
 def test_what_would_happen_anyway_is_not_shown():
