@@ -326,6 +326,10 @@ class Cluster:
             and not self.placements.is_committed(pod.key)
         )
 
+    def is_bound_by_others(self, pod: Pod) -> bool:
+        """Whether the pod has a node and another scheduler, so that no queue or plan of ours has ever had it."""
+        return bool(pod.spec.node_name) and pod.spec.scheduler_name not in self.scheduler_names
+
     def pending(self) -> tuple[Pod, ...]:
         """Return the pods to place, in scheduling order."""
         return in_scheduling_order(filter(self.is_pending, self.placements.unbound.values()))

@@ -1,8 +1,10 @@
 """The hooks of the loop's stateful parts. They only keep state: what is decided is in the `STEPS` of `scheduler.py`."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import cache
 from operator import attrgetter
-from typing import NamedTuple
+from types import UnionType
+from typing import NamedTuple, TypeVar
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.decisions import Decisions
@@ -21,6 +23,37 @@ class ObservedChange(NamedTuple):
     now: float
 
 
+class Interest(NamedTuple):
+    """The changes that a hook is called for. `hears` explains the fields."""
+
+    kinds: tuple[type | UnionType, ...] = (object,)
+    wakes: bool = True
+    foreign: bool = True
+
+    def covers(self, kind: type, *, is_foreign: bool, is_waking: bool) -> bool:
+        """Whether the hook is called for such a change."""
+        return (is_waking and self.wakes) or (issubclass(kind, self.kinds) and (self.foreign or not is_foreign))
+
+
+Hook = TypeVar("Hook", bound=Callable[..., object])
+INTERESTS: dict[object, Interest] = {}
+"""By function. A hook that is not here, such as the override of one that is, hears of everything."""
+
+
+def hears(*kinds: type | UnionType, wakes: bool = False, foreign: bool = True) -> Callable[[Hook], Hook]:
+    """Return a decorator that limits `before_change` or `after_change` to these kinds.
+
+    With `wakes` it also hears of any other change that wakes pods. Without `foreign` it does not hear of the first
+    sight of another scheduler's bound pod, unless that has a group. Most pods of a large cluster are such.
+    """
+
+    def noted(hook: Hook) -> Hook:
+        INTERESTS[hook] = Interest(kinds, wakes, foreign)
+        return hook
+
+    return noted
+
+
 class LoopPart:
     """A part, which overrides the hooks that it needs. A returned `ClusterEvent` wakes the pods that wait for it."""
 
@@ -31,6 +64,9 @@ class LoopPart:
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent | None:
         """Observe a change that the cluster has taken in, and for which the loop will `wake` pods."""
+
+    def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent | None:
+        """Take the place of `after_change` where that does not hear: any change may have called a watcher."""
 
     def observe_event(self, event: Event, now: float) -> None:
         """Observe what is no change of an object, such as the end of a write. An override replaces `set_leading`."""
@@ -67,6 +103,13 @@ class LoopPart:
         return decisions
 
 
+class ChangeHooks(NamedTuple):
+    """The hooks for one sort of change, in the order of the parts."""
+
+    before: tuple[Callable[[ObservedChange], ClusterEvent | None], ...]
+    after: tuple[Callable[[ObservedChange, ClusterEvent], ClusterEvent | None], ...]
+
+
 class LoopParts:
     """The parts in their order, and for each method those that implement it: an event pays for no others."""
 
@@ -77,8 +120,20 @@ class LoopParts:
         self.observing = self._with("observe_event", "set_leading")
         self.advancing = self._with("advance")
         self.timed = self._with("next_time")
+        self.for_change = cache(self._for_change)
         # For programs that drive parts as earlier releases did.
         self.beginning, self.updating, self.settling = map(self._with, ("begin", "update", "settled"))
+
+    def _for_change(self, kind: type, is_foreign: bool, is_waking: bool, /) -> ChangeHooks:  # noqa: FBT001  a key
+        def is_heard(hook: object) -> bool:
+            return INTERESTS.get(hook, Interest()).covers(kind, is_foreign=is_foreign, is_waking=is_waking)
+
+        after = {part: part.after_other_change for part in self._with("after_other_change")}
+        after |= {part: part.after_change for part in self.after_change if is_heard(type(part).after_change)}
+        return ChangeHooks(
+            tuple(part.before_change for part in self.before_change if is_heard(type(part).before_change)),
+            tuple(after[part] for part in self.all if part in after),
+        )
 
     def _with(self, *hooks: str) -> tuple[LoopPart, ...]:
         inherited = attrgetter(*hooks)(LoopPart)

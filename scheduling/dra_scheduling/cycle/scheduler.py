@@ -212,7 +212,7 @@ class Scheduler(OldScheduler):
                 loop.wake(change, now)
 
     def _take_in(self, event: Event, now: float) -> None:
-        if isinstance(event, ObjectChanged | ObjectRemoved):
+        if isinstance(event, (ObjectChanged, ObjectRemoved)):
             self._changed(event.value, now, is_removed=isinstance(event, ObjectRemoved))
             return
         if isinstance(event, LeadershipChanged):
@@ -221,17 +221,22 @@ class Scheduler(OldScheduler):
             part.observe_event(event, now)
 
     def _changed(self, value: KubernetesObject, now: float, *, is_removed: bool) -> None:
-        cluster, loop = self.cluster, self._loop
+        cluster, loop, kind = self.cluster, self._loop, type(value)
+        pod = value if isinstance(value, Pod) else None
         claim = cluster.claims.get(value.key) if isinstance(value, ResourceClaim) else None
-        change = ObservedChange(value, cluster.pod(value.key) if isinstance(value, Pod) else claim, is_removed, now)
-        for part in self._hooks.before_change:
-            if freed := part.before_change(change):
+        before = claim if pod is None else cluster.pod(pod.key)
+        change = ObservedChange(value, before, is_removed, now)
+        is_foreign = pod is not None and before is None and not is_removed and cluster.is_bound_by_others(pod)
+        for before_change in self._hooks.for_change(kind, is_foreign, False).before:  # noqa: FBT003  a key
+            if freed := before_change(change):
                 loop.wake(freed, now)
-        wake = cluster.remove(type(value), key_of(value)) if is_removed else cluster.apply(value)
-        for part in self._hooks.after_change:
-            if freed := part.after_change(change, wake):
+        wake = cluster.remove(kind, key_of(value)) if is_removed else cluster.apply(value)
+        is_foreign = is_foreign and pod is not None and cluster.jobs.membership(pod) is None
+        for after_change in self._hooks.for_change(kind, is_foreign, bool(wake)).after:
+            if freed := after_change(change, wake):
                 loop.wake(freed, now)
-        loop.pods.queue.wake(wake, now, None if is_removed else claim, value)
+        if wake:
+            loop.pods.queue.wake(wake, now, None if is_removed else claim, value)
 
 
 class SchedulingLoop(Protocol):

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_mix import mix_of
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.fit.scoring.device_waste import PodMix, UsualNeed
 from dra_scheduling.model.base import Value
@@ -72,6 +72,7 @@ class MixLearning(LoopPart):
         self._pods = PodSample(cluster)
         cluster.waste.set_mix(state.mix)
 
+    @hears(Pod, ResourceClaim, wakes=True)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Count new pods with devices, new claims, and changes of what nodes offer."""
         value = change.value

@@ -12,7 +12,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
 from dra_scheduling.cycle.evictions.awaited_starts import AwaitedStarts
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
@@ -74,6 +74,7 @@ class DecidedEvictions(LoopPart):
             return 0.0
         return self._next_check if self._deadlines else None
 
+    @hears(Pod, EvictionRecord)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Follow an eviction that an earlier leader has decided, and the pods that evictions were for."""
         self._starts.observe(change)

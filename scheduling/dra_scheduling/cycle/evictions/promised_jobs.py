@@ -16,7 +16,7 @@ from dra_scheduling.cycle.decisions import Decisions, decided
 from dra_scheduling.cycle.evictions.wasted_evictions import WastedEvictions
 from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
 from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.gangs.job_placement import may_ignore_room
@@ -82,6 +82,7 @@ class PromisedJobs(LoopPart):
         awaiting = tuple(sorted(filter(self._placements.promise_of, self._awaiting_others)))
         return {"promises": self._placements.promised(), "moves": self.moves.state, "heirs": awaiting}
 
+    @hears(Pod, ResourceClaim, BindRequest, Node)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Follow victims, their claims and promised nodes."""
         self.observe(change.value, change.now)

@@ -19,7 +19,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, is_usable
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.gangs.lost_places import (
     former_of,
     found_place,
@@ -111,6 +111,7 @@ class HeldReplacements(LoopPart):
         self.wanting.clear()
         self._repairs.blocked.clear()
 
+    @hears(Pod, ResourceClaim, ScalableObject, KueueWorkload, foreign=False)
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
         """Hold the place of a member that ends, or whose claim shows that first."""
         before, value = change.before, change.value
@@ -127,6 +128,7 @@ class HeldReplacements(LoopPart):
             self._changed.update(JobKey(*one) for one in held if one.namespace == value.metadata.namespace)
         return None
 
+    @hears(Pod, Node, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Give up the members on a node that is gone, and look at the held devices again."""
         if change.is_removed and isinstance(change.value, Node):

@@ -21,7 +21,7 @@ from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder, PodCondition, ReleaseRequest
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.holds.lent_holds import lent_to
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.gangs.job_placement import place_job
@@ -79,6 +79,7 @@ class Leaders(LoopPart):
         """How many there are. They wait in the queue, but are no pods to report."""
         return sum(map(len, self._stand_ins.values()))
 
+    @hears(Node, ResourceClaimTemplate)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Note the groups whose held node or whose claims may be different now."""
         if isinstance(change.value, Node) and (wake or change.is_removed):

@@ -26,7 +26,7 @@ from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, mov
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import attempt_budget
 from dra_scheduling.cycle.timers import SearchDeadlines
@@ -114,6 +114,7 @@ class GangRepair(LoopPart):
         spares = (0.0 if self._is_dirty else self._victims_due.get(key, 0.0) for key in wanting)
         return min((*spares, *self._evicting.values(), *(due for due, _ in self._moves_due.values())))
 
+    @hears(wakes=True)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Note that room may have become free."""
         if self._replacements.wanting and wake & MAY_EVICT:

@@ -20,7 +20,7 @@ from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.holds.held_moves import is_moving
-from dra_scheduling.cycle.part import ObservedChange
+from dra_scheduling.cycle.part import ObservedChange, hears
 from dra_scheduling.gangs.foreign_members import is_shared
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.membership import has_completed
@@ -97,15 +97,21 @@ class StaleGangs(GangTimers):
         """Return the clocks."""
         return {"stale": self.state}
 
+    @hears(Pod, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
         """Note a pod that is about to be removed, while its job is still known."""
         if change.is_removed and isinstance(change.value, Pod):
             self.touch((change.value,))
 
-    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
-        """Note a pod that is new or different, and forget a gang whose group has gone before its last pod."""
+    @hears(Pod, foreign=False)
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
+        """Note a pod that is new or different."""
         if not change.is_removed and isinstance(change.value, Pod):
             self.touch((change.value,))
+        self.after_other_change(change, wake)
+
+    def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Forget a gang whose group has gone before its last pod."""
         jobs = self._cluster.jobs
         while self._touched_groups:
             key = self._touched_groups.pop()

@@ -16,7 +16,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
-from dra_scheduling.cycle.part import ObservedChange
+from dra_scheduling.cycle.part import ObservedChange, hears
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.readiness import has_been_ready
@@ -65,6 +65,7 @@ class UnreadyGangs(GangTimers):
         """Return the clocks."""
         return {"unready": UnreadyState(tuple(self._due.items()), tuple(self._ready.items()), dict(self._since))}
 
+    @hears(Pod, EvictionRecord, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Follow records, and members that are bound or get ready."""
         value = change.value

@@ -21,7 +21,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import nodes_that_may_help
 from dra_scheduling.cycle.holds.hold_messages import add_remark, worded
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimConsumerReference
@@ -78,6 +78,7 @@ class CooldownHolds(LoopPart):
         """Return the cool-downs."""
         return {"forced_deletions": self.state}
 
+    @hears(Pod, ResourceClaim, BindRequest, foreign=False)
     def before_change(self, change: ObservedChange) -> ClusterEvent | None:
         """Hold the devices of a pod before its claim gives them up."""
         if change.is_removed:

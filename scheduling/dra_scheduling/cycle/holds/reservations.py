@@ -23,7 +23,7 @@ from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
 from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open, lent_until_end_of
 from dra_scheduling.cycle.holds.room_choice import KeptRoom, NoRoom, ReservingJob, RoomChoice, RoomMeans, is_tried
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
@@ -158,6 +158,7 @@ class Reservations(LoopPart):
         if not is_leading:
             self._jobs.clear()
 
+    @hears(Pod, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
         """Follow the pods on reserved nodes, and those that a queue's room awaits."""
         pod = change.before
@@ -181,6 +182,7 @@ class Reservations(LoopPart):
             job = replace(job, counted={}) if room.devices else job
             self._jobs[job.job] = replace(job, progress=progress, releasing=job.releasing + claims, released=change.now)
 
+    @hears(Pod, Node, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Note whether a review is due."""
         if not self._overdue.pods:

@@ -12,7 +12,7 @@ from collections.abc import Container, Mapping
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, WriteResult
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.devices.ledger import held_by, holder_of, special_holder
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -45,6 +45,7 @@ class UnseenAllocations(LoopPart):
             "unanswered_holds": dict(self._unanswered),
         }
 
+    @hears(Pod, BindRequest, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
         """Hold the devices before the decision gives them up."""
         value, before = change.value, change.before
@@ -59,6 +60,7 @@ class UnseenAllocations(LoopPart):
             if pod and pod.metadata.uid == value.pod_uid and not self._cluster.placements.plan_of(value.pod_uid):
                 self._hold(pod, change.now)
 
+    @hears(ResourceClaim, BindRequest)
     def after_change(self, change: ObservedChange, wake: object) -> None:  # noqa: ARG002  part of the protocol
         """End the holds that a claim has made needless."""
         value = change.value

@@ -32,7 +32,7 @@ from dra_scheduling.cycle.nodes.plan_refusals import (
     begins_to_terminate,
 )
 from dra_scheduling.cycle.nodes.planned_pods import PlannedPods
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
@@ -472,6 +472,7 @@ class NewNodes(LoopPart):
         self._searches = searches
         self._provisioner, self._pods, self._reporter = provisioner, pods, reporter
 
+    @hears(Pod, Node, NodeClaim, NodePool, InstanceType, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Wake the pods whose NodeClaims nobody need wait for any more."""
         value, before, is_removed, now = change

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence, Sized
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import RETRY_INTERVAL, SchedulingQueue
 from dra_scheduling.disruption.pod_disruption_budgets import is_ready
 from dra_scheduling.jobs.members.membership import named_membership
@@ -76,6 +76,7 @@ class VictimChanges(LoopPart):
         """Return whom to wake."""
         return {"victim_changes": self.state}
 
+    @hears(Pod, ResourceClaim)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Take note of an object that is new or different."""
         if not change.is_removed:

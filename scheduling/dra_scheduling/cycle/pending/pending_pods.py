@@ -9,7 +9,7 @@ from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import with_failure
 from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import QueueState
 from dra_scheduling.cycle.pending.scheduling_queue import MOST_FAILURES, SchedulingQueue
 from dra_scheduling.jobs.system_pods import is_system_pod
@@ -71,6 +71,7 @@ class PendingPods(LoopPart):
         """Return when the next pod has an attempt."""
         return self.queue.next_time()
 
+    @hears(Pod, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
         """Forget a pod that is removed, or whose name another one takes."""
         if change.is_removed and isinstance(change.value, Pod):
@@ -78,9 +79,14 @@ class PendingPods(LoopPart):
         elif change.before is not None:
             self.replaced(change.value)
 
+    @hears(Pod, BindRequest, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Keep the queue true to the cluster."""
         (self.removed if change.is_removed else self.changed)(change.value, change.now)
+
+    def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Retry the pods whose job has changed."""
+        self._retry_regrouped(change.now)
 
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
@@ -38,11 +38,13 @@ class VanishedSlices(LoopPart):
         """Return the pools."""
         return {"vanished_pools": self.state}
 
+    @hears(ResourceSlice)
     def before_change(self, change: ObservedChange) -> None:
         """Remember a pool that is about to lose a slice."""
         if change.is_removed:
             self.removing(change.value, change.now)
 
+    @hears(ResourceSlice, Node)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent:  # noqa: ARG002  part of the protocol
         """Forget a pool that is back, or whose node is gone."""
         return self.changed(change.value)
