@@ -24,6 +24,7 @@ from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.charges.restricted_nodes import is_tainted_as_down
 from dra_scheduling.cluster.driver_admission import DriverAdmission
 from dra_scheduling.cluster.faulty_pods import FaultyPods
+from dra_scheduling.cluster.foreign_pods import ForeignPods
 from dra_scheduling.cluster.gpu_fractions import GpuSharing
 from dra_scheduling.cluster.karpenter_initialization import ServedNodes
 from dra_scheduling.cluster.statement import Statement, StatementParts
@@ -152,6 +153,7 @@ class Cluster:
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)
         self.inventory = Inventory(features, node_class_groups, delegates=delegates)
+        self._foreign = ForeignPods(self.placements, self.jobs, self.inventory)
         self._served = ServedNodes(self.inventory, self.classes, self.pools)
         self.charges = ClusterCharges(
             ChargeSources(
@@ -425,7 +427,9 @@ class Cluster:
         return SignatureIndex(self.nodes, devices, self.changes, self.holds, self.waste)
 
     def _apply_pod(self, pod: Pod) -> ClusterEvent:
-        change = self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)
+        change = self._foreign.add(pod) if self.is_bound_by_others(pod) else None
+        if change is None:
+            change = self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)
         self.faults.pod_changed(pod.key, pod)
         return change
 

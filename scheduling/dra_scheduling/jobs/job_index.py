@@ -35,7 +35,7 @@ from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.members.siblings import Siblings
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
-from dra_scheduling.jobs.owners.owner_kinds import is_vital, lifetime_by_kind, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import application_of, is_vital, lifetime_by_kind, owner_kind
 from dra_scheduling.jobs.pod_replacements import (
     batch_job_of,
     evictions_survived,
@@ -338,15 +338,26 @@ class JobIndex:
         stage = self._lifecycles.stages.get(job.key)
         return job if stage is None else stage.whole
 
+    def link_owners(self, pod: Pod) -> Lineage:
+        """Note the pod's controller, and return its lineage. For a new pod that `has_no_ties`, that is `apply_pod`."""
+        return self._owners.apply_pod(pod)
+
+    def has_no_ties(self, pod: Pod, lineage: Lineage) -> bool:
+        """Whether a bound pod names no group, is in none, and is neither a driver nor an executor."""
+        if lineage.unseen is not None or application_of(pod.metadata) is not None:
+            return False
+        return membership_of(pod, lineage, self._grouping) is None
+
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over the pod's membership, before the placements see it; return what pods this could help."""
-        self.kubernetes.set_pod(pod.key, pod.spec.scheduling_group.pod_group_name)
-        if executors := self.drivers.set_pod(pod.key, pod):
+        key = pod.key
+        self.kubernetes.set_pod(key, pod.spec.scheduling_group.pod_group_name)
+        if executors := self.drivers.set_pod(key, pod):
             # From now on they pass reservations.
             for watcher in self.watchers:
                 watcher([one for one in self._pods(executors) if not one.spec.node_name])
-        self.relatives.set_pod(pod.key, pod)
-        before = self._placements.pods.get(pod.key)
+        self.relatives.set_pod(key, pod)
+        before = self._placements.pods.get(key)
         if before is not None and before.metadata.uid != pod.metadata.uid:
             self.kept_queues.forget(before)
         elif before is not None and before.metadata.owner_references != pod.metadata.owner_references:
@@ -356,17 +367,17 @@ class JobIndex:
             # An update deletes a controller before its pods have ended, and they are members until then.
             lineage = self._owners.former_lineage(pod)
         membership = self._without_leftover(pod, lineage, membership_of(pod, lineage, self._grouping))
-        if membership is None and not (self._memberships and pod.key in self._memberships):
+        if membership is None and not (self._memberships and key in self._memberships):
             return ClusterEvent.NOTHING
         membership = membership and self.kept_queues.regrouped(pod, lineage, membership)
         membership = membership and self.kueue.resolved(pod, lineage, membership)
         membership = self._with_siblings(pod, lineage, membership and self.kubernetes.in_tree(membership))
         admitted = self.kueue.set_pod(pod, lineage, membership.job if membership else None)
-        if self._memberships.get(pod.key) != membership:
-            self._leave(pod.key)
+        if self._memberships.get(key) != membership:
+            self._leave(key)
         if membership is not None:
             self._join(pod, membership)
-        self._follow_counts(self._lifecycles.set_pod(pod.key, pod, membership))
+        self._follow_counts(self._lifecycles.set_pod(key, pod, membership))
         self._follow_admissions(admitted)
         is_newly_bound = pod.spec.node_name and not (before and before.spec.node_name)
         return ClusterEvent.MEMBERS if membership is not None and is_newly_bound else ClusterEvent.NOTHING

@@ -155,6 +155,7 @@ class Commitments:
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over a pod's state; a pod of the same name with another uid is another pod."""
+        key = pod.key
         before = self._store(pod)
         self.lowest_priority = min(self.lowest_priority, pod.spec.priority)
         if before is not None and before.metadata.uid != pod.metadata.uid:
@@ -163,9 +164,24 @@ class Commitments:
         if plan is not None and plan.is_ended_by(pod):
             self.plans.set(pod.metadata.uid, None)
         is_new = before is None or before.metadata.uid != pod.metadata.uid
-        if is_new and (request := self._own_request(pod)) is not None and _is_for(request, pod):
+        if is_new and key in self._requests and (request := self._own_request(pod)) and _is_for(request, pod):
             self.plans.follow(pod, None, request)
-        return self._settle(pod.key)
+        return self._settle(key)
+
+    def is_unknown(self, pod: Pod) -> bool:
+        """Whether no pod, BindRequest or plan has been seen for the pod."""
+        key = pod.key
+        return key not in self.pods and key not in self._requests and self.plans.get(pod.metadata.uid) is None
+
+    def add_bound(self, pod: Pod, charge: PodCharge) -> ClusterEvent:
+        """Do `apply_pod` for a running pod without storage that `is_unknown`."""
+        key, uid, node = pod.key, pod.metadata.uid, pod.spec.node_name
+        self.pods[key], self._key_of[uid] = pod, key
+        self.lowest_priority = min(self.lowest_priority, pod.spec.priority)
+        commitment = self._commitments[key] = Commitment(uid, node, charge, (), ())
+        self._replace_charge(None, commitment)
+        self._notify(key)
+        return self._topology.observe_pod(key, pod, PlacedPod(pod, node))
 
     def remove_pod(self, key: ObjectKey) -> ClusterEvent:
         """Forget a pod, and with it its plan."""
@@ -315,7 +331,8 @@ class Commitments:
             del self._key_of[before.pod_uid]
         # The new commitment comes first, so that a device that both name is never free in between.
         if now is not None:
-            change |= self._claims.intend(now.pod_uid, now.intents)
+            if now.intents:
+                change |= self._claims.intend(now.pod_uid, now.intents)
             self._commitments[key] = now
             self._key_of[now.pod_uid] = key
         else:
