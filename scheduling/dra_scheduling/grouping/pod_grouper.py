@@ -104,11 +104,12 @@ class PodGrouper:
 
     def apply(self, value: KubernetesObject) -> set[JobKey]:
         """Take in an object; all but pods and their owners are ignored."""
-        if isinstance(value, OwnerObject):
+        if isinstance(value, Pod):
+            if value.spec.scheduler_name in self._scheduler_names:
+                self._pods[value.key] = value
+                return self._regroup([value.key])
+        elif isinstance(value, OwnerObject):
             return self._regroup(self._owners.set_owner(type(value), key_of(value), value.metadata))
-        if isinstance(value, Pod) and value.spec.scheduler_name in self._scheduler_names:
-            self._pods[value.key] = value
-            return self._regroup([value.key])
         return set()
 
     def remove(self, value: KubernetesObject) -> set[JobKey]:

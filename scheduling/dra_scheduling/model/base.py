@@ -2,7 +2,7 @@
 
 import msgspec
 
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import ObjectKey, shared_key
 
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 """kubectl's copy of the whole manifest: large, never read here, and with the environment of containers in it."""
@@ -64,7 +64,7 @@ class NamespacedObject(Value, frozen=True):
     @property
     def key(self) -> ObjectKey:
         """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
+        return shared_key(self.metadata.namespace, self.metadata.name)
 
 
 class ClusterScopedObject(Value, frozen=True):

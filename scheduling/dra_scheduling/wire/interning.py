@@ -33,6 +33,7 @@ KEPT_TEXTS = 4_096
 LONGEST_TEXT = 256
 KEPT_BYTES = 2**18
 """Of the other parts, so much JSON. Replicas arrive together, and what has gone is to be forgotten soon."""
+_EMPTY: dict[str, object] = {}
 
 # Equal texts are parsed to one Quantity, and a kept part keeps its quantities alive, so their ids stay unique.
 _content = msgspec.json.Encoder(enc_hook=id).encode
@@ -152,16 +153,21 @@ def _pod_spec(own: PodSpec) -> PodSpec:
     if common is rest:
         _share_fields(rest, "containers", "init_containers", "resources", "affinity", "tolerations")
         _share_fields(rest, "topology_spread_constraints", "scheduler_name", "restart_policy", "preemption_policy")
+        _share_empty(rest, "overhead", "node_selector")
     return replace(common, node_name=_text(own.node_name), volumes=own.volumes)
 
 
 def _pod_status(own: PodStatus) -> PodStatus:
-    common = _like(
-        "status", replace(own, start_time="", resource_claim_statuses=(), extended_resource_claim_status=None)
-    )
+    rest = replace(own, resource_claim_statuses=(), extended_resource_claim_status=None)
+    common = _like("status", rest)
+    if common is rest:
+        _share_fields(rest, "conditions", "container_statuses", "init_container_statuses")
+        _share_fields(rest, "allocated_resources", "resources")
+        _share_texts(rest, "phase", "start_time")
+    if not own.resource_claim_statuses and own.extended_resource_claim_status is None:
+        return common
     return replace(
         common,
-        start_time=_text(own.start_time),
         resource_claim_statuses=own.resource_claim_statuses,
         extended_resource_claim_status=own.extended_resource_claim_status,
     )
@@ -220,6 +226,13 @@ def _share_fields(value: Value, *names: str) -> None:
             force_setattr(value, name, _like((type(value), name), part))
 
 
+def _share_empty(value: Value, *names: str) -> None:
+    """The decoder makes a new dictionary for each one that is left out."""
+    for name in names:
+        if not getattr(value, name):
+            force_setattr(value, name, _EMPTY)
+
+
 def _share_texts(value: Value, *names: str) -> None:
     for name in names:
         force_setattr(value, name, _text(getattr(value, name)))
@@ -232,6 +245,7 @@ def _image(value: ContainerImage) -> ContainerImage:
 
 def _share_device(device: Device) -> None:
     force_setattr(device, "name", _text(device.name))
+    _share_empty(device, "capacity", "node_allocatable_resources", "node_allocatable_resource_mappings")
     attributes = device.attributes
     for name, value in attributes.items():
         attributes[name] = _attribute(value)

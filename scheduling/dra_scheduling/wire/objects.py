@@ -211,7 +211,7 @@ def _first_problem(kind: type[Value], raw: object) -> str:
 
 
 def _decode(kind: type, raw: object) -> object:
-    if kind is Quantity and isinstance(raw, SCALARS) and not isinstance(raw, bool):
+    if kind is Quantity and (type(raw) is str or (isinstance(raw, SCALARS) and not isinstance(raw, bool))):
         return Quantity.of(raw)
     if kind is object:
         return raw

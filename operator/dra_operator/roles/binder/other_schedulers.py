@@ -55,8 +55,9 @@ class Rivals:
     def _pod_changed(self, pod: Pod, *, is_gone: bool) -> None:
         is_ours = pod.spec.scheduler_name in self._scheduler_names
         if is_gone or is_ours or pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
+            key = pod.key
             for index in (self._pods_by_claim, self._pods_by_template, self._pods_by_resource):
-                index.set(pod.key, ())
+                index.set(key, ())
             return
         self._pods_by_claim.set(pod.key, claim_keys(pod).values())
         names = filter(None, (one.resource_claim_template_name for one in pod.spec.resource_claims))

@@ -23,7 +23,7 @@ class ClaimIndex:
         self._cache = cache
         self._features = features
         self._nodes: InvertedIndex[str] = InvertedIndex()
-        self._pods: InvertedIndex[str] = InvertedIndex()
+        self._pods: InvertedIndex[str] | None = None
         self._pools: dict[str, NodePool] = {}
         self._claims_by_provider: InvertedIndex[str] = InvertedIndex()
         self._claims_by_type: InvertedIndex[str] = InvertedIndex()
@@ -34,14 +34,14 @@ class ClaimIndex:
     def changed(self, value: KubernetesObject) -> Iterable[str]:
         """Take note of an object that is in the cache."""
         match value:
+            case Pod():
+                return self._pod_changed(value.key, value.spec.node_name)
             case NodeClaim():
                 return self._claim_changed(value)
             case Node():
                 return self._node_changed(value.name, value.spec.provider_id)
             case ResourceSlice():
                 return self._on_nodes(self.slices.apply(value))
-            case Pod():
-                return self._pod_changed(value.key, value.spec.node_name)
             case InstanceType() | NodePool():
                 return self._supply_changed(value)
             case _:
@@ -86,7 +86,7 @@ class ClaimIndex:
 
     def pods_on(self, nodes: Iterable[Node]) -> tuple[Pod, ...]:
         """Return the pods that are bound to the nodes."""
-        return self._cache.get_all(Pod, (key for node in nodes for key in self._pods.keys_with(node.name)))
+        return self._cache.get_all(Pod, (key for node in nodes for key in self._pod_index().keys_with(node.name)))
 
     def type_of(self, claim: NodeClaim) -> tuple[InstanceType | None, Expanded | None]:
         """Return the type that was launched, as it is written and as it is understood; None for what is not known."""
@@ -125,6 +125,8 @@ class ClaimIndex:
     def _claim_changed(self, claim: NodeClaim) -> tuple[str, ...]:
         key, labels, provider = _key(claim.name), claim.metadata.labels, claim.status.provider_id
         self._claims_by_provider.set(key, (provider,) if provider else ())
+        if provider:
+            self._pod_index()
         self._claims_by_type.set(key, (labels[INSTANCE_TYPE_LABEL],) if INSTANCE_TYPE_LABEL in labels else ())
         self._claims_by_pool.set(key, (labels[NODE_POOL_LABEL],) if NODE_POOL_LABEL in labels else ())
         return (claim.name,)
@@ -148,7 +150,17 @@ class ClaimIndex:
         self._nodes.set(_key(name), (provider,) if provider else ())
         return [claim for one in before | self._nodes.terms(_key(name)) for claim in self._of_provider(one)]
 
+    def _pod_index(self) -> InvertedIndex[str]:
+        """Return the pods by node. They are indexed from the first machine on: many clusters never have one."""
+        if self._pods is None:
+            self._pods = InvertedIndex()
+            for pod in self._cache.of_kind(Pod):
+                self._pods.set(pod.key, (pod.spec.node_name,) if pod.spec.node_name else ())
+        return self._pods
+
     def _pod_changed(self, key: ObjectKey, node: str) -> list[str]:
+        if self._pods is None:
+            return []
         nodes = self._pods.terms(key) | ({node} - {""}) if self.has_machines else ()
         self._pods.set(key, (node,) if node else ())
         return self._on_nodes(nodes, deleting_only=True) if nodes else []

@@ -1,8 +1,10 @@
 """The last observed time at which a pod was added to or removed from each node."""
 
 from collections.abc import Callable
+from functools import lru_cache
 
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import is_drained_from
@@ -28,7 +30,7 @@ class PodEvents:
             return ()
         if now is None:
             return self.removed(pod.key)
-        self._seen[pod.key] = now
+        self._seen[pod.key] = _shared(now)
         # When a pod was bound that nobody has seen before is not known, but that it was not before its creation.
         time = seconds_of(pod.metadata.creation_timestamp) if before is None else self._clock()
         there = before[0] if before is not None else ""
@@ -51,3 +53,10 @@ class PodEvents:
         for node in found:
             self._last[node] = max(time, self._last[node])
         return found
+
+
+@expiring
+@lru_cache(maxsize=8_192)
+def _shared(place: tuple[str, bool]) -> tuple[str, bool]:
+    """Return one object for all pods of a node."""
+    return place

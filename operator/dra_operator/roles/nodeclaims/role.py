@@ -105,10 +105,10 @@ class NodeClaimsRole:
         if isinstance(value, SUPPLY):
             self._supply.apply(value)
         match value:
-            case NodeClaim() | Node():
-                self._pool_concerned(value)
             case Pod():
                 self._pods_moved(self._pod_events.changed(value))
+            case NodeClaim() | Node():
+                self._pool_concerned(value)
             case NodePool():
                 self._queue.add(Task(Subject.POOL, value.name))
             case InstanceType():

@@ -29,6 +29,7 @@ from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.workload_descriptions import CONFIRMED_ANNOTATION, DESCRIPTION_ANNOTATION
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import KubernetesObject, read_as, write, write_value
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_minimums
@@ -74,13 +75,14 @@ class PodGroupsRole:
 
     def changed(self, value: KubernetesObject) -> None:
         """Take note of an object."""
-        if isinstance(value, PodGroup):
+        if isinstance(value, Pod):
+            if keys := self._grouper.apply(value):
+                self._touch(keys)
+        elif isinstance(value, PodGroup):
             self._grouper.set_stored(JobKey(*value.key), value)
             self._touch([JobKey(*value.key)])
         elif isinstance(value, OwnerObject):
             self._owner_changed(self._grouper.apply(value))
-        else:
-            self._touch(self._grouper.apply(value))
         if (owner := value.metadata.controller) and (kind := self._grouper.kind_of(owner)):
             self._watches[kind].expect()
 

@@ -117,7 +117,10 @@ def _wants_devices(pod: Pod) -> bool:
         return False
     if pod.spec.resource_claims:
         return True
-    return any("/" in name for one in pod.spec.containers for name in (*one.resources.requests, *one.resources.limits))
+    for one in pod.spec.containers:  # noqa: SIM110  asked at every event, and a generator takes twice as long
+        if "/" in "".join((*one.resources.requests, *one.resources.limits)):
+            return True
+    return False
 
 
 def are_alike(one: PodMix, other: PodMix) -> bool:

@@ -241,7 +241,7 @@ class SchedulingQueue:
 
     def has_waiting(self, change: ClusterEvent) -> bool:
         """Whether any pod waits for a change of these kinds, or may do so once its search has ended."""
-        return bool(self.sets) or any(mask & change or not mask for mask in self._by_wake)
+        return bool(self.sets or (self._by_wake and any(mask & change or not mask for mask in self._by_wake)))
 
     def wake_nominated(self, node_claim: str, now: float) -> None:
         """Make the pods ready that wait for this NodeClaim, and only these."""

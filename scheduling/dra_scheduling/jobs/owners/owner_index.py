@@ -77,9 +77,10 @@ class _Family(msgspec.Struct):
 
     namespace: str
     controller: OwnerReference
-    pods: set[ObjectKey] = set()
+    pods: dict[ObjectKey, None] = {}
+    """A set of a few would take twice the memory."""
     lineage: Lineage = NO_LINEAGE
-    read: frozenset[OwnerKey] = frozenset()
+    read: tuple[OwnerKey, ...] = ()
     times: TimeTerms = NO_TIMES
 
 
@@ -140,7 +141,7 @@ class OwnerIndex:
         if family is None:
             family = self._families[key.namespace, controller] = _Family(key.namespace, controller)
             self._trace(family)
-        family.pods.add(key)
+        family.pods[key] = None
         self._family_of[key] = family
         return family.lineage
 
@@ -148,7 +149,7 @@ class OwnerIndex:
         """Forget a pod."""
         family = self._family_of.pop(key, None)
         if family is not None:
-            family.pods.remove(key)
+            del family.pods[key]
             if not family.pods:
                 self._unlink(family)
                 del self._families[key.namespace, family.controller]
@@ -224,7 +225,7 @@ class OwnerIndex:
         for key in family.read:
             move_member(self._readers, family.controller, key, None)
 
-    def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, frozenset[OwnerKey], TimeTerms]:
+    def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, tuple[OwnerKey, ...], TimeTerms]:
         chain: dict[OwnerKey, OwnerReference] = {}
         terms, times, unseen, reference, created = NO_TERMS, NO_TIMES, None, controller, ""
         for _ in range(LONGEST_LINEAGE):
@@ -251,7 +252,7 @@ class OwnerIndex:
             top=owners[-1],
             created=created,
         )
-        return lineage, frozenset(chain), times
+        return lineage, tuple(chain), times
 
 
 def _subject(owners: tuple[OwnerReference, ...]) -> OwnerReference:

@@ -1,6 +1,7 @@
 """The table of owner kinds, and the family that knows each."""
 
 from collections.abc import Iterable, Mapping
+from functools import lru_cache
 
 from dra_scheduling.jobs.families.argo import Argo
 from dra_scheduling.jobs.families.built_in import BuiltIn
@@ -13,6 +14,7 @@ from dra_scheduling.jobs.families.ray import Ray
 from dra_scheduling.jobs.families.serving import Serving
 from dra_scheduling.jobs.families.spark import Spark
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pods import Pod
 
 FAMILIES = (BuiltIn(), JobSets(), LeaderWorkerSets(), Ray(), Kubeflow(), Spark(), Argo(), Serving(), Grove())
@@ -38,7 +40,13 @@ Application = tuple[str, str, str]
 
 def group_and_kind(owner: OwnerReference) -> tuple[str, str]:
     """Return what identifies the kind of an owner in all of its versions."""
-    return owner.api_version.rpartition("/")[0], owner.kind
+    return _group_of(owner.api_version), owner.kind
+
+
+@expiring
+@lru_cache(256)
+def _group_of(api_version: str) -> str:
+    return api_version.rpartition("/")[0]
 
 
 def owner_kind(owner: OwnerReference) -> OwnerKind:

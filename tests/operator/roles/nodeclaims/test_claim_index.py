@@ -180,3 +180,13 @@ def test_a_type_is_known_by_what_its_nodes_are_called(board: Board) -> None:
 
     board.lose(big)
     assert not board.index.is_type("Big.Machine")
+
+
+def test_pods_that_were_seen_before_the_first_machine_are_found_on_it() -> None:
+    board = Board()
+    stays, goes = (replace(one, spec=replace(one.spec, node_name="n")) for one in (pod("stays"), pod("goes")))
+    for value in (stays, goes, machine("n", "c"), claim("c", deleted="2026-01-01T00:00:00Z")):
+        board.see(value)
+
+    assert board.lose(goes) == ["c"]
+    assert board.index.pods_on([machine("n", "c")]) == (stays,)
