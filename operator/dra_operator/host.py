@@ -19,6 +19,7 @@ from dra_scheduling.model.expiry import expire_caches
 
 T = TypeVar("T")
 
+YOUNG_OBJECTS = 50_000
 COLLECTION_SECONDS = 60.0
 COLLECTION_PART = 0.002
 """A collection stops every thread, so collections take this part of the time at most."""
@@ -73,13 +74,17 @@ class OperatorHost:
             await asyncio.to_thread(thread.join, seconds)
 
     def collect_seldom(self) -> None:
-        """Let the garbage collector run less often: what is listed stays, and every look at all of it takes longer."""
-        gc.set_threshold(50_000, 20, 100)
+        """Let the garbage collector rest from what it has seen once, until `settle_memory`: what is listed stays.
+
+        It is not turned off, since a list may fail for hours while the events of other kinds leave garbage.
+        """
+        gc.set_threshold(YOUNG_OBJECTS, 1_000, 100)
 
     def settle_memory(self) -> None:
         """Take what was listed out of the garbage collector's sight: it stays, and looking at all of it takes long."""
-        gc.collect(generation=1)
+        gc.collect(generation=0)
         gc.freeze()
+        gc.set_threshold(YOUNG_OBJECTS, 20, 100)
 
     async def collect_garbage(self) -> None:
         """Free caches and old cycles now and then, until cancelled. The collector alone would wait for gigabytes."""

@@ -299,6 +299,7 @@ class Runtime:
                 served=self._optional,
                 scope=self._scope,
                 unread=frozenset(KIND_NAMES[one.kind] for one in self._unread),
+                is_listed=self._synced.is_set,
             )
         if role is Role.BINDER:
             report = EventReport(recorder)

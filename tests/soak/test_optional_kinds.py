@@ -7,10 +7,11 @@ import pytest
 from dra_apiserver.served_kinds import custom_kind
 from dra_apiserver.statuses import StatusError
 from dra_builders.foreign_jobs import KUEUE_API, admitted_as, kueue_workload
+from dra_builders.gpu_worlds import queue
 from dra_builders.shorthand import merged
 from dra_histories.manifests import NAMESPACE
-from dra_operator.api_resources import BY_KIND, POD_GROUPS
-from dra_operator.metrics import ROLE_IDLE
+from dra_operator.api_resources import BY_KIND, POD_GROUPS, PODS
+from dra_operator.metrics import QUEUE_QUOTA, ROLE_IDLE
 from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_soak.small_site import SmallSite
 
@@ -123,5 +124,27 @@ def test_a_role_without_its_crd_reports_that_it_needs_no_leader():
     async def story(_):
         assert site.replicas[0].leads == {"scheduler", "binder"}
         assert [(one.labels, one.value) for one in ROLE_IDLE.collect()[0].samples] == [({"role": "podgroups"}, 1)]
+
+    site.run(story)
+
+
+def test_queues_are_measured_only_once_every_kind_is_listed():
+    site = SmallSite()
+    site.server.put(queue("half-listed", {"quota": 1}))
+    handle, closed = site.server.handle, {PODS.path}
+    error = StatusError(500, "InternalError", "etcd is slow")
+    site.server.handle = lambda verb, path, *rest: (
+        (500, error.status) if path.partition("?")[0] in closed else handle(verb, path, *rest)
+    )
+
+    def is_measured():
+        return any(one.labels["queue"] == "half-listed" for metric in QUEUE_QUOTA.collect() for one in metric.samples)
+
+    async def story(_):
+        await asyncio.sleep(20)
+        assert not is_measured()
+        closed.clear()
+        await asyncio.sleep(60)
+        assert is_measured()
 
     site.run(story)

@@ -67,6 +67,7 @@ from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import KubernetesObject
 
 CACHE_SECONDS = 120.0
+LIST_POLL_SECONDS = 1.0
 UNWRITTEN = "BindRequestNotWritten"
 NODE_CLAIM_UNWRITTEN = "NodeClaimNotWritten"
 _CLOCK_SLEW = 0.1
@@ -119,8 +120,9 @@ class SchedulerRole:
         served: tuple[Resource, ...],
         scope: ShardScope | None = None,
         unread: frozenset[str] = frozenset(),
+        is_listed: Callable[[], bool] = lambda: True,
     ) -> None:
-        self._gate, self._scope = gate, scope
+        self._gate, self._scope, self._is_listed = gate, scope, is_listed
         self._catch_up_wanted = asyncio.Event()
         self._scheduler_names = settings.scheduler_name
         self._leadership = leadership
@@ -142,7 +144,7 @@ class SchedulerRole:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
         self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
-        self._is_loaded = False
+        self._is_loaded = self._has_lists = False
         background = self._background if settings.background_searches else None
         positions = QueuePositionSampler(loop.cluster, settings.reservation_seconds, background=background)
         deliver_groups, note = partial(self._call, self._groups.submit), partial(self._call, self._groups.note)
@@ -305,6 +307,10 @@ class SchedulerRole:
         self._fault_sampler.run(is_leading=self._term.has_taken_over())
         if (outdated := self._stored_holds.take_outdated()) and self._stores_holds:
             self._call(self._holds.submit, outdated)
+        self._has_lists = self._has_lists or (self._is_listed() and self._thread.inbox.empty())
+        if not self._has_lists:
+            # Figures of half a cluster mean nothing. Once read, they are kept current, which slows each event.
+            return now + LIST_POLL_SECONDS
         self._is_loaded = self._is_loaded or (self._leadership.is_leading and self._thread.inbox.empty())
         return min(self._queue_sampler.run(now), self._usage_sampler.run(now), self._group_sampler.run(now))
 
