@@ -32,8 +32,10 @@ KINDS: Mapping[str, Json] = {
 class Fleet:
     """A cluster that is filled as it would be: types and a pool first, nodes then, pods on them last."""
 
-    def __init__(self, kinds: Mapping[str, Json] = KINDS, disruption: Json | None = None) -> None:
-        self.cluster = Cluster()
+    def __init__(
+        self, kinds: Mapping[str, Json] = KINDS, disruption: Json | None = None, cluster: Cluster | None = None
+    ) -> None:
+        self.cluster = Cluster() if cluster is None else cluster
         self.expanded: dict[str, Expanded] = {}
         self.show(device_class(DRIVER), device_class(NIC))
         for name, kind in kinds.items():

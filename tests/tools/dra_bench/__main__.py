@@ -23,6 +23,7 @@ from dra_bench import (
     disruption,
     full_size,
     gate,
+    growth,
     job_binds,
     job_decisions,
     memory,
@@ -87,6 +88,7 @@ SECTIONS: Mapping[str, Section] = {
     "victim-decisions": Section(partial(job_decisions.measure, job_decisions.VICTIMS), job_decisions.table, SELECTABLE),
     "victim-binds": Section(job_binds.measure_reclaim, job_binds.reclaim_table, SELECTABLE),
     "repair-binds": Section(job_binds.measure_repair, job_binds.repair_table, SELECTABLE),
+    "growth": Section(growth.measure, growth.table, SELECTABLE),
     "small-pods": Section(small_pods.measure, small_pods.table, SELECTABLE),
     "overload": Section(overload.measure, overload.table, SELECTABLE),
     "ui": Section(web_pages.measure, web_pages.table, ("size",)),
@@ -162,7 +164,7 @@ def names(text: str) -> tuple[str, ...]:
 
 def row_patterns(text: str) -> tuple[str, ...]:
     """Return a comma list of names or shell patterns, each of which selects some row."""
-    decided = (one.name for one in (*job_decisions.GANGS, *job_decisions.VICTIMS, *small_pods.SEARCHES))
+    decided = (one.name for one in (*job_decisions.GANGS, *job_decisions.VICTIMS, *small_pods.SEARCHES, *growth.ROWS))
     known = [*(one.name for one in WORKLOADS), *decided, *job_binds.GANG_ROWS, *overload.FLOODS]
     patterns = tuple(map(str.strip, text.split(",")))
     for pattern in patterns:

@@ -13,6 +13,7 @@ import msgspec
 
 from dra_bench.report import Say, Table
 from dra_cases.fleet import DRIVER, NOW, Fleet, claim, pod
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import DisruptionView, WhatIfOptions, next_decision
 from dra_scheduling.disruption.simulate_scheduling import WhatIf, simulation
 from dra_scheduling.model.ids import DeviceID
@@ -80,14 +81,14 @@ def ask(world: str) -> Asked:
     )
 
 
-def fleet_of(*, is_full: bool, nodes: int = NODES) -> Fleet:
+def fleet_of(*, is_full: bool, nodes: int = NODES, cluster: Cluster | None = None) -> Fleet:
     """Return nodes with pods of two devices each: all devices taken, or two left on every third node."""
     kinds: dict[str, dict[str, object]] = {
         f"gpu-{gpus}-{variant:03}": {"price": f"{gpus}.{variant:03}", "gpus": gpus, "cpu": str(8 * gpus)}
         for gpus in SIZES
         for variant in range(VARIANTS)
     }
-    fleet = Fleet(kinds)
+    fleet = Fleet(kinds, cluster=cluster)
     fleet.pool("pool", spec={"limits": {"cpu": "1000000"}})
     for number in range(nodes):
         name = f"node-{number:04}"
