@@ -7,7 +7,7 @@ from functools import partial
 from typing import NamedTuple
 
 from dra_cli.reports.gang_states import job_state
-from dra_cli.reports.selected_devices import Selectors, claim_selectors, selected_devices
+from dra_cli.reports.selected_devices import Selectors, claim_selectors, extended_selectors, selected_devices
 from dra_cli.reports.wait_causes import PendingCause, asked_devices, cause_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
@@ -246,7 +246,12 @@ class JobSummaries:
             return known[selectors]
 
         is_hidden = not self._snapshot.unseen.isdisjoint((ResourceSlice, Node, DeviceClass))
-        return is_hidden or all(any(map(exists, every)) for every in claim_selectors(cluster, pod))
+        if is_hidden:
+            return True
+        offered = self._snapshot.kept(_offered_resources, Node)
+        by_name = (each for name, each in extended_selectors(cluster, pod).items() if name not in offered)
+        asked = (*claim_selectors(cluster, pod), *(() if one is None else (one,) for one in by_name))
+        return all(any(map(exists, every)) for every in asked)
 
 
 def _shortfalls(cluster: Cluster, job: Job) -> Iterator[JobTrouble]:
@@ -259,6 +264,10 @@ def _shortfalls(cluster: Cluster, job: Job) -> Iterator[JobTrouble]:
         part, pods = next(iter(parts.items()))
         subject = f"subgroup {part}" if part else "the gang"
         yield JobTrouble(f"{progress(jobs, job, part, pods)}, needs repair", f"{subject} runs below its minimum")
+
+
+def _offered_resources(snapshot: Snapshot) -> frozenset[str]:
+    return frozenset[str]().union(*(state.offered for state in snapshot.cluster.nodes.values()))
 
 
 def _selections_with_devices(_: Snapshot) -> dict[Selectors, bool]:

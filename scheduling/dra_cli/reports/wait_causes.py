@@ -14,6 +14,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED, WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
+from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, is_stored_unserved
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -30,6 +31,9 @@ class PendingCause(NamedTuple):
 
 _DEVICES = PendingCause(refusals.NOT_ENOUGH, "Too few free devices")
 _NO_MATCH = PendingCause(refusals.NO_MATCH, "No device matches", "bad")
+_UNSERVED = PendingCause(NOT_SERVED, "Nothing serves its resource", "bad")
+_LACKING = (_NO_MATCH, _UNSERVED)
+"""Of nodes without the devices. They are the cause only if no node has them."""
 _ROOM = PendingCause("InsufficientResource", "Too little CPU or memory")
 _RESERVED = PendingCause(NODE_RESERVED, "Room is reserved for another job")
 _NEW_NODE = PendingCause(NOMINATED, "A new node is coming", "info")
@@ -48,7 +52,7 @@ _OTHERS = (
     PendingCause("DeviceClassMissing", "Its DeviceClass is missing", "bad"),
 )
 _BY_REASON = {
-    **{one.reason: one for one in (_DEVICES, _NO_MATCH, _ROOM, _RESERVED, _NEW_NODE, _VICTIMS, _GANG, *_OTHERS)},
+    **{one.reason: one for one in (_DEVICES, *_LACKING, _ROOM, _RESERVED, _NEW_NODE, _VICTIMS, _GANG, *_OTHERS)},
     **dict.fromkeys((refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL), _DEVICES),
     **dict.fromkeys(("QueueInvalid", "QueueDoesNotExist", "QueueNotLeaf"), _QUEUE),
     **dict.fromkeys((UNSCHEDULABLE, NOT_SCHEDULED, NO_NEW_NODE), _NO_NODE),
@@ -60,7 +64,6 @@ _TITLES = {
     "FractionNotSupported": "Its fraction cannot be used",
     "PodGroupNotCreated": "Its PodGroup is not created yet",
     "PodGroupInvalid": "Its PodGroup is invalid",
-    "ResourceNotServed": "Nothing serves its resource",
     "WorkloadNotAdmitted": "Kueue has not admitted it",
     "OutOfBudget": "The search is not finished",
     "ReadyBackoff": "Paused after a failed start",
@@ -119,22 +122,25 @@ def cause_of(
     has no devices at all that the pod could use: `has_devices` is asked about that where the message leaves it open.
     """
     cause = _BY_REASON.get(reason) or PendingCause(reason, reason_title(reason))
-    is_open = cause in {_NO_NODE, _NO_MATCH, _NEW_NODE}
+    is_open = cause in {_NO_NODE, *_LACKING, _NEW_NODE}
     if is_open and (awaited := stored_nomination(message)):
         return _NEW_NODE if awaited in {WaitFor.NODE_CLAIM, WaitFor.NODES_OF_GANG} else _VICTIMS, message
     clauses = read_line(message) if is_open or cause in {_GANG, _RESERVED, _DEVICES, _ROOM} else []
     known = [(one, nodes, text) for nodes, text in clauses if (one := _cause_on_nodes(text))]
-    found, unmatched = [one for one in known if one[0] is not _NO_MATCH], [one for one in known if one[0] is _NO_MATCH]
+    found, unmatched = [one for one in known if one[0] not in _LACKING], [one for one in known if one[0] in _LACKING]
     if unmatched and all(one[0] is not _DEVICES for one in found) and not has_devices():
         text = shortage_text(need, NO_SUCH_DEVICE) if (need := asked(0)) else ""
-        if text and cause is not _NEW_NODE:
+        if text and cause is not _NEW_NODE and unmatched[0][0] is _NO_MATCH:
             return _NO_MATCH, text
         found = unmatched
+    elif unmatched and not found:
+        # What keeps it from the nodes that have its devices, such as a taint.
+        found = [(_NO_NODE, nodes, text) for nodes, text in clauses if _cause_on_nodes(text) is None]
     if not found:
         # What follows the cause is about victims and reservations.
         is_brief = not clauses and (cause is _GANG or reason in {OVER_LIMIT, OVER_QUOTA})
         text = message.partition("; ")[0] if is_brief else message
-        return _NO_NODE if unmatched and cause is _NO_MATCH else cause, text
+        return _NO_NODE if unmatched and cause in _LACKING else cause, text
     first, nodes, text = found[0]
     text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {_bare(first, text)}"
     return cause if cause is _NEW_NODE else first, text
@@ -164,6 +170,8 @@ def _shortage(text: str, every: Sequence[str], asked: Callable[[int], str]) -> s
 def _cause_on_nodes(message: str) -> PendingCause | None:
     if is_stored_reservation(message):
         return _RESERVED
+    if is_stored_unserved(message):
+        return _UNSERVED
     if room := stored_shortage(message):
         return _DEVICES if "/" in room.resource else _ROOM if room.resource in {"cpu", "memory"} else None
     return _BY_REASON.get(refusals.stored_device_reason(message))

@@ -13,6 +13,7 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 
 NOT_SERVED = "ResourceNotServed"
+_BY_NOBODY = "no node resource and no DeviceClass serves it"
 
 
 class Split(msgspec.Struct, frozen=True, kw_only=True):
@@ -40,8 +41,13 @@ def split(requests: Resources, offered: AbstractSet[str], index: ClassIndex) -> 
     for name in sorted(extended_names(requests) - offered):
         item = index.serving(name)
         if item is None:
-            message = f"Insufficient {name}: no node resource and no DeviceClass serves it"
+            message = f"Insufficient {name}: {_BY_NOBODY}"
             wake = ClusterEvent.NODE | ClusterEvent.CLASSES
             return Refusal(reason=NOT_SERVED, message=message, wake=wake, facts=ReasonFacts(resource=name))
         dra[name] = item.metadata.name
     return Split(dra=dra, node=requests.without(dra))
+
+
+def is_stored_unserved(message: str) -> bool:
+    """Whether a stored message is that of a resource which nothing serves on the node."""
+    return message.endswith(_BY_NOBODY)

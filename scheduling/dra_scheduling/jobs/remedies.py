@@ -4,6 +4,7 @@ Each value has a `cause` and a `remedy` that is sure to remove it; `str` joins t
 """
 
 from collections.abc import Container, Iterable
+from difflib import get_close_matches
 from typing import NamedTuple
 
 from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
@@ -17,12 +18,19 @@ from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob
 
+TYPO = 0.9
+"""Names that are so alike differ by a letter or two, and not by their vendor."""
+
 
 class UnservedResource(NamedTuple):
-    """No DeviceClass answers to an extended resource. `device_class` is the one that is meant, if that can be told."""
+    """No DeviceClass answers to an extended resource.
+
+    `device_class` is the one that is meant, if that can be told; else `similar` may be a name that is served.
+    """
 
     resource: str
     device_class: str = ""
+    similar: str = ""
 
     @property
     def cause(self) -> str:
@@ -34,21 +42,32 @@ class UnservedResource(NamedTuple):
         """What mends it."""
         if self.resource.startswith(IMPLICIT_PREFIX):
             return f"create DeviceClass {self.resource.removeprefix(IMPLICIT_PREFIX)}"
-        where = f"DeviceClass {self.device_class}" if self.device_class else "the DeviceClass of these devices"
+        if self.similar:
+            return f"request a name that is served, such as {self.similar}"
+        # A class has one name, and pods that ask for its present one would wait.
+        where = f"DeviceClass {self.device_class}" if self.device_class else "a DeviceClass that has none"
         return f"set spec.extendedResourceName: {self.resource} on {where}"
 
     def __str__(self) -> str:
         return f"{self.cause}: {self.remedy}"
 
 
-def unserved_resource(resource: str, classes: Iterable[DeviceClass]) -> UnservedResource:
-    """Return the mistake for a resource that no class serves. Drivers call the class of `a.com/gpu` `gpu.a.com`."""
+def unserved_resource(resource: str, classes: Iterable[DeviceClass], offered: Iterable[str] = ()) -> UnservedResource:
+    """Return the mistake for a resource that no class serves. Drivers call the class of `a.com/gpu` `gpu.a.com`.
+
+    `offered` are the resources of the nodes themselves.
+    """
     domain, _, kind = resource.partition("/")
-    unnamed = [one.metadata.name for one in classes if not one.spec.extended_resource_name]
+    names = {one.metadata.name: one.spec.extended_resource_name for one in classes}
+    unnamed = [name for name, served in names.items() if not served]
     meant = [name for name in unnamed if name == f"{kind}.{domain}"]
     vendor = domain.partition(".")[0]
     meant = meant or [name for name in unnamed if name.partition(".")[0] == kind and vendor in name.split(".")]
-    return UnservedResource(resource, meant[0] if len(meant) == 1 else "")
+    if len(meant) == 1:
+        return UnservedResource(resource, meant[0])
+    served = {*names.values(), *offered}
+    similar = [] if resource in served else get_close_matches(resource, served, 1, TYPO)
+    return UnservedResource(resource, similar="".join(similar))
 
 
 class MissingQueue(NamedTuple):

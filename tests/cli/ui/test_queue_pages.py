@@ -239,6 +239,7 @@ def test_the_filter_by_model_keeps_its_holders_and_the_jobs_that_select_it(examp
 
 NO_MATCH = 'on 9: claim "c" request "r" (class g, selector f(a) && (g(b); "x")): no device matches'
 TOO_FEW = 'on 3: claim "c" request "r" (class g): needs 4 matching free devices (at most 1 free; 1 left out)'
+UNSERVED = "on 2: Insufficient a.com/gpus: no node resource and no DeviceClass serves it"
 NO_CPU = "on 1: Insufficient cpu, needs 4 (2 free at most)"
 
 
@@ -254,7 +255,16 @@ NO_CPU = "on 1: Insufficient cpu, needs 4 (2 free at most)"
         ),
         ("NoMatchingDevice", [NO_MATCH, NO_CPU, "reclaim: no"], True, "InsufficientResource", "at most 2 are free"),
         ("Unschedulable", [NO_MATCH, NO_CPU], False, "NoMatchingDevice", "no device matches"),
-        ("NoMatchingDevice", [NO_MATCH, "on 1: untolerated taint"], True, "Unschedulable", "untolerated taint"),
+        (
+            "NoMatchingDevice",
+            [NO_MATCH, "on 1: untolerated taint"],
+            True,
+            "Unschedulable",
+            "on 1 node: untolerated taint",
+        ),
+        ("Unschedulable", [UNSERVED, "on 1: untolerated taint"], True, "Unschedulable", "on 1 node: untolerated taint"),
+        ("Unschedulable", [UNSERVED, "on 1: untolerated taint"], False, "ResourceNotServed", "DeviceClass serves it"),
+        ("Unschedulable", [UNSERVED, NO_CPU], True, "InsufficientResource", "at most 2 are free"),
         (
             "Unschedulable",
             ["on 2: reserved for Pod a/b", NO_CPU],

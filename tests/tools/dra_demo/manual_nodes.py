@@ -32,7 +32,9 @@ def _classes() -> Iterator[Json]:
 
 def _nodes() -> Iterator[Json]:
     partitions = [
-        objects.with_memory(manifests.device(name, type="mig", productName=H100, profile=profile), memory)
+        objects.with_memory(
+            manifests.device(name, type="mig", productName=H100, profile=profile, parentUUID="GPU-4"), memory
+        )
         for name, (profile, memory) in PARTITIONS.items()
     ]
     devices = (

@@ -93,8 +93,8 @@ def _unserved(names: Iterable[str], around: PodContext) -> Remarks:
     offered = frozenset().union(*around.offers)
     for name in sorted(names):
         if name not in offered and around.classes.serving(name) is None and (around.offers or around.classes.classes):
-            mistake = unserved_resource(name, around.classes.classes.values())
-            remedy = f": {mistake.remedy}" if mistake.device_class else ""
+            mistake = unserved_resource(name, around.classes.classes.values(), offered)
+            remedy = f": {mistake.remedy}" if mistake.device_class or mistake.similar else ""
             yield warning(CONTAINERS, f"{name} is served by no node and by no DeviceClass of the input{remedy}")
 
 

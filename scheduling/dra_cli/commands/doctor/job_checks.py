@@ -99,7 +99,7 @@ def resource_findings(
     for name, pods in sorted(asking.items()):
         if state.classes.serving(name) is not None:
             continue
-        mistake = unserved_resource(name, state.classes.classes.values())
+        mistake = unserved_resource(name, state.classes.classes.values(), offered)
         is_nvidia = mistake == UnservedResource(WHOLE_GPU, NVIDIA_CLASS)
         if name not in offered and (pods or is_nvidia):
             yield _of_pods(mistake.cause, mistake.remedy + note, pods)

@@ -10,8 +10,9 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import Refusal, fold
 from dra_scheduling.basics.resources import amount_text, in_base_units
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.wait_messages import unserved_in
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.remedies import UnservedResource, unserved_resource
+from dra_scheduling.jobs.remedies import UnservedResource
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.gang_refusals import GangRefusal, ObstacleKind
 
@@ -26,7 +27,7 @@ def is_only_busy(cluster: Cluster, pod: Pod, group: NodeGroup) -> bool:
 def unserved_resources(cluster: Cluster, groups: Sequence[NodeGroup]) -> list[UnservedResource]:
     """Return the pod's extended resources that some node has neither a device plugin nor a class for."""
     names = {one.resource for group in groups for one in group.view.served if one.server is ResourceServer.NOBODY}
-    return [unserved_resource(name, cluster.classes.classes.values()) for name in sorted(names)]
+    return [unserved_in(cluster, name) for name in sorted(names)]
 
 
 def level_of(job: Job) -> str:

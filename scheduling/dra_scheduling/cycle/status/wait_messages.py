@@ -10,6 +10,7 @@ long a new node takes.
 from collections.abc import Callable, Iterator, Sequence
 from enum import IntEnum
 from functools import partial
+from itertools import chain
 
 from msgspec.structs import replace
 
@@ -343,5 +344,14 @@ def _unserved(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> Un
     if NOT_SERVED not in said:
         return None
     names = sorted(name for name in extended_names(pod_requests(pod)) if cluster.classes.serving(name) is None)
-    found = unserved_resource(names[0], cluster.classes.classes.values()) if len(names) == 1 else None
-    return found if found and (len(said) == 1 or (found.device_class and said.isdisjoint(_OF_ROOM))) else None
+    if len(names) != 1:
+        return None
+    found = unserved_in(cluster, names[0])
+    return found if found.similar or len(said) == 1 or (found.device_class and said.isdisjoint(_OF_ROOM)) else None
+
+
+def unserved_in(cluster: Cluster, resource: str) -> UnservedResource:
+    """Return the mistake for a resource that no class of the cluster serves."""
+    offers = chain((state.offered for state in cluster.nodes.values()), cluster.inventory.offers)
+    offered = chain.from_iterable(offers)
+    return unserved_resource(resource, cluster.classes.classes.values(), offered)

@@ -181,6 +181,20 @@ def test_the_remedy_for_an_unserved_resource_names_the_class_and_starts_the_pod(
     assert "p" in world.placed
 
 
+@pytest.mark.parametrize(
+    ("asked", "remedy"),
+    [
+        (f"{GPU_NAME}s", f"request a name that is served, such as {GPU_NAME}"),
+        ("amd.com/gpu", "set spec.extendedResourceName: amd.com/gpu on a DeviceClass that has none"),
+    ],
+)
+def test_no_remedy_takes_its_name_from_a_class(asked, remedy):
+    containers = [{"name": "main", "resources": {"limits": {asked: 1}, "requests": {asked: 1}}}]
+    world = VictimWorld(objects_of({"nodes": NODES, "pods": {"p": {"spec": {"containers": containers}}}}))
+
+    assert says(world)["p"].endswith(remedy)
+
+
 def test_a_missing_default_queue_is_all_that_a_gang_says():
     world = VictimWorld([*objects_of({"nodes": NODES, "quotas": {"a": 4}}), *gang()])
 
