@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -62,7 +62,7 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
         """Whether it stops a job of several pods."""
         return len(self.occupants) > 1 and not self.is_surplus
 
-    def order(self, now: float) -> tuple[object, ...]:
+    def order(self, now: float) -> tuple[Any, ...]:
         """Return a total order, the first victim first: by tier, loss, surplus, lone pods, the youngest, name."""
         first, pods = self.occupants[0], self.occupants
         return (
@@ -111,18 +111,22 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
     units: list[Unit] = []
     groups: dict[tuple[JobKey, Tier], list[Occupant]] = {}
     for one, tier in candidates:
-        is_single = (
-            one.job.disruption is DisruptionMode.SINGLE and not one.leaf
-            if tier.state is OccupantState.RUNNING
-            else not one.job.is_gang
-        )
-        if tier == FREE or not one.is_grouped or is_single:
+        if goes_alone(one, tier):
             units.append(Unit((one,), tier))
         else:
             groups.setdefault((one.job.key, tier), []).append(one)
     for (_, tier), members in groups.items():
         units += _units_of_group(occupants, members, tier)
     return sorted(units, key=lambda unit: unit.order(occupants.now))
+
+
+def goes_alone(one: Occupant, tier: Tier) -> bool:
+    """Whether the pod is a unit by itself, whichever other pods are candidates."""
+    if not one.is_grouped or tier == FREE:
+        return True
+    if tier.state is OccupantState.RUNNING:
+        return one.job.disruption is DisruptionMode.SINGLE and not one.leaf
+    return not one.job.is_gang
 
 
 def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: Tier) -> Iterator[Unit]:

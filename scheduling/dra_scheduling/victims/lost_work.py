@@ -32,3 +32,18 @@ def stop_loss(pods: Iterable[Occupant], now: float) -> int:
     """Return what is added to their `loss_of` if these pods are a whole job."""
     running = [one for one in pods if one.size and one.attributes.state is OccupantState.RUNNING]
     return max([STOP_WORK * (ON_TIME if now <= one.overdue_at else 1) for one in running], default=0)
+
+
+def fractional_loss(gains: Iterable[tuple[int, int]], amount: int, most: int) -> int:
+    """Return the least loss that frees the amount if parts could be cut, given the gain and the loss of each.
+
+    What one frees beyond `most` is of no use.
+    """
+    useful = [(min(gain, most), loss) for gain, loss in gains if gain > 0]
+    scale, total = most * most, 0
+    # The scale is so large that the integer quotients are in the order of the exact ones.
+    for gain, loss in sorted(useful, key=lambda one: one[1] * scale // one[0]):
+        if gain >= amount:
+            return total + loss * amount // gain
+        total, amount = total + loss, amount - gain
+    return total

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from math import inf
+from typing import Any
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.do_not_disrupt import stays_until
@@ -146,6 +147,15 @@ class Budgets:
 
     def __init__(self, occupants: Occupants) -> None:
         self._budgets = budgets_left(occupants.cluster) if occupants.cluster.budgets else None
+        self._occupants = occupants
+
+    def order(self, unit: Unit) -> tuple[Any, ...]:
+        """Return the unit's `order`, but behind all that lose as much work if a budget is about to guard it.
+
+        The server would still let it go.
+        """
+        order = unit.order(self._occupants.now)
+        return (*order[:2], inf, *order[2:]) if any(map(self.is_about_to_guard, unit.occupants)) else order
 
     def is_about_to_guard(self, one: Occupant) -> bool:
         """Whether the pod is bound and still pending, and a budget will count it once it runs."""

@@ -2,6 +2,7 @@
 
 import cProfile
 from collections.abc import Callable
+from types import FunctionType
 
 
 def calls_of(work: Callable[[], object]) -> int:
@@ -9,3 +10,11 @@ def calls_of(work: Callable[[], object]) -> int:
     with cProfile.Profile() as profile:
         work()
     return sum(entry.callcount for entry in profile.getstats())
+
+
+def calls_to(work: Callable[[], object], *functions: FunctionType) -> list[int]:
+    """Return how often the work calls each of the functions."""
+    with cProfile.Profile() as profile:
+        work()
+    counts = {entry.code: entry.callcount for entry in profile.getstats()}
+    return [counts.get(one.__code__, 0) for one in functions]

@@ -50,6 +50,10 @@ class DemandRooms:
         """Return the counts of those nodes on which evictions could help."""
         return {node: counts for node in nodes if (counts := (self._known.get(node) or self._read(node)).counts)}
 
+    def on(self, node: str) -> NodeCounts | None:
+        """Return the counts of a node; None if evictions could not help there."""
+        return (self._known.get(node) or self._read(node)).counts
+
     def has_spare(self) -> bool:
         """Whether the free resources of all nodes together would meet the demand."""
         for node in self._nodes.keys() - self._known.keys():

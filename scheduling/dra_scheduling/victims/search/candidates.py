@@ -8,30 +8,43 @@ import heapq
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import groupby, islice
+from typing import NamedTuple
 
 from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, units_of
-from dra_scheduling.victims.lost_work import loss_of, stop_loss
+from dra_scheduling.victims.lost_work import fractional_loss, loss_of, stop_loss
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
 from dra_scheduling.victims.search.node_bounds import NodeBounds
+from dra_scheduling.victims.search.slot_prices import SlotPrices
 
 LIMIT_VICTIMS = 32
 """For each pod that a limit or quota keeps waiting, so many pods on other nodes are candidates."""
 COUNT_STEPS = 5
 """What it costs to count one node."""
+FEW_NODES = 32
+"""A domain of up to so many nodes is always read as a whole."""
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
 Part = tuple[Cost, list[Occupant]]
 """Candidates that go only together, and the least that this costs."""
+
+
+class _Counted(NamedTuple):
+    """The result of counting a domain of `size` nodes. Each of them has it in a table, until that node changes."""
+
+    least: Cost | Refusal
+    time: float
+    size: int
 
 
 class LeastCosts:
@@ -53,7 +66,7 @@ class LeastCosts:
         count, loss = 1, 0
         for name, amount in lacking.items():
             gains = [(sum([one.gain.get(name, 0) for one in some]), cost.loss) for cost, some in parts]
-            count, loss = max(count, _fewest(gains, amount)), max(loss, _fractional_loss(gains, amount))
+            count, loss = max(count, _fewest(gains, amount)), max(loss, fractional_loss(gains, amount, amount))
         columns = zip(*(cost for cost, _ in parts), strict=True)
         _, _, losses, sizes, jobs, priorities, ages = (sorted(one)[:count] for one in columns)
         tier = self._tiers[pods[-1].attributes]
@@ -113,6 +126,8 @@ class Candidates:
         remote = [*self._anywhere, *self._on_shared_pools]
         self._costs = LeastCosts(occupants, rights.tiers)
         self._first_remote = [self._costs.of_any(remote)] if remote else []
+        self._is_lazy = not remote and rights.reason != CONSOLIDATE
+        """Whether bounds of nodes may stand in for counting. Moves are ruled out by the exact cost."""
 
     def domains(self) -> Iterator[tuple[Cost, Domain]]:
         """Yield the domains that counting does not rule out, each with a lower bound of its cost, the lowest first."""
@@ -124,9 +139,21 @@ class Candidates:
                 else:
                     yield least, (node,)
             return
-        found = [(self._of_domain(nodes), nodes) for nodes in self._preemptor.domains]
-        self.refused += [(nodes, cost) for cost, nodes in found if isinstance(cost, Refusal)]
-        yield from sorted([(cost, nodes) for cost, nodes in found if isinstance(cost, Cost)], key=lambda one: one[0])
+        yield from self._of_gang(self._preemptor.domains)
+
+    @cached_property
+    def prices(self) -> list[SlotPrices]:
+        """The bounds of single nodes for each demand of a gang."""
+        return [SlotPrices(self._occupants, self._tiers, demand, self._check) for demand in self._preemptor.demands]
+
+    def is_large(self, nodes: Domain) -> bool:
+        """Whether the domain is worth reading only in part."""
+        return self._is_lazy and len(nodes) > max(FEW_NODES, 2 * self._preemptor.count)
+
+    def closest(self, nodes: Domain, least: Cost) -> Cost:
+        """Return the closest bound of a domain, given the one that `domains` has yielded."""
+        found = self._counted(nodes, is_exact=True).least if self._is_only_and_large(nodes) else least
+        return found if isinstance(found, Cost) else least
 
     def bounds(self, nodes: Domain) -> list[RoomBound]:
         """Return the job's bounds in the domain, with nobody released."""
@@ -171,6 +198,7 @@ class Candidates:
                 self.refused.append(((node,), refusal))
                 continue
             if node not in counted or counted[node][1] != occupants.now:
+                self.steps += COUNT_STEPS
                 bounds.count(node, self._least_cost((node,)), occupants.now)
             if not isinstance(found := counted[node][0], Cost):
                 self.refused.append(((node,), found))
@@ -186,13 +214,60 @@ class Candidates:
         self.steps += COUNT_STEPS
         return not any(term.selects(one.pod) for unit in self.units((node,)) for one in unit.occupants)
 
-    def _of_domain(self, nodes: Domain) -> Cost | Refusal:
-        least = self._rights.rules_out(nodes, Cost()) or self._least_cost(nodes)
-        return (self._rights.rules_out(nodes, least) or least) if isinstance(least, Cost) else least
+    def _of_gang(self, domains: Sequence[Domain]) -> Iterator[tuple[Cost, Domain]]:
+        """Yield a gang's domains. One that has not changed is counted again only once its old bound is the lowest."""
+        heap: list[tuple[Cost, bool, int]] = []
+        for number, nodes in enumerate(domains):
+            least, is_current = self._of_domain(nodes)
+            if isinstance(least, Refusal):
+                self.refused.append((nodes, least))
+            else:
+                heap.append((least if is_current else Cost(*least.major), is_current, number))
+        heapq.heapify(heap)
+        while heap:
+            least, is_current, number = heapq.heappop(heap)
+            if is_current:
+                yield least, domains[number]
+            elif isinstance(renewed := self._counted(domains[number], is_exact=True).least, Cost):
+                heapq.heappush(heap, (renewed, True, number))
+
+    def _of_domain(self, nodes: Domain) -> tuple[Cost | Refusal, bool]:
+        """Return a bound or a refusal, and whether counting again would be of no use for the order."""
+        if refusal := self._rights.rules_out(nodes, Cost()):
+            return refusal, True
+        self.steps += COUNT_STEPS * len(nodes)
+        if self._is_only_and_large(nodes) and (rough := self._uncounted(nodes)) is not None:
+            return rough, True
+        least, time, _ = self._counted(nodes, is_exact=not self._is_lazy)
+        if isinstance(least, Refusal):
+            return least, True
+        return self._rights.rules_out(nodes, least) or least, time == self._occupants.now
+
+    def _is_only_and_large(self, nodes: Domain) -> bool:
+        return len(self._preemptor.domains or ()) == 1 and self.is_large(nodes)
+
+    def _uncounted(self, nodes: Domain) -> Cost | None:
+        """Return a bound that says only whether one pod might do; None if not even all would."""
+        known, count = self.prices[0].of(nodes), self._preemptor.count
+        if sum([one.slots_after_all for one in known]) < count:
+            return None
+        with_one = sum([one.slots_after_leaving for one in known]) + max([one.slots_by_one for one in known])
+        return Cost(pods=2 if with_one < count else 0)
+
+    def _counted(self, nodes: Domain, *, is_exact: bool) -> _Counted:
+        """Return the bound of a domain; unless it `is_exact`, that of an earlier time will do."""
+        now, key = self._occupants.now, (frozenset(self._tiers.items()), self._preemptor.demands[0], _Counted)
+        table: dict[str, _Counted] = {} if self._first_remote else self._occupants.cost_table(key)
+        kept = [table[node] for node in nodes if node in table]
+        is_kept = kept and len(nodes) == kept[0].size == len([one for one in kept if one is kept[0]])
+        if is_kept and (kept[0].time == now or not is_exact):
+            return kept[0]
+        found = _Counted(self._least_cost(nodes), now, len(nodes))
+        table.update(dict.fromkeys(nodes, found))
+        return found
 
     def _least_cost(self, nodes: Domain) -> Cost | Refusal:
         self._check()
-        self.steps += COUNT_STEPS * len(nodes)
         bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
         pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.attributes])
         if bound.is_met:
@@ -267,15 +342,3 @@ def _fewest(gains: Sequence[tuple[int, int]], amount: int) -> int:
         if (amount := amount - gain) <= 0:
             return count
     return len(gains)
-
-
-def _fractional_loss(gains: Sequence[tuple[int, int]], amount: int) -> int:
-    """Return the least loss that frees the amount if parts could be cut. What one frees beyond it is of no use."""
-    useful = [(min(gain, amount), loss) for gain, loss in gains if gain > 0]
-    scale, total = amount * amount, 0
-    # The scale is so large that the integer quotients are in the order of the exact ones.
-    for gain, loss in sorted(useful, key=lambda one: one[1] * scale // one[0]):
-        if gain >= amount:
-            return total + loss * amount // gain
-        total, amount = total + loss, amount - gain
-    return total

@@ -14,7 +14,7 @@ from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.victims.eviction_units import FREE, Cost, Unit, cost_of, loss_by, occupants_of
+from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, cost_of, loss_by, occupants_of
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.bounds import RoomBound
 from dra_scheduling.victims.search.trials import Trials
@@ -31,6 +31,14 @@ class Solution(NamedTuple):
     assignments: tuple[Assignment, ...]
 
 
+class Offer(NamedTuple):
+    """Units of one node that make room: their highest tier, their loss for each member, and the last of them."""
+
+    tier: Tier
+    loss: int
+    last: Unit
+
+
 class DomainSearch:
     """The search in one domain, with the sets that were tried. Units are always in order, the first victim first."""
 
@@ -41,6 +49,16 @@ class DomainSearch:
         self._now = now
         self._counted: set[Unit] = set()
         self._tried: dict[frozenset[Unit], tuple[Assignment, ...]] = {} if preemptor.is_undecided else {frozenset(): ()}
+
+    @property
+    def released(self) -> Collection[Unit]:
+        """The units that count as gone."""
+        return self._counted
+
+    @property
+    def is_met(self) -> bool:
+        """Whether these meet the bounds."""
+        return all(map(_is_bound_met, self._bounds))
 
     def unmet_bound(self, units: Iterable[Unit]) -> RoomBound | None:
         """Return a bound that proves these units to be too few."""
@@ -79,6 +97,20 @@ class DomainSearch:
         chosen = set(order[:size])
         return Solution([unit for unit in units if unit in chosen], self.placement(order[:size]))
 
+    def fill(self, units: Sequence[Unit], among: Collection[str] | None = None) -> list[Offer | None]:
+        """Return the dearest offer that each bound takes to be met, of all nodes or of those `among`."""
+        self._count_only(())
+        return [self._fill(bound, units, among) for bound in reversed(self._bounds)][::-1]
+
+    def pruned(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return those of the `released` units that the bounds need, after putting back the others."""
+        for unit in reversed(units):
+            if unit in self._counted:
+                self._restore((unit,))
+                if not self.is_met:
+                    self._release((unit,))
+        return [unit for unit in units if unit in self._counted]
+
     def shrink(self, found: Solution) -> Solution:
         """Return the solution without the units that it does not need. The end of the steps does not stop this."""
         before = len(found.units)
@@ -113,7 +145,7 @@ class DomainSearch:
                 return
             unit = paid[undecided - 1]
             self._restore((unit,))
-            if self._is_met():
+            if self.is_met:
                 branch(undecided - 1, chosen)
             self._release((unit,))
             if is_cheaper(more := [unit, *chosen]):
@@ -168,24 +200,18 @@ class DomainSearch:
     def _guess(self, units: Sequence[Unit]) -> list[Unit]:
         """Return an irreducible set that meets the bounds."""
         if len(self._nodes) > 1:
-            self._count_only(())
-            for bound in reversed(self._bounds):
-                self._fill(bound, units)
-        for unit in reversed(units):
-            if unit in self._counted:
-                self._restore((unit,))
-                if not self._is_met():
-                    self._release((unit,))
-        return [unit for unit in units if unit in self._counted]
+            self.fill(units)
+        return self.pruned(units)
 
-    def _fill(self, bound: RoomBound, units: Sequence[Unit]) -> None:
+    def _fill(self, bound: RoomBound, units: Sequence[Unit], among: Collection[str] | None) -> Offer | None:
         """Release units until the bound is met, always on the node where room for another pod is cheapest."""
         places = {unit: place for place, unit in enumerate(units)}
         by_node: dict[str, list[Unit]] = {}
         for unit in units:
             for node in {one.node for one in unit.occupants}:
                 by_node.setdefault(node, []).append(unit)
-        heap: list[tuple[tuple[object, ...], str, int]] = []
+        heap: list[tuple[tuple[Tier, int, int], str, int]] = []
+        dearest: tuple[Tier, int, int] | None = None
 
         def offer(node: str) -> None:
             before = bound.slots
@@ -197,14 +223,17 @@ class DomainSearch:
                 self._restore(some)
 
         for node in () if bound.is_met else by_node:
-            offer(node)
+            if among is None or node in among:
+                offer(node)
         while heap and not bound.is_met:
-            _, node, gained = heapq.heappop(heap)
+            price, node, gained = heapq.heappop(heap)
+            dearest = max(dearest or price, price)
             # A gang is dearer than it was if less of its room is needed by now.
             if gained <= bound.count - bound.slots:
                 self._release_slot(bound, by_node[node])
             if bound.slots < bound.count:
                 offer(node)
+        return None if dearest is None else Offer(dearest[0], dearest[1], units[dearest[2]])
 
     def _release_slot(self, bound: RoomBound, units: Sequence[Unit]) -> list[Unit]:
         """Release and return the first units that make room for one more pod; none if all of them do not."""
@@ -220,12 +249,9 @@ class DomainSearch:
 
     def _may_spare(self, unit: Unit) -> bool:
         self._restore((unit,))
-        is_met = self._is_met()
+        is_met = self.is_met
         self._release((unit,))
         return is_met
-
-    def _is_met(self) -> bool:
-        return all(map(_is_bound_met, self._bounds))
 
     def _count_only(self, units: Iterable[Unit]) -> None:
         wanted = set(units)

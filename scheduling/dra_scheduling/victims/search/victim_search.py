@@ -36,6 +36,7 @@ from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.search.bounds import NOT_HELPFUL
 from dra_scheduling.victims.search.candidates import Candidates, Domain
 from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
+from dra_scheduling.victims.search.shortlist import Shortlist
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.settings import BudgetPolicy
 
@@ -132,7 +133,7 @@ class VictimSearch:
                 self._is_proof = False
                 return msgspec.structs.replace(self._failure(searched), is_cut=searched > 0)
             searched += 1
-            result = self._in_domain(nodes, least)
+            result = self._among_cheapest(nodes, least) or self._in_domain(nodes, least)
             if isinstance(result, Victims):
                 found = self._sparing_gangs([*found, result])
                 different.update(() if result.violating else (frozenset(result.pods),))
@@ -158,7 +159,8 @@ class VictimSearch:
     def _lone_victim(self, tier: Tier) -> Victims | None:
         """Return the cheapest single pod up to this tier that makes room and violates no budget."""
         best: Victims | None = None
-        for least, nodes in self._candidates.domains():
+        for rough, nodes in self._candidates.domains():
+            least = rough if rough.pods > 1 else self._candidates.closest(nodes, rough)
             if least.tier > tier or self._trials.is_spent or (best is not None and best.cost <= least):
                 break
             if least.pods > 1:
@@ -222,11 +224,55 @@ class VictimSearch:
         bounds = self._candidates.bounds(nodes)
         units = self._candidates.units(self._candidates.with_excluding(bounds[0].nodes, nodes), frees_quota=frees_quota)
         self._trials.check()
-        units = self._by_budgets(self._protections.unprotected(units))
-        if (tier := self._lone_tier) is not None:
-            units = [unit for unit in units if not unit.is_gang or unit.tier < tier]
-        self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2
+        units = self._allowed(units)
+        self._count_reading(nodes, len(units))
         return DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds, self._now), units
+
+    def _allowed(self, units: list[Unit]) -> list[Unit]:
+        units, tier = self._by_budgets(self._protections.unprotected(units)), self._lone_tier
+        return units if tier is None else [unit for unit in units if not unit.is_gang or unit.tier < tier]
+
+    def _count_reading(self, nodes: Domain, units: int) -> None:
+        self._trials.steps += UNIT_STEPS * (units + sum(map(len, map(self._on.__getitem__, nodes)))) // 2
+
+    def _among_cheapest(self, nodes: Domain, least: Cost) -> Victims | None:
+        """Return what `_in_domain` would, if the domain is large and the first set will do. Else no steps count."""
+        candidates, trials = self._candidates, self._trials
+        # Which pods violate a budget depends on all that come before them.
+        if not candidates.is_large(nodes) or (self._may_violate and self._occupants.cluster.budgets):
+            return None
+        before = trials.steps, trials.placements, trials.undecided, candidates.steps
+        bounds = candidates.bounds(nodes)
+        helpful = bounds[0].nodes
+        if len(candidates.with_excluding(helpful, nodes)) == len(helpful):
+            shortlist = Shortlist(
+                self._occupants, self._rights, self._budgets, candidates.prices, helpful, self._allowed
+            )
+            search = DomainSearch(self._preemptor, trials, frozenset(nodes), bounds, self._now)
+            if found := self._from_shortlist(search, shortlist, nodes, least):
+                return found
+        trials.steps, trials.placements, trials.undecided, candidates.steps = before
+        return None
+
+    def _from_shortlist(self, search: DomainSearch, shortlist: Shortlist, nodes: Domain, least: Cost) -> Victims | None:
+        if not (guess := shortlist.first_guess(search, with_substitutes=False)):
+            return None
+        self._count_reading(nodes, shortlist.all_units)
+        if (found := self._within(search, guess)) is None:
+            return None
+        if self._trials.is_spent or not found.cost.jobs or not any(unit.is_substitute for unit in shortlist.units):
+            return found
+        guess = shortlist.first_guess(search, with_substitutes=True)
+        if not guess or (other := self._within(search, guess)) is None:
+            return None
+        return self._by_surplus(search, min(found, other, key=lambda one: one.cost), shortlist.units, nodes, least)
+
+    def _within(self, search: DomainSearch, units: list[Unit]) -> Victims | None:
+        """Return the victims among these units, if all of them make room and those that are needed may go."""
+        with self._trials.undone():
+            placed = search.placement(units)
+            solution = search.shrink(Solution(units, placed)) if placed else None
+        return found if solution is not None and isinstance(found := self._accepted(solution), Victims) else None
 
     def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
         search, units = self._begin(nodes)
@@ -260,19 +306,22 @@ class VictimSearch:
         if not units:
             return NO_VICTIMS
         found = self._irreducible(search, units, nodes)
+        if len(nodes) > 1 and len(units) > FEW_UNITS:
+            return found
         if isinstance(found, Victims):
-            is_settled = found.cost.major <= least.major
+            is_settled = found.cost.major <= self._candidates.closest(nodes, least).major
         else:
             is_settled = found is not NOT_TOGETHER and self._preemptor.is_monotone
-        if is_settled or (len(nodes) > 1 and len(units) > FEW_UNITS):
+        if is_settled:
             return found
         return self._cheaper(search, units, found.cost if isinstance(found, Victims) else None) or found
 
     def _by_budgets(self, units: list[Unit]) -> list[Unit]:
         """Return the units without those that a budget forbids; if it may be violated, with these last."""
-        if starting := {unit for unit in units if any(map(self._budgets.is_about_to_guard, unit.occupants))}:
-            # The server would let them go. Where as much work is lost, another pod goes first.
-            units = sorted(units, key=lambda unit: (unit.order(self._now)[:2], unit in starting))
+        if not self._occupants.cluster.budgets:
+            return units
+        if any(map(self._budgets.is_about_to_guard, occupants_of(units))):
+            units = sorted(units, key=self._budgets.order)
         if self._may_violate:
             violating = self._budgets.violations(occupants_of(units))
             return sorted(units, key=lambda unit: any(one in violating for one in unit.occupants))
@@ -322,10 +371,7 @@ class VictimSearch:
     def _first_of(self, search: DomainSearch, sets: Iterable[list[Unit]]) -> Victims | None:
         """Return the victims of the first set that is allowed and makes room. Only a few are tried."""
         for some in islice((one for one in sets if not self._offenders(one)), SUBSET_TRIALS):
-            with self._trials.undone():
-                placed = () if self._trials.is_spent else search.placement(some)
-                solution = search.shrink(Solution(some, placed)) if placed else None
-            if solution is not None and isinstance(found := self._accepted(solution), Victims):
+            if not self._trials.is_spent and (found := self._within(search, some)):
                 return found
         return None
 

@@ -1,0 +1,83 @@
+"""A gang in a large domain reads only the cheapest nodes, and gets the victims that reading all would give."""
+
+from random import Random
+
+import pytest
+
+from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_to
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_fleets import full
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.victims.lost_work import lost_work
+from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.search import candidates
+
+RACKS = {"default": {"levels": ["rack"]}}
+
+
+def gang(name: str, members: Json, **group: object) -> Json:
+    return {"groups": {name: {"min": members["count"], **group}}, "pods": {name: {"group": name, **members}}}
+
+
+@pytest.mark.parametrize("required", [{}, {"required": "rack"}], ids=["anywhere", "in one rack"])
+@pytest.mark.parametrize("queue", ["own", "other"], ids=["reclaim", "preemption"])
+def test_a_gang_judges_and_prices_no_more_pods_in_a_larger_cluster(queue: str, required: Json) -> None:
+    def calls(nodes: int) -> list[int]:
+        said = full(nodes, each=2) | {"topologies": RACKS}
+        for number, node in enumerate(said["nodes"].values()):
+            node |= {"gpus": 2, "labels": {"rack": f"r{number // 10}"}}
+        for pod in said["pods"].values():
+            pod["started"] = 100 * int(pod["runs"][1:])
+        world, members = VictimWorld(objects_of(said)), {"count": 4, "gpus": 1, "priority": 9}
+        # The second search is the first to meet leaving pods, and prices all nodes for these rights.
+        for name in "ab":
+            world.put(*objects(gang(name, members, queue=queue, **required)))
+            world.run(1)
+        world.put(*objects(gang("c", members, queue=queue, **required)))
+        found = calls_to(lambda: world.run(1), Protections.reason, lost_work)
+        assert len(world.victims) == 12
+        return found
+
+    for few, many in zip(calls(40), calls(80), strict=True):
+        assert 0 < many <= few
+
+
+def random_cluster(random: Random) -> Json:
+    """Return full nodes with lone pods, gangs and elastic gangs of all ages, some of them protected or leaving."""
+    names, pods, sizes = [f"n{number:02}" for number in range(40)], {}, dict[str, int]()
+    oldest, grouped = random.choice([1, 9_000]), random.choice([0.2, 0.8])
+    for node in names:
+        for gpus in random.choice([(1, 1), (2,), (0, 1, 1)]):
+            pod = pods[f"p{random.random():.9f}"] = {"runs": node, "gpus": gpus, "started": random.randrange(oldest)}
+            if random.random() < grouped:
+                group = pod["group"] = f"v{len(pods) // 8}-{random.randrange(2)}"
+                sizes[group] = sizes.get(group, 0) + 1
+            else:
+                pod["priority"] = random.choice([0, 0, 0, 1])
+            pod |= random.choice([{"deleting": True}, *[{"budget": "none"}] * 6, *[{}] * 60])
+    groups = {name: {"min": random.choice([1, size - 1 or 1, size, size])} for name, size in sizes.items()}
+    nodes = {name: {"gpus": 2, "cpu": 4, "labels": {"rack": f"r{number // 20}"}} for number, name in enumerate(names)}
+    return {"nodes": nodes, "pods": pods, "groups": groups, "budgets": {"none": 0}, "topologies": RACKS}
+
+
+def decisions(seed: int) -> object:
+    random = Random(seed)
+    world = VictimWorld(objects_of(random_cluster(random)))
+    members = {"count": random.choice([2, 3]), "gpus": random.choice([1, 2]), "priority": 9}
+    for name in "abc":
+        said = gang(name, members, **random.choice([{}, {}, {"required": "rack"}]))
+        if random.random() < 0.3:
+            said["groups"][name]["min"] += 1
+            said["pods"][f"{name}-leader"] = {"group": name, "cpu": 3, "priority": 9}
+        world.put(*objects(said))
+        world.run(random.choice([0, 1, 300]))
+    assert world.victims
+    return world.victims, {name: one.spec.selected_node for name, one in world.requests.items()}
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_victims_and_places_are_those_of_reading_every_pod(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    found = decisions(seed)
+    monkeypatch.setattr(candidates, "FEW_NODES", 1_000)
+    assert found == decisions(seed)
