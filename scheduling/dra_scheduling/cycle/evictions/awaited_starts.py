@@ -79,18 +79,23 @@ class AwaitedStarts:
         at, pods = self._cluster.placements, self._pods(key)
         known = {uid for unit in record.spec.under_way.units for uid in unit} if record.spec.under_way else ()
         new = (pod for pod in victims if pod.metadata.uid not in known and not pod.metadata.is_deleting)
-        is_repeated = not set(awaited.pods).isdisjoint(str(pod.key) for pod in beneficiaries)
         if any(map(_is_admitted, pods)):
             self.verdicts.setdefault(key, True)
         elif not any(at.commitment_of(pod.key) for pod in pods) or (
-            is_repeated and has_started_since(awaited.beneficiary.time, new)
+            has_started_since(awaited.beneficiary.time, new)
+            and not set(awaited.pods).isdisjoint(str(pod.key) for pod in beneficiaries)
         ):
             self.verdicts.setdefault(key, False)
 
     def opened(
-        self, key: ObjectKey, spec: EvictionRecordSpec, beneficiaries: Sequence[Pod], now: float
+        self,
+        key: ObjectKey,
+        spec: EvictionRecordSpec,
+        beneficiaries: Sequence[Pod],
+        now: float,
+        names: tuple[str, ...] | None = None,
     ) -> EvictionRecordSpec:
-        """Return the record after an eviction for these pods of one job was decided."""
+        """Return the record after an eviction for these pods of one job was decided. `names` are `names_of` them."""
         if spec.awaited_start is not None and spec.awaited_start.pods:
             return spec
         other = record_key(self._cluster, beneficiaries[0])
@@ -98,7 +103,7 @@ class AwaitedStarts:
         job = EvictedFor(record=str(other), time=time_of(now), is_in_turn=is_in_turn)
         if is_in_turn:
             return replace(spec, awaited_start=AwaitedStart(beneficiary=job))
-        if names := self.names_of(beneficiaries):
+        if names := self.names_of(beneficiaries) if names is None else names:
             return replace(spec, awaited_start=AwaitedStart(beneficiary=job, pods=names))
         # The room is held for a pod that is yet to be created.
         return with_beneficiary(replace(spec, awaited_start=None), job)

@@ -116,6 +116,7 @@ class DecidedEvictions(LoopPart):
         for unit in units:
             if unit and (self._settings.brake or unit[1:] or is_awaited):
                 by_job.setdefault(eviction_backoff.record_key(self._cluster, unit[0]), []).append(unit)
+        names = self._starts.names_of(beneficiaries)
         for key, own in by_job.items():
             pods = [pod for unit in own for pod in unit]
             if beneficiaries:
@@ -127,7 +128,7 @@ class DecidedEvictions(LoopPart):
             may_loop = self._settings.brake and eviction_backoff.may_return(self._cluster, pods[0])
             is_new = may_loop and eviction_backoff.is_another_time(spec, pods)
             if is_new and beneficiaries:
-                spec, is_new = self._starts.opened(key, spec, beneficiaries, now), False
+                spec, is_new = self._starts.opened(key, spec, beneficiaries, now, names), False
             under_way = DecidedEviction(
                 time=before.time if before.counts or (before.time and not is_new) else time_of(now),
                 units=tuple(dict.fromkeys((*earlier, *added))),
