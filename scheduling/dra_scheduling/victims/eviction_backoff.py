@@ -8,7 +8,7 @@ off.
 
 import re
 from collections.abc import Iterable
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from hashlib import sha256
 
 from msgspec.structs import replace
@@ -35,6 +35,11 @@ class EvictionBackoff:
 
     def __init__(self, cluster: Cluster, now: float, for_pod: Pod | None = None) -> None:
         self._cluster, self._now, self._for_pod = cluster, now, for_pod
+
+    @cached_property
+    def spares_anyone(self) -> bool:
+        """Whether any job has had a pause."""
+        return any(one.spec.pauses for one in self._cluster.eviction_records.values())
 
     def spared_until(self, pods: Iterable[Pod]) -> float:
         """Return when the pause ends that holds for any of these running pods; 0 if there is none."""
@@ -108,6 +113,7 @@ def was_evicted_for(cluster: Cluster, job: ObjectKey, other: ObjectKey, now: flo
     return False
 
 
+@lru_cache(maxsize=64)
 def key_in(text: str) -> ObjectKey:
     """Return the key that a record has as `NAMESPACE/NAME`."""
     namespace, _, name = text.rpartition("/")

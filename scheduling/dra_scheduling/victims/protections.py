@@ -30,7 +30,8 @@ class Protections:
     def __init__(
         self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float, *, brake: bool = True
     ) -> None:
-        is_braked = brake and not preemptor.is_system
+        self._is_system = preemptor.is_system
+        is_braked = brake and not self._is_system
         self._backoff = EvictionBackoff(occupants.cluster, now, preemptor.pods[0]) if is_braked else None
         self._occupants, self._cluster = occupants, occupants.cluster
         self._preemptor, self._rights, self._now = preemptor, rights, now
@@ -41,6 +42,9 @@ class Protections:
 
     def unprotected(self, units: Sequence[Unit]) -> list[Unit]:
         """Return the units that may go, each taken alone."""
+        if self._backoff and len(units) >= len(self._cluster.eviction_records) and not self._backoff.spares_anyone:
+            # Finding the record of each pod would cost more than this look at all records.
+            self._backoff = None
         return self.without(units, {unit: why for unit in units if (why := self.reason(unit))})
 
     def without(self, units: Sequence[Unit], protected: Mapping[Unit, str]) -> list[Unit]:
@@ -122,7 +126,7 @@ class Protections:
 
     def _min_runtime(self, unit: Unit) -> str:
         job, queues = unit.job, self._cluster.queues
-        if not queues or unit.is_surplus or unit.tier.state is not OccupantState.RUNNING or self._preemptor.is_system:
+        if not queues or unit.is_surplus or unit.tier.state is not OccupantState.RUNNING or self._is_system:
             return ""
         if job.queue not in self._min_runtimes:
             self._min_runtimes[job.queue] = queues.min_runtime(self._preemptor.job.queue, job.queue)

@@ -5,10 +5,10 @@ to free what the job lacks, and the least work that this loses. A member of a ga
 """
 
 import heapq
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import groupby, islice
-from typing import NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
@@ -35,6 +35,7 @@ FEW_NODES = 32
 """A domain of up to so many nodes is always read as a whole."""
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
+Answer = TypeVar("Answer")
 Part = tuple[Cost, list[Occupant]]
 """Candidates that go only together, and the least that this costs."""
 
@@ -120,6 +121,7 @@ class Candidates:
         self.is_complete = True
         """Whether no possible victim is left out."""
         self.steps = 0
+        self._answers: dict[Hashable, dict[str, Any]] = {}
         self._rooms = [DemandRooms(occupants, demand) for demand in preemptor.demands]
         self._anywhere = [one for one in self._holders_for_any_node() if one.attributes in self._tiers]
         self._on_shared_pools = self._holders_of_shared_pools()
@@ -186,7 +188,7 @@ class Candidates:
         )
         fresh = []
         for node in bounds.missing:
-            least = rough.get(node) or rough.setdefault(node, self._costs.of_any(self._local((node,))))
+            least = rough.get(node) or rough.setdefault(node, self._once(node, Cost, self._cheapest_pod))
             fresh.append((least_of([least, *self._first_remote]) if self._first_remote else least, node))
         bounds.fill(fresh)
         heap, counted = bounds.order.copy(), bounds.counted
@@ -199,13 +201,33 @@ class Candidates:
                 continue
             if node not in counted or counted[node][1] != occupants.now:
                 self.steps += COUNT_STEPS
-                bounds.count(node, self._least_cost((node,)), occupants.now)
+                closer = self._once(node, self._preemptor.demands[0], self._least_cost)
+                bounds.count(node, closer, occupants.now)
             if not isinstance(found := counted[node][0], Cost):
                 self.refused.append(((node,), found))
             elif found == cost:
                 yield cost, node
             else:
                 heapq.heappush(heap, (found, node))
+
+    def _once(self, node: str, question: Hashable, answer: Callable[[Domain], Answer]) -> Answer:
+        """Return the answer for a node, which is kept for this moment while its own pods keep their tiers.
+
+        The other tables are lost whenever a tier changes anywhere, as it often does from one job to the next.
+        """
+        if self._first_remote:
+            return answer((node,))
+        if question not in self._answers:
+            self._answers[question] = self._occupants.cost_table((self._rights.reason, question))
+        table, tiers = self._answers[question], self._tiers
+        terms = self._occupants.now, [tiers.get(one.attributes) for one in self._occupants.on[node]]
+        if node not in table or table[node][0] != terms:
+            table[node] = terms, answer((node,))
+        found: Answer = table[node][1]
+        return found
+
+    def _cheapest_pod(self, nodes: Domain) -> Cost:
+        return self._costs.of_any(self._local(nodes))
 
     def _stays_closed(self, term: Domains, node: str) -> bool:
         """Whether affinity or spread keeps the pod off the node, and counts none of the pods that could go for it."""
@@ -333,7 +355,10 @@ class Candidates:
 
 def least_of(costs: Sequence[Cost]) -> Cost:
     """Return a bound for all of these. Its `pods` are the fewest of any, which tells whether one pod might do."""
-    return min(costs)._replace(pods=min([one.pods for one in costs])) if costs else Cost()
+    if not costs:
+        return Cost()
+    least, pods = min(costs), min([one.pods for one in costs])
+    return least if least.pods == pods else least._replace(pods=pods)
 
 
 def _fewest(gains: Sequence[tuple[int, int]], amount: int) -> int:
