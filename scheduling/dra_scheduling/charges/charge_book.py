@@ -97,10 +97,12 @@ class ChargeBook:
             pods, self.touched_pods = self.touched_pods, set()
             for key in pods:
                 self._refresh_pod(key)
+            self.sums.count_repeats()
         if self.touched_claims:
             claims, self.touched_claims = self.touched_claims, set()
             for key in claims:
                 self._refresh_claim(key)
+            self.sums.count_repeats()
 
     def _follow_trials(self) -> None:
         """Count as touched what trials have changed, unless all of it was rolled back before anybody looked."""

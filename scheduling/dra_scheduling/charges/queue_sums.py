@@ -104,14 +104,20 @@ class QueueSums:
         self._of_descendants: _Sums = {}
         self.kept_outside: Amounts = NO_AMOUNTS
         """What this scheduler's non-preemptible pods hold in queues that are not in the tree."""
+        self._last: tuple[ChargeEntry | None, ChargeEntry | None] = None, None
+        self._repeats = 0
+        """How often the last replacement has come again, and is not counted yet. Victims come by the thousand."""
 
     def get(self, queue: str, figure: Figure) -> Amounts:
         """Return a figure of the queue and its descendants."""
+        if self._repeats:
+            self.count_repeats()
         own, below = self._own.get((queue, figure), NO_AMOUNTS), self._of_descendants.get((queue, figure))
         return plus(own, below) if own and below else below or own
 
     def set_paths(self, paths: Mapping[str, tuple[str, ...]]) -> None:
         """Sum up along another tree, given as the path from each queue to the top."""
+        self.count_repeats()
         self._paths, self._of_descendants, self.kept_outside = paths, {}, NO_AMOUNTS
         for (queue, figure), amounts in self._own.items():
             if figure is Figure.NON_PREEMPTIBLE:
@@ -121,13 +127,28 @@ class QueueSums:
 
     def replace(self, before: ChargeEntry | None, now: ChargeEntry | None) -> None:
         """Count an entry instead of another one. Placing a pod seldom changes what its queue requests."""
+        if before and now and (before, now) == self._last and before.payer.is_preemptible and now.payer.is_preemptible:
+            self._repeats += 1
+            return
+        if self._repeats:
+            self.count_repeats()
+        self._last = before, now
+        self._replace(before, now, 1)
+
+    def count_repeats(self) -> None:
+        """Count the replacements that were put off, so that reading changes nothing."""
+        times, self._repeats = self._repeats, 0
+        if times:
+            self._replace(*self._last, times)
+
+    def _replace(self, before: ChargeEntry | None, now: ChargeEntry | None, times: int) -> None:
         before = before if before and before.demand.expected else None
         now = now if now and now.demand.expected else None
         figures = _BESIDES_REQUESTED if before and now and _is_same_request(before, now) else FIGURES
         if before is not None and (old := figures[before.payer.stage]):
-            self._count(before, -1, old)
+            self._count(before, -times, old)
         if now is not None and (new := figures[now.payer.stage]):
-            self._count(now, 1, new)
+            self._count(now, times, new)
 
     def _count(self, entry: ChargeEntry, sign: int, figures: tuple[Figure, ...]) -> None:
         queue, stage = entry.payer.queue, entry.payer.stage
