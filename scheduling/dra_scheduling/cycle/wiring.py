@@ -87,7 +87,9 @@ class Wiring:
         pods.restore(value for value in objects if isinstance(value, BindRequest))
         self.shares = ShareChanges(cluster, known.shares, pods.queue)
         self.victims = VictimChanges(cluster, pods.queue, known.victim_changes)
-        self.searches = BackgroundSearches(cluster, pods.queue, background, settings.patience_seconds, known.background)
+        self.searches = BackgroundSearches(
+            cluster, pods.queue, background, settings.patience_seconds, known.background, lambda: preemption.occupants
+        )
         self.cache = CacheExpiry(cluster, pods.queue, settings.cache_seconds) if settings.cache_seconds else None
 
         self.provisioner = self.disruptor = None

@@ -55,9 +55,16 @@ Decided = tuple[Sequence[Outcome], int]
 class ForegroundSearch(PlaceSearch):
     """A search in the loop. It raises `TooLongError` once it `is_long`, unless the background's `finding` holds."""
 
-    def __init__(self, is_long: IsLate, finding: BackgroundResult | None = None, *, is_hard: bool = False) -> None:
+    def __init__(
+        self,
+        is_long: IsLate,
+        finding: BackgroundResult | None = None,
+        *,
+        is_hard: bool = False,
+        settled: result_checks.SettledNodes | None = None,
+    ) -> None:
         """For a job that `is_hard`, no search for victims is begun."""
-        self._ask, self._result, self._is_hard = is_long, finding, is_hard
+        self._ask, self._result, self._is_hard, self._settled = is_long, finding, is_hard, settled
         self._was_long = False
         self._is_thorough = bool(finding and finding.victims and finding.victims.places and not finding.refusals)
         """Whether the job may fit without the victims by now. Another copy would again miss what is freed meanwhile."""
@@ -104,7 +111,7 @@ class ForegroundSearch(PlaceSearch):
     ) -> SearchResult:
         """Return what the function of that name returns."""
         known = None if self._result is None else self._result.victims
-        if known is not None and (result := checked_victims(occupants, preemptor, known, now)) is not None:
+        if known is not None and (result := checked_victims(occupants, preemptor, known, now, self._settled)):
             self.has_used_finding = True
             return result
         self._was_long |= self._is_hard
@@ -190,7 +197,8 @@ class BackgroundAttempts:
     def _take_over(self, key: str, pods: Sequence[Pod], budget: SearchBudget, now: float, is_long: IsLate) -> Decided:
         """Decide about a job whose search in the background has ended."""
         own, attempts = self.searches.by_key[key], self.attempts
-        search = ForegroundSearch(is_long, current_result(self.cluster, own, attempts.tried(pods), attempts.hints))
+        finding = current_result(self.cluster, own, attempts.tried(pods), attempts.hints)
+        search = ForegroundSearch(is_long, finding, settled=self.searches.early.still_true)
         try:
             found, steps = attempts.decide(pods, budget, now, search)
             missed = own.missed if search.has_used_finding else ClusterEvent.NOTHING

@@ -3,7 +3,8 @@
 A result only says where to look. Every place is asked of the rules again, so a stale one cannot give a device twice.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 from math import inf
 from typing import Any, cast
 
@@ -25,13 +26,15 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Refused, Unschedulable, Waiting
 from dra_scheduling.victims.actions import SearchResult
 from dra_scheduling.victims.eviction_units import FREE, Unit, cost_of, occupants_of
-from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import Victims
 
 _KINDS = {kind.__name__: kind for kind in (Unschedulable, Waiting, OutOfBudget)}
+SettledNodes = Callable[[Preemptor, Sequence[Occupant]], Mapping[str, Sequence[Assignment]]]
+"""Returns, by node, the assignments that are known to hold once these victims are gone."""
 
 
 def pods_basis(pods: Iterable[Pod]) -> str:
@@ -121,10 +124,13 @@ def checked_places(
     return tuple(found) if len(found) == len(places) else ()
 
 
-def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVictims, now: float) -> SearchResult | None:
+def checked_victims(
+    occupants: Occupants, preemptor: Preemptor, found: FoundVictims, now: float, settled: SettledNodes | None = None
+) -> SearchResult | None:
     """Return the result for the cluster as it is; None if the victims do not make room, or are no longer all needed.
 
-    Whether they may be evicted is for `eviction_refusal` to say, as after any search.
+    Whether they may be evicted is for `eviction_refusal` to say, as after any search. The nodes that are `settled`
+    need no trial.
     """
     if not found.places:
         return SearchResult(
@@ -148,12 +154,18 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
     changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
     suspects = [unit for unit in units if _may_be_needless(unit, bounds, changed)]
     moves: dict[str, Assignment] = {}
+    known = {} if settled is None else settled(preemptor, pods)
+    tried = {one.node for one in found.places} - known.keys() | {one.node for one in occupants_of(suspects)}
+    places = [one for one in found.places if one.node in tried]
+    near = [unit for unit in units if not known or any(one.node in tried for one in unit.occupants)]
     with cluster.statement() as statement:
         trials = Trials(cluster, statement, preemptor.pods, SearchBudget())
-        trials.evict_only(pods)
-        assignments = checked_places(cluster, statement, found.places, preemptor.pods)
-        if not assignments or any(_can_spare(trials, unit, units, assignments) for unit in suspects):
+        trials.evict_only(occupants_of(near))
+        checked = checked_places(cluster, statement, places, preemptor.pods)
+        if len(checked) < len(places) or any(_can_spare(trials, unit, near, checked) for unit in suspects):
             return None
+        by_uid = {one.pod.metadata.uid: one for one in chain(*known.values(), checked)}
+        assignments = tuple(by_uid[one.uid] for one in found.places)
         if found.reason == CONSOLIDATE:
             moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
             trials.evict_only(one for one in pods if one.is_leaving)

@@ -6,6 +6,7 @@ started again on a snapshot, while the loop goes on. There is one such search at
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
+from functools import cache, partial
 from typing import Protocol
 
 import msgspec
@@ -13,6 +14,7 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.background.early_checks import EarlyChecks, portions_of
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.part import LoopPart
@@ -24,6 +26,7 @@ from dra_scheduling.fit.backfill import ShareRank
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.occupants import Occupants
 
 PLAN = "plan"
 """The key of the search for new nodes. Those of jobs are `search_key`."""
@@ -70,6 +73,8 @@ class LongSearch(msgspec.Struct, kw_only=True):
     """How many of its results were of no use."""
     missed: ClusterEvent = ClusterEvent.NOTHING
     """What has changed since its snapshot."""
+    unchecked: int = 0
+    """How many portions of its victims are to be checked before the job has its attempt."""
 
     @property
     def is_last(self) -> bool:
@@ -107,7 +112,9 @@ class BackgroundSearches(LoopPart):
         background: Background,
         patience: float | None,
         state: BackgroundState,
+        occupants: Callable[[], Occupants] | None = None,
     ) -> None:
+        self.early = EarlyChecks(cluster, occupants or cache(partial(Occupants, cluster)))
         self._cluster, self._queue, self._background = cluster, queue, background
         self.patience = patience
         """The seconds that a search may take in the loop; None for any time."""
@@ -137,12 +144,17 @@ class BackgroundSearches(LoopPart):
                 if one.number == event.number:
                     one.has_ended, one.finding = True, event.finding
                     one.stale = MOST_ATTEMPTS if event.finding is None else one.stale
-                    self._queue.resume(one.uids if key != PLAN else ())
+                    one.unchecked = len(portions_of(event.finding and event.finding.victims))
+                    self._queue.resume(() if key == PLAN or one.unchecked else one.uids)
 
-    def update(self, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def update(self, now: float) -> None:
         """Give the next job its attempt, in which it starts its search; forget those that no longer wait for one."""
         while (key := self._next_key()) is not None:
             one = self.by_key[key]
+            if one.unchecked and one.finding and (victims := one.finding.victims):
+                left, one.unchecked, one.was_called = one.unchecked, one.unchecked - 1, False
+                self.early.check(victims, portions_of(victims)[-left], self._queue.pods_of(one.uids), now)
+                return
             if self._is_ready(one) or (not one.was_called and self._queue.resume(one.uids)):
                 one.was_called = True
                 return
@@ -175,7 +187,7 @@ class BackgroundSearches(LoopPart):
         if self.is_planning and pod.metadata.uid in self._planned:
             return True
         own = self.by_key.get(key)
-        return own is not None and not own.has_ended and bool(self._running)
+        return own is not None and (own.unchecked > 0 or (not own.has_ended and bool(self._running)))
 
     def part_for(self, key: str, pods: Sequence[Pod]) -> float:
         """Return the part of the foreground time limit that an attempt of these pods gets."""
@@ -192,7 +204,7 @@ class BackgroundSearches(LoopPart):
         """Let the search go on in the background, at once unless another job's does."""
         before, cluster = self.by_key.get(key), self._cluster
         job, entry = cluster.jobs.job_of(pods[0]), self._queue.entry(pods[0])
-        self._running.pop(key, None)
+        self._stop(key)
         own = self.by_key[key] = LongSearch(
             uids=tuple(pod.metadata.uid for pod in pods),
             priority=job.priority + self._queue.is_repair(pods[0]) * REPAIR_PRIORITY,
@@ -215,7 +227,7 @@ class BackgroundSearches(LoopPart):
 
     def end(self, key: str, *, is_in_vain: bool = False) -> None:
         """Forget a search, and let the pods try again that have waited behind it."""
-        self._running.pop(key, None)
+        self._stop(key)
         if (ended := self.by_key.pop(key, None)) is None:
             return
         if self._queue.rate_limiter.floods(ended.tenant):
@@ -229,6 +241,10 @@ class BackgroundSearches(LoopPart):
                 del self._wasted[next(iter(self._wasted))]
         behind, self._behind = self._behind, {}
         self._queue.resume(behind)
+
+    def _stop(self, key: str) -> None:
+        if self._running.pop(key, None) and key != PLAN:
+            self.early.clear()
 
     def _is_ready(self, one: LongSearch) -> bool:
         return any(self._queue.state_of(uid) is EntryState.READY for uid in one.uids)

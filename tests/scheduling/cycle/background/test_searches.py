@@ -8,11 +8,13 @@ from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
-from dra_cases.call_counts import calls_of
+from dra_cases.call_counts import calls_of, calls_to
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes
 from dra_cases.victim_fleets import full, with_gangs
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.cycle.background import early_checks
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
@@ -496,3 +498,57 @@ def test_a_subgroup_that_fits_nowhere_does_not_take_the_results_of_its_sibling()
     finish_all(world)
 
     assert (sorted(world.requests), world.searches.started) == (["y0", "y1"], [])
+
+
+def checking_victims(monkeypatch: pytest.MonkeyPatch, portions: int = 4) -> tuple[BackgroundWorld, list[str]]:
+    """Return a world that has checked so many of the four nodes that a gang is to reclaim, and these nodes."""
+    monkeypatch.setattr(early_checks, "PORTION", 8)
+    world = searching(with_gangs(full(5), 1, 4), readings=0)
+    number, result = world.searches.started.pop()
+    world.scheduler.observe(SearchEnded(number, result), world.now)
+    for _ in range(portions):
+        assert not world.scheduler.decide(world.now).victims
+    return world, [one.node for one in result.victims.places]
+
+
+def test_other_pods_are_placed_while_many_victims_are_checked(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, _ = checking_victims(monkeypatch, portions=1)
+    world.ports["deadlines"].readings = 10**4
+    world.put(*objects({"pods": {"small": {"cpu": "100m", "queue": "own"}}}))
+
+    first, *_ = world.run()
+
+    assert ([one.pod.key.name for one in first.assignments], len(first.victims)) == (["small"], 0)
+    assert (len(world.victims), len(world.requests)) == (32, 5)
+    world.assert_consistent()
+
+
+@pytest.mark.parametrize(("is_resumed", "evicted"), [(False, 0), (True, 32)], ids=["same loop", "from a snapshot"])
+def test_the_attempt_repeats_no_trial_that_it_knows_of(
+    monkeypatch: pytest.MonkeyPatch, *, is_resumed: bool, evicted: int
+) -> None:
+    world, _ = checking_victims(monkeypatch)
+    if is_resumed:
+        world.resume()
+
+    assert (calls_to(world.run, Statement.evict), len(world.victims)) == ([evicted], 32)
+    world.finish_evictions()
+    world.ports["deadlines"].readings = 10**4
+    world.run()
+    assert len(world.placed) == 4
+
+
+@pytest.mark.parametrize("change", ["a pod takes the cpu", "a taint", "a device is gone", "a limit"])
+def test_a_change_after_the_check_of_a_node_keeps_its_victims(monkeypatch: pytest.MonkeyPatch, change: str) -> None:
+    world, (node, *_) = checking_victims(monkeypatch)
+    said = {
+        "a pod takes the cpu": {"pods": {"late": {"runs": node, "cpu": 64, "is": "non-preemptible", "queue": "other"}}},
+        "a taint": {"nodes": {node: {"gpus": 8, "cpu": 64, "taints": ["broken=yes:NoSchedule"]}}},
+        "a device is gone": {"nodes": {node: {"gpus": 7, "cpu": 64}}},
+        "a limit": {"quotas": {"own": {"quota": 40, "limit": 24}}},
+    }
+    world.put(*objects(said[change]))
+
+    world.run()
+
+    assert world.victims == []
