@@ -59,7 +59,9 @@ class ClusterEvent(IntFlag):
 
     # `Flag` takes a microsecond to look up a result, and each event that is observed needs several.
     def __or__(self, other: int) -> "ClusterEvent":
-        return _event(int.__or__(self, other)) if other else self
+        if not other:
+            return self
+        return other if not self and type(other) is ClusterEvent else _event(int.__or__(self, other))
 
     def __and__(self, other: int) -> "ClusterEvent":
         return _event(int.__and__(self, other))

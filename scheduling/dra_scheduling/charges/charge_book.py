@@ -145,8 +145,8 @@ class ChargeBook:
         for name, amount in amounts.items():
             if name in NODE_RESOURCES:
                 continue
-            if payer.stage in _USING and payer.shown != OTHER_SCHEDULERS:
-                add_count(self.in_use, (payer.shown, namespace, name), sign * amount)
+            if payer.stage in _USING and (shown := payer.shown) != OTHER_SCHEDULERS:
+                add_count(self.in_use, (shown, namespace, name), sign * amount)
             if part := amount % ONE_DEVICE:
                 add_count(self.parts, (name, part), sign)
 

@@ -51,11 +51,11 @@ def _promised_away(cluster: Cluster, pod: Pod) -> Refusal | None:
 
 def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass | Refusal:
     """Return what the pod asks of a node, or the first thing that keeps it from every node."""
-    found = (
-        admin_refusal(resolved, cluster.namespaces.get(pod.metadata.namespace))
-        or _sharing_refusal(cluster, pod, resolved)
-        or cluster.pod_classes.class_of(pod, resolved, cluster.classes)
-    )
+    refusal = None
+    if resolved.claims:
+        namespace = cluster.namespaces.get(pod.metadata.namespace)
+        refusal = admin_refusal(resolved, namespace) or _sharing_refusal(cluster, pod, resolved)
+    found = refusal or cluster.pod_classes.class_of(pod, resolved, cluster.classes)
     if not isinstance(found, PodClass):
         # Repairing a claim would not help a pod that a rule refuses anyway.
         return cluster.pod_classes.rule_refusal(pod) or found

@@ -16,7 +16,12 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.old_methods import OldLedger
-from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult, ResourceClaim
+from dra_scheduling.model.claims import (
+    EXTENDED_CLAIM_ANNOTATION,
+    AllocationResult,
+    DeviceRequestAllocationResult,
+    ResourceClaim,
+)
 from dra_scheduling.model.ids import DeviceID, PoolKey
 
 Holder = str
@@ -54,7 +59,7 @@ class Held(msgspec.Struct, frozen=True):
     @property
     def everything(self) -> tuple[DeviceID, ...]:
         """All devices, shared ones too."""
-        return (*self.devices, *(share.device for share in self.shares)) if self.shares else self.devices
+        return (*self.devices, *[share.device for share in self.shares]) if self.shares else self.devices
 
 
 class TakenDevices:
@@ -164,14 +169,14 @@ class Ledger(OldLedger):
 
     def hold(self, source: Source, holder: Holder, devices: Iterable[DeviceID], shares: Iterable[Share] = ()) -> None:
         """Let `source` say that `holder` has these devices and shares and nothing else; it replaces what it said."""
-        self._replace(source, Held(holder, tuple(devices), tuple(shares)))
+        self.put(source, Held(holder, tuple(devices), tuple(shares)))
 
     def release(self, source: Source) -> tuple[DeviceID, ...]:
         """Let `source` say nothing any more; return the devices that it held, or held shares of."""
         before = self._held.get(source)
         if before is None:
             return ()
-        self._replace(source, None)
+        self.put(source, None)
         return before.everything
 
     def learn(self, pool: PoolKey, charge_of: Callable[[str], Charge | None]) -> None:
@@ -187,13 +192,15 @@ class Ledger(OldLedger):
     def is_taken(self, device: DeviceID) -> bool:
         """Whether any source says that somebody has the device or a share of it."""
         taken = self._pools.get(device[:2])
-        return taken is not None and taken.has(device.device)
+        return taken is not None and (device.device in taken.dedicated or device.device in taken.shared)
 
     def has_share(self, holder: Holder, share: Share) -> bool:
         """Whether any source says that the holder has this share."""
-        taken = self._pools.get(share.device.pool_key)
-        said = taken.shared.get(share.device.device, {}) if taken is not None else {}
-        return any(who == holder and share in shares for who, shares in said.values())
+        taken = self._pools.get(share.device[:2])
+        for who, shares in taken.shared.get(share.device.device, {}).values() if taken is not None else ():
+            if who == holder and share in shares:
+                return True
+        return False
 
     def holders(self, device: DeviceID) -> frozenset[Holder]:
         """Return who has the device as a whole; more than one means that it was given twice."""
@@ -228,7 +235,8 @@ class Ledger(OldLedger):
         found._take(source, more)
         return found
 
-    def _replace(self, source: Source, said: Held | None) -> None:
+    def put(self, source: Source, said: Held | None) -> None:
+        """Let `source` say this instead of what it said, or with None nothing."""
         if self._journal.is_undoing:
             # Whatever follows from claims and plans that come back: what was taken has an inverse of its own.
             return
@@ -281,9 +289,10 @@ class Ledger(OldLedger):
         taken = self._pools.get(key)
         if taken is None:
             taken = self._pools[key] = TakenDevices()
-        if not taken.has(device.device):
+        name = device.device
+        if name not in taken.dedicated and name not in taken.shared:
             self.taken_count += 1
-            taken.uncharged.add(device.device)
+            taken.uncharged.add(name)
         taken.stamp = object()
         return taken
 
@@ -341,7 +350,7 @@ def held_by(holder: Holder, allocation: AllocationResult | None) -> Held:
 
 def special_owner(claim: ResourceClaim) -> str:
     """Return the uid of the pod whose special claim this is, or nothing."""
-    owner = claim.metadata.controller
+    owner = claim.metadata.controller if EXTENDED_CLAIM_ANNOTATION in claim.metadata.annotations else None
     return owner.uid if owner is not None and claim.is_special_claim_of(owner.name, owner.uid) else ""
 
 
@@ -357,7 +366,5 @@ def special_holder(pod_uid: str) -> Holder:
 
 
 def _share(result: DeviceRequestAllocationResult, number: int) -> Share:
-    consumed = tuple(
-        sorted((full_name(name, result.driver), amount.nano) for name, amount in result.consumed_capacity.items())
-    )
-    return Share(result.device_id, result.share_id or f"{result.request} {number}", consumed)
+    consumed = [(full_name(name, result.driver), amount.nano) for name, amount in result.consumed_capacity.items()]
+    return Share(result.device_id, result.share_id or f"{result.request} {number}", tuple(sorted(consumed)))

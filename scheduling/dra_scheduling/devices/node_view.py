@@ -317,7 +317,7 @@ class PoolOnNode(OldNodePool):
     def failures(self, selection: Selection, mask: int) -> Iterator[tuple[int, str]]:
         """Yield the failing program's index and its error for each device of the mask that the selection failed on."""
         for number in members(mask & self._select(selection)[1]):
-            slice_view, inner = self._place(number)
+            slice_view, inner = self.place_of(number)
             for index, program in enumerate(selection.programs):
                 if text := slice_view.indexed_slice.error_text(program, inner):
                     yield index, text
@@ -331,19 +331,20 @@ class PoolOnNode(OldNodePool):
 
     def device(self, number: int) -> Device:
         """Return the device behind a bit."""
-        slice_view, inner = self._place(number)
+        slice_view, inner = self.place_of(number)
         return slice_view.indexed_slice.devices[inner]
 
     def placement(self, number: int) -> DevicePlacement:
         """Return where the device behind a bit can be reached."""
-        slice_view, inner = self._place(number)
+        slice_view, inner = self.place_of(number)
         return slice_view.indexed_slice.placement(inner)
 
     def skipped_operations(self, number: int) -> tuple[str, ...]:
         """Return the `skipNodeOperations` of the slice of the device behind a bit."""
-        return self._place(number)[0].indexed_slice.content.spec.skip_node_operations
+        return self.place_of(number)[0].indexed_slice.content.spec.skip_node_operations
 
-    def _place(self, number: int) -> tuple[SliceOnNode, int]:
+    def place_of(self, number: int) -> tuple[SliceOnNode, int]:
+        """Return the slice of the device behind a bit, and its number there."""
         slice_view = self.slice_views[bisect_right(self._offsets, number) - 1]
         return slice_view, number - slice_view.offset
 

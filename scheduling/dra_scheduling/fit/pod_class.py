@@ -42,6 +42,7 @@ from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.identity_cache import IdentityCache
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
@@ -218,6 +219,7 @@ class PodClassCache:
         "_period",
         "_pod_classes",
         "_queries",
+        "_replicas",
         "_revision",
         "_rulebook",
         "_signed_specs",
@@ -238,6 +240,7 @@ class PodClassCache:
         self._spec_signers = [rule.signature for rule in rulebook.local_rules if rule.signs_only_spec]
         self._other_signers = [rule.signature for rule in rulebook.local_rules if not rule.signs_only_spec]
         self._signed_specs: dict[bytes, bytes] = {}
+        self._replicas = IdentityCache[bytes]()
         self._last: tuple[Pod, PodClass] | None = None
         self._variants: dict[Hashable, PodClass] = {}
         self._variants_weight = 0
@@ -283,6 +286,7 @@ class PodClassCache:
             known.popitem(last=False)
         self._period, self._last = self._period + 1, None
         self._signed_specs.clear()
+        self._replicas.clear()
         self._forget_variants()
         return len(known) < before
 
@@ -340,6 +344,11 @@ class PodClassCache:
 
     def _key(self, pod: Pod, resolved: ResolvedClaims, view: RuleView) -> tuple[bytes, ...]:
         """Return everything that a verdict may depend on: the signatures of the rules, and the pod's claims."""
+        of_spec = self._replicas.get(pod.spec) or self._replicas.keep(pod.spec, self._signed_spec(pod, view))
+        others = _encoder.encode([sign(pod, view) for sign in self._other_signers])
+        return (of_spec, others, *map(claim_signature, resolved.claims))
+
+    def _signed_spec(self, pod: Pod, view: RuleView) -> bytes:
         # Replicas differ in the names of their volumes and claims.
         spec = _spec_encoder.encode(replace(pod.spec, volumes=(), resource_claims=()))
         of_spec = self._signed_specs.get(spec)
@@ -347,5 +356,4 @@ class PodClassCache:
             if len(self._signed_specs) >= KEPT_SPECS:
                 self._signed_specs.clear()
             of_spec = self._signed_specs[spec] = _encoder.encode([sign(pod, view) for sign in self._spec_signers])
-        others = _encoder.encode([sign(pod, view) for sign in self._other_signers])
-        return (of_spec, others, *map(claim_signature, resolved.claims))
+        return of_spec

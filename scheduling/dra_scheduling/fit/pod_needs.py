@@ -11,6 +11,7 @@ from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import Title
+from dra_scheduling.basics.identity_cache import IdentityCache
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.pod_resize import incoming_surplus
 from dra_scheduling.basics.refusals import Refusal
@@ -19,9 +20,12 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import Split, extended_names, split
 from dra_scheduling.extended_resources.special_claim import SpecialClaim, limit_refusal, special_claim
 from dra_scheduling.model.claims import DeviceClaim, ResourceClaimSpec
+from dra_scheduling.model.expiry import on_expiry
 from dra_scheduling.model.pods import Pod
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
+_signed_claims = IdentityCache[tuple[str, bytes]]()
+on_expiry(_signed_claims.clear)
 
 Asked = tuple[bytes, ...]
 """What claims ask for, as text: one claim after the other, under the names that messages use."""
@@ -116,7 +120,11 @@ def claim_signature(item: PodClaim) -> bytes:
     """Return the part of a claim that decides where its pod fits."""
     if item.allocation is not None:
         return _encoder.encode((str(item.claim.key), item.allocation.node_selector, item.allocation.devices.results))
-    return _encoder.encode((display_name(item), item.claim.spec))
+    name, spec = display_name(item), item.claim.spec
+    known = _signed_claims.get(spec)
+    if known is None or known[0] != name:
+        known = _signed_claims.keep(spec, (name, _encoder.encode((name, spec))))
+    return known[1]
 
 
 def _special_name(choice: Split) -> str:

@@ -1,6 +1,7 @@
 """The cluster's queues as a tree. It is rebuilt at the first question after a spec has changed."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cached_property
 
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueUsage
@@ -84,7 +85,6 @@ class QueueTree:
         self.elsewhere: Callable[[str], str | None] = no_other_shard
         """Returns the message for a queue that another shard has."""
         self._terms: dict[str, QueueTerms] = {}
-        self._built: _Links | None = None
 
     def __len__(self) -> int:
         return len(self.objects)
@@ -197,14 +197,12 @@ class QueueTree:
             found = [self.written_terms(name).reclaim_min_runtime for name in path]
         return next((seconds for seconds in found if seconds is not None), 0.0)
 
-    @property
+    @cached_property
     def _links(self) -> _Links:
-        if self._built is None:
-            self._built = _Links(self._terms)
-        return self._built
+        return _Links(self._terms)
 
     def _changed(self) -> ClusterEvent:
-        self._built = None
+        vars(self).pop("_links", None)
         self.revision += 1
         return ClusterEvent.QUEUES
 

@@ -5,13 +5,12 @@ published or not.
 """
 
 from collections.abc import Callable, Collection, Iterable
-from itertools import filterfalse
-from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.devices import PoolIndex
+from dra_scheduling.devices.indexed_slice import NO_NODE
 from dra_scheduling.devices.ledger import Held, Ledger, Source, held_by, holder_of, special_holder, special_owner
 from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation
@@ -23,7 +22,6 @@ from dra_scheduling.state.change_log import ChangeLog
 NOTHING_HELD = Held("")
 NO_POD = ""
 """Stands for the pod, and its entry, of an allocation that a claim is given before it has a consumer."""
-_pool_key = attrgetter("pool_key")
 
 
 class Intent(NamedTuple):
@@ -90,15 +88,22 @@ class ClaimBook:
 
     def intended_allocation(self, key: ObjectKey) -> AllocationResult | None:
         """Return the allocation that is on its way to this claim, with its node selector, if there is one."""
-        coming = self._intents_for(key) if key in self._intents else None
+        intents = self._intents.get(key)
+        if intents is None:
+            return None
+        claim = self._claims.get(key)
         # Should they disagree, the order of arrival must not decide: a rollback changes it.
-        return coming[min(coming)].allocation if coming else None
+        for user in sorted(intents):
+            if _is_coming(intents[user], claim):
+                return intents[user].allocation
+        return None
 
     def intended_consumers(self, key: ObjectKey) -> frozenset[str]:
         """Return the uids of the pods that are about to become consumers of the claim."""
         if key not in self._intents:
             return frozenset()
-        return frozenset([pod_uid for pod_uid, _ in self._intents_for(key) if pod_uid != NO_POD])
+        claim, intents = self._claims.get(key), self._intents[key].items()
+        return frozenset([uid for (uid, _), intent in intents if uid != NO_POD and _is_coming(intent, claim)])
 
     def special_claims_of(self, pod: Pod) -> tuple[ResourceClaim, ...]:
         """Return the special claims that exist for exactly this pod, by name."""
@@ -159,7 +164,8 @@ class ClaimBook:
     def intend(self, pod_uid: str, intents: Collection[Intent]) -> ClusterEvent:
         """Hold what a BindRequest or plan of the pod gives away, until `withdraw`; return what pods that could help."""
         freed: list[DeviceID] = []
-        before = self._prospects(intents)
+        # Mostly a claim gets its first allocation, which is news without any comparison.
+        before = None if any(map(self._is_first, intents)) else self._prospects(intents)
         for intent in intents:
             holder = special_holder(pod_uid) if intent.claim is None else str(intent.claim)
             freed += self.hold(_intent_source(pod_uid, intent), held_by(holder, intent.allocation))
@@ -188,12 +194,12 @@ class ClaimBook:
         before = ledger.said_by(source) or NOTHING_HELD
         if before == now:
             return []
-        taken = list(filterfalse(ledger.is_taken, now.devices))
+        taken = [device for device in now.devices if not ledger.is_taken(device)]
         if now.shares:
             taken += [share.device for share in now.shares if not ledger.has_share(now.holder, share)]
         if devices := now.everything:
-            ledger.hold(source, now.holder, now.devices, now.shares)
-            for key in set(map(_pool_key, devices)):
+            ledger.put(source, now)
+            for key in {device.pool_key for device in devices}:
                 self._pools.teach(key, ledger)
         else:
             ledger.release(source)
@@ -215,20 +221,18 @@ class ClaimBook:
         before = self._assumed.get(key)
         self._changes.journal.note(lambda: self.forget(key) if before is None else self.assume(key, before))
 
-    def _intents_for(self, key: ObjectKey) -> dict[tuple[str, str], Intent]:
-        """Return what is on its way to the claim, by pod and entry. An earlier claim of this name gets nothing more."""
-        claim = self._claims.get(key)
-        return {
-            user: intent
-            for user, intent in self._intents[key].items()
-            if not intent.is_promised and (claim is None or intent.claim_uid in {"", claim.metadata.uid})
-        }
+    def _is_first(self, intent: Intent) -> bool:
+        claim = None if intent.claim is None or intent.claim in self._intents else self._claims.get(intent.claim)
+        return claim is not None and claim.status.allocation is None and _is_coming(intent, claim)
 
     def _prospects(self, intents: Iterable[Intent]) -> list[object]:
         return [self._prospect(intent.claim) for intent in intents if intent.claim is not None]
 
-    def _help_since(self, before: list[object], intents: Iterable[Intent], freed: list[DeviceID]) -> ClusterEvent:
-        change = ClusterEvent.CLAIMS if before and self._prospects(intents) != before else ClusterEvent.NOTHING
+    def _help_since(
+        self, before: list[object] | None, intents: Iterable[Intent], freed: list[DeviceID]
+    ) -> ClusterEvent:
+        is_news = before is None or (before and self._prospects(intents) != before)
+        change = ClusterEvent.CLAIMS if is_news else ClusterEvent.NOTHING
         return change | ClusterEvent.DEVICES if freed else change
 
     def _prospect(self, key: ObjectKey) -> tuple[AllocationResult | None, bool]:
@@ -270,18 +274,18 @@ class ClaimBook:
         return self.hold(source, NOTHING_HELD)
 
     def _note(self, freed: list[DeviceID], taken: list[DeviceID]) -> None:
-        nodes: set[str] = set()
+        nodes = NO_NODE.nodes
         if freed:
             reaches = list(map(self._pools.reach_of_device, freed))
-            nodes.update(*(reach.nodes for reach in reaches))
+            nodes = nodes.union(*(reach.nodes for reach in reaches))
             if any(reach.is_everywhere for reach in reaches):
                 self._changes.everything_changed()
         for device in taken:
             reach = self._pools.reach_of_device(device)
-            nodes.update(reach.nodes)
+            nodes = nodes | reach.nodes if nodes else reach.nodes
             if reach.is_everywhere:
                 self._changes.shared_takes += 1
-        for node in sorted(nodes):
+        for node in sorted(nodes) if len(nodes) > 1 else nodes:
             self._changes.changed(node)
 
 
@@ -290,5 +294,10 @@ def claim_source(claim: ResourceClaim) -> Source:
     return Source("claim", claim.metadata.uid)
 
 
+def _is_coming(intent: Intent, claim: ResourceClaim | None) -> bool:
+    """Whether the allocation is on its way to the claim. An earlier claim of this name gets nothing more."""
+    return not intent.is_promised and (claim is None or not intent.claim_uid or intent.claim_uid == claim.metadata.uid)
+
+
 def _intent_source(pod_uid: str, intent: Intent) -> Source:
-    return Source("intent", f"{pod_uid}/{intent.entry}/{intent.claim or ''}")
+    return tuple.__new__(Source, ("intent", f"{pod_uid}/{intent.entry}/{intent.claim or ''}"))

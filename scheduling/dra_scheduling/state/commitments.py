@@ -313,18 +313,21 @@ class Commitments:
         return self._settle(pod.key)
 
     def _settle(self, key: ObjectKey) -> ClusterEvent:
-        change = self._commit(key)
+        pod = self.pods.get(key)
+        now = None
+        if pod is not None and not pod.is_finished:
+            requests = self.living(pod) if key in self._requests else []
+            now = derive_commitment(pod, self.plans.get(pod.metadata.uid), requests)
+        change = self._commit(key, pod, now)
         self._notify(key)
-        pod, now = self.pods.get(key), self._commitments.get(key)
         placed = None if pod is None or now is None else PlacedPod(pod, now.node, now.is_nominated)
         opened = self._topology.observe_pod(key, pod, placed)
         return change | opened if opened else change
 
-    def _commit(self, key: ObjectKey) -> ClusterEvent:
-        before, now = self._commitments.get(key), self._commitment(key)
-        pod = self.pods.get(key)
-        use = VolumeUse(pod, now.node, now.volumes) if now and pod and pod.has_storage else None
-        change = self._use_volumes(key, use)
+    def _commit(self, key: ObjectKey, pod: Pod | None, now: Commitment | None) -> ClusterEvent:
+        before = self._commitments.get(key)
+        use = VolumeUse(pod, now.node, now.volumes) if now and pod and pod.spec.volumes and pod.has_storage else None
+        change = ClusterEvent.NOTHING if before is None and use is None else self._use_volumes(key, use)
         if before == now:
             return change
         if before is not None:
@@ -337,8 +340,8 @@ class Commitments:
             self._key_of[now.pod_uid] = key
         else:
             del self._commitments[key]
-        change |= self._replace_charge(before, now)
-        return change if before is None else change | self._withdraw_old(before, now)
+        freed = self._replace_charge(before, now)
+        return change if before is None else change | freed | self._withdraw_old(before, now)
 
     def _replace_charge(self, before: Commitment | None, now: Commitment | None) -> ClusterEvent:
         if before is not None and now is not None and _room(before) == _room(now):
@@ -362,13 +365,6 @@ class Commitments:
         kept = {(now.pod_uid, *intent[:2]) for intent in now.intents} if now is not None else set()
         stale = [intent for intent in before.intents if (before.pod_uid, *intent[:2]) not in kept]
         return self._claims.withdraw(before.pod_uid, stale)
-
-    def _commitment(self, key: ObjectKey) -> Commitment | None:
-        pod = self.pods.get(key)
-        if pod is None or pod.is_finished:
-            return None
-        requests = self.living(pod) if key in self._requests else []
-        return derive_commitment(pod, self.plans.get(pod.metadata.uid), requests)
 
     def living(self, pod: Pod) -> list[BindRequest]:
         """Return the BindRequests that may be carried out for the pod; ours, which has the pod's name, comes first.
@@ -444,11 +440,11 @@ def _mappings(extended: ExtendedResourceClaimAllocation | None) -> tuple[Contain
 def _intents(
     pod: Pod, claims: tuple[ResourceClaimAllocation, ...], extended: ExtendedResourceClaimAllocation | None
 ) -> tuple[Intent, ...]:
-    intents = [
-        Intent(entry.name, key, entry.allocation, entry.claim_uid)
-        for entry in claims
-        if (key := claim_key(pod, entry.name)) is not None
-    ]
+    # Without the constructor of a named tuple, which takes twice as long.
+    intents: tuple[Intent, ...] = ()
+    for entry in claims:
+        if (key := claim_key(pod, entry.name)) is not None:
+            intents += (tuple.__new__(Intent, (entry.name, key, entry.allocation, entry.claim_uid, False, None)),)
     if extended is not None:
-        intents.append(Intent(SPECIAL_ENTRY, None, extended.allocation, special=extended))
-    return tuple(intents)
+        intents += (tuple.__new__(Intent, (SPECIAL_ENTRY, None, extended.allocation, "", False, extended)),)
+    return intents

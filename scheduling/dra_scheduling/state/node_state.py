@@ -6,11 +6,13 @@ from weakref import WeakValueDictionary
 
 import msgspec
 
+from dra_scheduling.basics.identity_cache import IdentityCache
 from dra_scheduling.basics.pod_resize import held_resources
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.basics.resources import in_base_units
 from dra_scheduling.devices.indexed_slice import NodePlace
 from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
+from dra_scheduling.model.expiry import on_expiry
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Node, NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
@@ -51,6 +53,8 @@ class NodeSignature:
 
 _signatures = WeakValueDictionary[tuple[NodeOffer, tuple[int, ...]], NodeSignature]()
 """Each stays the same for as long as a node or a kept answer has it."""
+_charges = IdentityCache[tuple[Sequence[ContainerExtendedResourceRequest], PodCharge]]()
+on_expiry(_charges.clear)
 
 
 def charge_of(
@@ -62,19 +66,27 @@ def charge_of(
 
     `of_claims` is what its devices take of the node, `mappings` are those of its special claim.
     """
-    owner = pod.metadata.controller
+    spec, meta = pod.spec, pod.metadata
+    is_daemon = (owner := meta.controller) is not None and owner.kind == DAEMON_SET
+    # Until it is bound, the status of a pod does not count.
+    is_replica = not (spec.node_name or of_claims or is_daemon or meta.deletion_timestamp)
+    if is_replica and (known := _charges.get(spec)) is not None and known[0] == mappings:
+        return known[1]
     requests, surplus = held_resources(pod, of_claims)
     amounts = requests.amounts
     from_plugin, from_dra = _by_provider(tuple(amounts), tuple([one.resource_name for one in mappings]))
-    return PodCharge(
+    charge = PodCharge(
         amounts,
         host_ports(pod),
-        is_daemon=owner is not None and owner.kind == DAEMON_SET,
-        is_going=pod.metadata.is_deleting,
+        is_daemon=is_daemon,
+        is_going=meta.is_deleting,
         from_plugin=from_plugin,
         from_dra=from_dra,
         surplus=surplus,
     )
+    if is_replica:
+        _charges.keep(spec, (mappings, charge))
+    return charge
 
 
 @lru_cache(maxsize=4096)

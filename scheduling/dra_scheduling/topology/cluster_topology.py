@@ -155,7 +155,8 @@ class ClusterTopology:
     def observe_pod(self, key: ObjectKey, pod: Pod | None, placed: PlacedPod | None) -> ClusterEvent:
         """Take over a pod and its place; return what kind of pending pods this could help."""
         is_pending = pod is not None and (placed is None or placed.is_nominated) and not pod.is_finished
-        self._put_pending(key, pod if is_pending else None)
+        if is_pending or key in self._pending:
+            self._put_pending(key, pod if is_pending else None)
         before = self.pods.by_key.get(key)
         is_changed = self._put_pod(key, placed)
         self.terms.sweep()

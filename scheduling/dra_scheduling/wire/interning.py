@@ -117,6 +117,8 @@ def drop_plain_volumes(pod: Pod) -> None:
     """Take ConfigMaps, Secrets and the like from a pod that was just read. Every pod has one under a random name."""
     if pod.spec.volumes:
         force_setattr(pod.spec, "volumes", tuple([one for one in pod.spec.volumes if one != Volume(one.name)]))
+        if not (pod.spec.node_name or pod.spec.volumes):
+            force_setattr(pod, "spec", _pod_spec(pod.spec))
 
 
 def keep_only_requests(workload: KueueWorkload) -> None:
@@ -154,6 +156,8 @@ def _pod_spec(own: PodSpec) -> PodSpec:
         _share_fields(rest, "containers", "init_containers", "resources", "affinity", "tolerations")
         _share_fields(rest, "topology_spread_constraints", "scheduler_name", "restart_policy", "preemption_policy")
         _share_empty(rest, "overhead", "node_selector")
+    if not (own.node_name or own.volumes):
+        return common
     return replace(common, node_name=_text(own.node_name), volumes=own.volumes)
 
 

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NodeHints
+from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
@@ -195,8 +195,9 @@ class JobAttempts:
         self._reporter.allocating(pod)
         budget = attempt_budget(self._deadlines)
         try:
-            members = (pod, *filter(self._pods.queue.may_try, other_members(self.cluster, pod)))
-            pods = next_step(self.cluster, members)
+            others = other_members(self.cluster, pod)
+            members = (pod, *filter(self._pods.queue.may_try, others)) if others else (pod,)
+            pods = next_step(self.cluster, members) if others else members
             if (cluster := self.cluster).holds:
                 with (
                     lent_to(cluster, members) as self._lent,
@@ -305,6 +306,8 @@ class JobAttempts:
         """Return the nodes that the pod tries first, last or alone."""
         only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
         held, failed = self._lent.get(pod.metadata.uid), self._pods.failed_nodes.get(pod.metadata.uid, ())
+        if only is None and held is None and not failed:
+            return NO_HINTS
         return NodeHints(nominated=() if held is None else (held.node,), failed=failed, only=only)
 
     def _considered(self, outcomes: Iterable[Outcome], now: float) -> list[Assignment | PodCondition]:

@@ -83,8 +83,10 @@ def worded(kind: RemarkKind, *forms: str, topic: Topic = Topic.OTHER) -> Refusal
 
 def remarks_on(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[RefusalRemark]:
     """Return what holds, reservations and the job's manager add to the refusals of one attempt."""
-    refused = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
-    if refused is None:
+    for refused in outcomes:
+        if isinstance(refused, Unschedulable):
+            break
+    else:
         return []
     held = remark_on_held_place(cluster, outcomes) or remark_on_reservation(cluster, outcomes)
     has_claims = refused is outcomes[0] and refused.pod.spec.resource_claims
