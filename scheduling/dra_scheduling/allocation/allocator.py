@@ -154,7 +154,9 @@ def _kept_on(board: SearchSpace, pools: tuple[PoolOnNode, ...], node_devices: No
     return mask
 
 
-def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: SearchSpace, node: str) -> Allocated:
+def written(
+    query: ClaimQuery, found: Chosen | Allocated, picks: tuple[int, ...], board: SearchSpace, node: str
+) -> Allocated:
     """Return what is to be written down where these devices of the search space were picked."""
     chosen = query.alternatives(found.choice)
     allocations, start = [], 0
@@ -162,7 +164,14 @@ def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: Sea
         end = start + len(claim.requests)
         allocations.append(allocation(claim, chosen[start:end], picks[start:end], board, node))
         start = end
-    return Allocated(allocations=tuple(allocations), steps=found.steps, free_left=found.free_left, score=found.score)
+    return Allocated(
+        allocations=tuple(allocations),
+        steps=found.steps,
+        free_left=found.free_left,
+        score=found.score,
+        choice=found.choice,
+        picks=picks,
+    )
 
 
 keep_old_names(__name__)

@@ -36,6 +36,9 @@ class Allocated(msgspec.Struct, frozen=True, kw_only=True):
     free_left: int
     score: int = 0
     has_better: bool = False
+    choice: tuple[int, ...] = ()
+    picks: tuple[int, ...] = ()
+    """The devices of each request, as bits of the node's search space."""
 
 
 class Impossible(msgspec.Struct, frozen=True, kw_only=True):

@@ -36,6 +36,7 @@ from dra_scheduling.fit.backfill import ReservedNodes
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClassCache
 from dra_scheduling.fit.ranking.node_signatures import SignatureIndex
+from dra_scheduling.fit.ranking.runs import Runs
 from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
@@ -186,6 +187,7 @@ class Cluster:
         self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
+        self.runs = Runs(self.node_signatures)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
         self.refused_evictions = RefusedEvictions()
@@ -264,7 +266,10 @@ class Cluster:
 
     def assume(self, assignment: Assignment) -> None:
         """Count a decision: its room and devices are taken until the API server shows it, or until `forget`."""
+        is_of_run = self.runs.awaits(assignment)
         self.placements.assume(assignment)
+        if is_of_run:
+            self.runs.advance()
 
     def forget(self, pod_uid: str) -> ClusterEvent:
         """Give back what an assumed decision took."""
@@ -313,6 +318,7 @@ class Cluster:
         """Forget what nodes said to pods so far, as after a start: the next answers are the same, and cost more."""
         self.pod_classes = PodClassCache(self.features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
+        self.runs = Runs(self.node_signatures)
 
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return the pod of that name."""
@@ -367,6 +373,7 @@ class Cluster:
             self.placements.let_go(key.name)
             self._images.remove(key.name)
             self.waste.forget_node(key.name)
+            self.node_signatures.forget_node(key.name)
             self.pools.forget_node(key.name)
             self.changes.changed(key.name)
             return self.volumes.set_node(key.name, None) | self.topology.observe_node(key.name, None)

@@ -15,7 +15,7 @@ from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import least_recently_failed
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
-from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
+from dra_scheduling.extended_resources.special_claim import SpecialClaim, over_limit_everywhere
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.best_node import best_node
@@ -71,16 +71,22 @@ def decide_pod(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHint
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
     own = ((hints.only,) if hints.only else hints.nominated) or nodes_meant_for(cluster, pod)
     has_hints = own or hints.failed or hints.within is not None
+    asked = None if has_hints else cluster.runs.follow(pod_class, budget)
+    if asked is not None and asked.placement is not None:
+        return cluster.runs.offer(assignment_of(cluster, pod, asked.node, resolved, asked.placement)), asked.steps
     index, choose = cluster.node_signatures, partial(_by_hints, cluster, pod_class, own, hints) if has_hints else None
-    best, steps = best_node(index, pod_class, budget, choose, is_mixed=cluster.pod_classes.is_mixed(len(cluster.nodes)))
+    is_mixed = cluster.pod_classes.is_mixed(len(cluster.nodes))
+    best, steps = best_node(index, pod_class, budget, choose, is_mixed=is_mixed, asked=asked)
     if not isinstance(best, str):
         if best.is_unknown:
             return _undecided(pod, best, more, steps, is_late=budget.is_late()), steps
         return _nowhere(cluster, pod, pod_class, best, more), steps
-    placement = find_placement(pod_class, cluster.nodes[best], index.devices)
+    first = None if has_hints else cluster.runs.begin(pod_class, best)
+    placement = first or find_placement(pod_class, cluster.nodes[best], index.devices)
     if not isinstance(placement, NodePlacement):
         raise TypeError(f"node {best} was found to fit {pod.key} and then refused it")
-    return assignment_of(cluster, pod, best, resolved, placement), steps
+    assignment = assignment_of(cluster, pod, best, resolved, placement)
+    return assignment if first is None else cluster.runs.offer(assignment), steps
 
 
 def _by_hints(
@@ -101,7 +107,14 @@ def assignment_of(
     cluster: Cluster, pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement
 ) -> Assignment:
     """Return the assignment of a pod to a node that takes it, with devices and volumes."""
-    assignment = _with_volumes(cluster, _with_node_resources(cluster, _assignment(pod, node, resolved, placement)))
+    found = placement.allocated.allocations if placement.allocated is not None else ()
+    extended = None if placement.need.special is None else _extended(pod, placement.need.special, found[-1])
+    claims, keys = _claim_allocations(resolved, found) if resolved.claims else ((), ())
+    assignment = Assignment(pod=pod, node=node, claims=claims, claim_keys=keys, extended=extended)
+    if cluster.pools.features.has(NODE_ALLOCATABLE):
+        assignment = _with_node_resources(cluster, assignment)
+    if pod.spec.volumes:
+        assignment = _with_volumes(cluster, assignment)
     job = cluster.jobs.kubernetes.named_by(pod)
     if job is None or not job.claims:
         return assignment
@@ -109,17 +122,8 @@ def assignment_of(
     return replace(assignment, group_claims=GroupClaims(job.key.name, job.uid, names) if names else None)
 
 
-def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:
-    found = placement.allocated.allocations if placement.allocated is not None else ()
-    extended = _extended(pod, placement, found)
-    claims, keys = _claim_allocations(resolved, found) if resolved.claims else ((), ())
-    return Assignment(pod=pod, node=node, claims=claims, claim_keys=keys, extended=extended)
-
-
 def _with_node_resources(cluster: Cluster, assignment: Assignment) -> Assignment:
     """Return the assignment with what its devices take of the node's own resources."""
-    if not cluster.pools.features.has(NODE_ALLOCATABLE):
-        return assignment
     uses = [
         ClaimUse(entry.name, key.name, entry.allocation.devices.results)
         for entry, key in zip(assignment.claims, assignment.claim_keys, strict=True)
@@ -160,15 +164,10 @@ def _claim_allocations(
     return tuple(claims), tuple(keys)
 
 
-def _extended(
-    pod: Pod, placement: NodePlacement, found: tuple[AllocationResult, ...]
-) -> ExtendedResourceClaimAllocation | None:
-    special = placement.need.special
-    if special is None:
-        return None
+def _extended(pod: Pod, special: SpecialClaim, found: AllocationResult) -> ExtendedResourceClaimAllocation:
     return ExtendedResourceClaimAllocation(
         # The claim is not there yet, so its shares are named after its pod.
-        allocation=with_share_ids(found[-1], pod.metadata.uid),
+        allocation=with_share_ids(found, pod.metadata.uid),
         device_requests=special.requests,
         container_mappings=special.mappings,
     )

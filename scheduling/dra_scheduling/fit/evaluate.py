@@ -74,6 +74,20 @@ class Evaluator:
         """Ignore the deadline from now on; the limit on steps still holds."""
         self._host.budget = self._host.budget.untimed
 
+    def restart(self, budget: SearchBudget) -> None:
+        """Go on with the next pod of the class. Only without `changes`: the answers kept by node would be stale."""
+        self._host.budget, self._host.steps = budget, 0
+
+    def placement(self, node: str) -> NodePlacement | None:
+        """Return what `find_placement` returns for the node that has just been found to fit; None for a refusal."""
+        host = self._host
+        if not self._pod_class.device_fits:
+            state = self._nodes[node]
+            need = self._needs.get(state.signature) or self._check_room(state, state.signature)
+            return NodePlacement(need, None) if isinstance(need, ExtendedNeed) else None
+        result = None if host.chosen is None else host.allocation()
+        return NodePlacement(host.need, result) if result is None or type(result) is Allocated else None
+
     def evaluate(self, node: str) -> Verdict | None:
         """Return the verdict of the node of that name, None where there is none."""
         state = self._nodes.get(node)

@@ -114,8 +114,11 @@ class NodeHost(ResourceHost):
         query = self.need.query
         if query is None:
             return None
-        cached = self._answers.get(query) or self._refreshed(query)
-        answer = cached.known(self.state.place.name) or self._search(query, cached)
+        if self._changes is None:
+            answer = self._search(query, None)
+        else:
+            cached = self._answers.get(query) or self._refreshed(query, self._changes)
+            answer = cached.known(self.state.place.name) or self._search(query, cached)
         if type(answer) is not Chosen:
             return answer.refusal
         self.chosen = answer
@@ -128,7 +131,7 @@ class NodeHost(ResourceHost):
     def search_again(self, need: ExtendedNeed) -> Refusal | None:
         """Search for a narrower need. A reservation that leaves devices for the pod may leave none for this."""
         refusal = super().search_again(need)
-        result = None if refusal or self._open_ledger() is self._ledger else self._allocation()
+        result = None if refusal or self._open_ledger() is self._ledger else self.allocation()
         return refusal if result is None or isinstance(result, Allocated) else result.refusal
 
     def found_devices(self) -> Iterable[MachineDevices]:
@@ -148,7 +151,7 @@ class NodeHost(ResourceHost):
 
     def all_devices(self) -> Iterable[MachineDevices]:
         """Return the devices of all claims."""
-        resolved, result = self._resolved, self._allocation()
+        resolved, result = self._resolved, self.allocation()
         found = result.allocations if isinstance(result, Allocated) else ()
         planned = {item.claim.key: allocation for item, allocation in zip(resolved.unallocated, found, strict=False)}
         uses = [
@@ -167,7 +170,8 @@ class NodeHost(ResourceHost):
         self.total = total
         return self.require_room(total)
 
-    def _allocation(self) -> Allocated | Impossible | Exhausted | None:
+    def allocation(self) -> Allocated | Impossible | Exhausted | None:
+        """Return the devices for the claims of `need` on this node, None if it has none to allocate."""
         query = self.need.query
         if query is None:
             return None
@@ -184,7 +188,7 @@ class NodeHost(ResourceHost):
         """Return the ledger in which the devices of a reservation that keeps the pod out are taken."""
         return ledger_for(self._checks, self.state.place.name, self._ledger) if self._checks else self._ledger
 
-    def _search(self, query: ClaimQuery, cached: NodeAnswers) -> Answer:
+    def _search(self, query: ClaimQuery, cached: NodeAnswers | None) -> Answer:
         place, budget = self.state.place, self.budget.after(self.steps)
         if budget.is_late():
             answer = known_answer(query, place, self._pools, self._ledger) or Exhausted(
@@ -193,18 +197,16 @@ class NodeHost(ResourceHost):
         else:
             answer = survey(query, place, self._pools, self._ledger, budget.share, budget.is_late)
             self.steps += answer.steps
-        if type(answer) is Chosen or isinstance(answer, Impossible):
-            cached.keep(place.name, answer)
-        else:
+        if type(answer) is not Chosen and isinstance(answer, Exhausted):
             self.is_undecided, self.is_postponed = True, budget.share < budget.each or answer.is_late
+        elif cached is not None:
+            cached.keep(place.name, answer)
         return answer
 
-    def _refreshed(self, query: ClaimQuery) -> NodeAnswers:
+    def _refreshed(self, query: ClaimQuery, changes: ChangeLog) -> NodeAnswers:
         """Return the answers to the query that are still valid."""
-        kept = NodeAnswers() if self._changes is None else query.on_nodes
-        if self._changes is not None:
-            kept.refresh(self._changes)
-        self._answers[query] = kept
+        kept = self._answers[query] = query.on_nodes
+        kept.refresh(changes)
         return kept
 
 
@@ -218,12 +220,13 @@ class AllocatingNodeHost(NodeHost):
         """Allocate the claims into `result`; return the reason if that fails."""
         query = self.need.query
         if query is None or self.reporter is None:
-            self.result = super()._allocation()
+            self.result = super().allocation()
         else:
             self.result = allocate(
                 query.claims, self.state.place, self._pools, self._open_ledger(), reporter=self.reporter
             )
         return None if self.result is None or isinstance(self.result, Allocated) else self.result.refusal
 
-    def _allocation(self) -> Allocated | Impossible | Exhausted | None:
+    def allocation(self) -> Allocated | Impossible | Exhausted | None:
+        """Return the `result` of the last search."""
         return self.result

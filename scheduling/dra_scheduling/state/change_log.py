@@ -54,6 +54,11 @@ class ChangeLog:
         """The cursor of a reader that has seen all."""
         return self._base + len(self._entries)
 
+    @property
+    def is_exact(self) -> bool:
+        """Whether it names every change for good: not in a trial, nor once a device of many nodes was taken."""
+        return self.start is None and not self.shared_takes
+
     def changed(self, node: str) -> None:
         """Note that something on this node changed."""
         if len(self._entries) >= KEPT_ENTRIES and self.start is None:

@@ -22,6 +22,7 @@ class CacheExpiry(LoopPart):
         if before == self._period:
             return
         cluster, depth = self._cluster, self._queue.depth
+        cluster.runs.forget()
         if cluster.pod_classes.end_period(depth.ready + depth.waiting + depth.held):
             cluster.pools.forget_answers()
             cluster.topology.forget_counts()

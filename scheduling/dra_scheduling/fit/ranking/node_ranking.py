@@ -144,6 +144,11 @@ class Ranking:
         """The scores of the nodes that fit."""
         return self._fits
 
+    @property
+    def is_complete(self) -> bool:
+        """Whether the next refresh will look only at nodes that have changed."""
+        return not self._postponed
+
     def take_changed(self) -> set[str] | Everything:
         """Return the nodes whose verdicts may have changed since the last call. There is one caller: its index."""
         changed, self._changed = self._changed, set()

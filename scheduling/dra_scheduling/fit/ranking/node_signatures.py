@@ -14,7 +14,7 @@ from dra_scheduling.basics.bit_planes import BitPlanes
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.equivalent_nodes import DeviceState, DeviceStates
 from dra_scheduling.fit.node_host import ClaimDevices
-from dra_scheduling.fit.ranking.signature_verdicts import GroupAnswers, GroupMask, GroupVerdicts
+from dra_scheduling.fit.ranking.signature_verdicts import GroupAnswers, GroupMask, GroupScores, GroupVerdicts
 from dra_scheduling.fit.scoring.device_waste import BySource, DeviceWaste, PodMix
 from dra_scheduling.state.change_log import ChangeLog, Everything
 from dra_scheduling.state.hold_book import HoldBook
@@ -88,11 +88,8 @@ class SignatureIndex:
         return found
 
     def get_ready(self) -> bool:
-        """Follow what scores read of devices; return False if groups cannot be relied on now.
-
-        The log must name every change for good, which it does not in a trial or once a device of many nodes is taken.
-        """
-        if self.changes.start is not None or self.changes.shared_takes:
+        """Follow what scores read of devices; return False if groups cannot be relied on now."""
+        if not self.changes.is_exact:
             return False
         waste = self.waste
         if self._mix is not waste.mix and self.tell_apart((), [one for own in waste.sought.values() for one, _ in own]):
@@ -120,6 +117,25 @@ class SignatureIndex:
             self._labels, self._cursor = names, -1
             self._states = DeviceStates(self.devices.pools, self.devices.ledger, frozenset(reads))
         return True
+
+    def serves(self, scores: GroupScores, query: ClaimQuery | None) -> bool:
+        """Let groups differ in all that a class and its claims read; return False if they cannot."""
+        if query not in scores.told_apart:
+            if (query and not query.is_plain) or not self.tell_apart(
+                scores.labels, query.all_criteria if query else ()
+            ):
+                return False
+            scores.told_apart += (query,)
+        return True
+
+    def signature_of(self, state: NodeState) -> Hashable:
+        """Return the key of the node's group as the node is now, None if it is a group of its own."""
+        devices = self._devices_of(state)
+        return None if devices is None else self._key_of(state, devices)
+
+    def forget_node(self, name: str) -> None:
+        """Drop what is kept of the devices of a node that is gone."""
+        self._states.forget(name)
 
     def update(self) -> None:
         """Sort the nodes that have changed."""
@@ -166,11 +182,11 @@ class SignatureIndex:
     def _sort(self, name: str) -> None:
         state, before = self.nodes.get(name), self._of_node.get(name)
         if state is None:
-            self._states.forget(name)
+            self.forget_node(name)
             if before is not None:
                 self._leave(self._of_node.pop(name), name)
             return
-        devices = None if state.migrating or name in self._holds.nodes else self._states.of(state.place)
+        devices = self._devices_of(state)
         key = object() if devices is None or self._is_by_node else self._key_of(state, devices)
         if before is not None:
             if before.key == key:
@@ -182,6 +198,9 @@ class SignatureIndex:
         # Among equal scores the first name wins, so a group moves up with it.
         if group.names[0] == name:
             self._restamp(group)
+
+    def _devices_of(self, state: NodeState) -> DeviceState | None:
+        return None if state.migrating or state.place.name in self._holds.nodes else self._states.of(state.place)
 
     def _key_of(self, state: NodeState, devices: DeviceState) -> Hashable:
         node = state.node

@@ -64,11 +64,8 @@ class SignatureRanking:
         scores.is_ahead = True
         needs = self._needs_by_offer()
         for need, _ in needs:
-            if isinstance(need, ExtendedNeed) and (query := need.query) not in scores.told_apart:
-                criteria = query.all_criteria if query else ()
-                if (query and not query.is_plain) or not kinds.tell_apart(scores.labels, criteria):
-                    raise _UndecidedError
-                scores.told_apart += (query,)
+            if isinstance(need, ExtendedNeed) and not kinds.serves(scores, need.query):
+                raise _UndecidedError
         if kinds.is_behind:
             needs = self._needs_by_offer()
         self._needs = [(need, among & ~kinds.special) for need, among in needs if isinstance(need, ExtendedNeed)]

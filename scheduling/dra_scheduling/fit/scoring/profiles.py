@@ -62,6 +62,9 @@ class ScoreOrder(Protocol):
     def relative(self, score: Score) -> Score:
         """Return the terms of the score whose worth depends on the other nodes."""
 
+    def is_no_worse(self, score: Score, before: Score) -> bool:
+        """Whether a node that changes to this score falls behind none, whatever other nodes there are."""
+
     def noted(self, score: Score) -> None:
         """Take note of a node of this score."""
 
@@ -110,6 +113,9 @@ class _AsTheyAre:
 
     def relative(self, score: Score) -> Score:  # noqa: ARG002  nothing depends on other nodes
         return ()
+
+    def is_no_worse(self, score: Score, before: Score) -> bool:
+        return score <= before
 
     def noted(self, score: Score) -> None:
         pass
@@ -228,6 +234,10 @@ class WeightedOrder:
     def relative(self, score: Score) -> Score:
         """Return the counts that get normalized."""
         return tuple([score[number] for number in self._normalized])
+
+    def is_no_worse(self, score: Score, before: Score) -> bool:
+        """Whether the sum is no smaller. A count that gets normalized must stay, as it weighs on the other nodes."""
+        return self.relative(score) == self.relative(before) and self.key(score) <= self.key(before)
 
     def noted(self, score: Score) -> None:
         """Take note of a node of this score, which may have more of something than all others."""
