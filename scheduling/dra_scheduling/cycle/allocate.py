@@ -46,17 +46,41 @@ WHOLE = "1.00"
 
 
 class PlaceSearch:
-    """The search for the places of an attempt. This one runs to the end; that of `attempt_search` may stop early."""
+    """The search for the places of an attempt. This one runs to the end; that of `attempt_search` may stop early.
+
+    A job takes reserved room from which it would be evicted only if it fits nowhere else.
+    """
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return the pod's place or refusal, and the steps."""
-        return decide_pod(cluster, pod, budget, hints)
+        outcome, steps = decide_pod(cluster, pod, budget, hints)
+        if not isinstance(outcome, Assignment) or not _borrows(cluster, outcome, hints):
+            return outcome, steps
+        with cluster.reservations.closed_to_victims():
+            other, more = decide_pod(cluster, pod, budget, hints)
+        return other if isinstance(other, Assignment) else outcome, steps + more
 
     def place_job(
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
     ) -> JobPlacement:
-        """Return the places of a gang's next step, or the refusals."""
-        return place_job(cluster, trial, pods, budget, hints=hints)
+        """Return the places of a gang's next step, or the refusals. They need not be assumed in the `trial`."""
+        start = trial.checkpoint()
+        found = place_job(cluster, trial, pods, budget, hints=hints)
+        if not any(cluster.reservations.on(one.node) for one in found.assignments):
+            return found
+        trial.rollback(start)
+        if not any(_borrows(cluster, one, hints(one.pod)) for one in found.assignments):
+            return found
+        with cluster.reservations.closed_to_victims():
+            other = place_job(cluster, trial, pods, budget, hints=hints)
+        return replace(other if other.assignments else found, steps=found.steps + other.steps)
+
+
+def _borrows(cluster: Cluster, place: Assignment, hints: NodeHints) -> bool:
+    """Whether the pod would be evicted from this place for a reservation. A held or promised place is kept."""
+    if not cluster.reservations.would_be_victim(place.pod, place.node):
+        return False
+    return not hints.nominated and cluster.placements.promise_of(place.pod.metadata.uid) is None
 
 
 TO_THE_END = PlaceSearch()

@@ -109,6 +109,7 @@ class ReservedNodes:
         self.may_evict = False
         """Whether eviction is on."""
         self._is_waived = False
+        self._lends_to_victims = True
         self._ranks: dict[Hashable, ShareRank] = {}
         self._revisions: object = None
         book.watchers.append(self._changed)
@@ -137,9 +138,27 @@ class ReservedNodes:
         finally:
             self._is_waived = before
 
+    @contextmanager
+    def closed_to_victims(self) -> Iterator[None]:
+        """Within the block, keep out the pods that pass only because the reserving job may evict them."""
+        before, self._lends_to_victims = self._lends_to_victims, False
+        try:
+            yield
+        finally:
+            self._lends_to_victims = before
+
+    def would_be_victim(self, pod: Pod, node: str) -> bool:
+        """Whether the pod passes the node's reservation only because the reserving job may evict it."""
+        hold = self.on(node)
+        if hold is None or hold.reservation is None:
+            return False
+        terms = {hold.beneficiary: hold.reservation.terms}
+        return self.closed_among(pod, terms, lends_to_victims=False) != self.closed_among(pod, terms)
+
     def closed_to(self, pod: Pod) -> list[int]:
         """Return the numbers of the reservations that keep the pod out, sorted."""
-        return sorted({self.terms[key].number for key in self.closed_among(pod, self.terms)})
+        closed = self.closed_among(pod, self.terms, lends_to_victims=self._lends_to_victims)
+        return sorted({self.terms[key].number for key in closed})
 
     def quotas_closed_to(self, pod: Pod) -> list[Hold]:
         """Return the holds of room in queues that the pod may not use."""
@@ -151,7 +170,9 @@ class ReservedNodes:
         hold = self.quotas.get(job)
         return bool(hold and hold.quota and any(one.is_quota for one in hold.quota.ceilings))
 
-    def closed_among(self, pod: Pod, reservations: Mapping[_Key, ReservationTerms]) -> list[_Key]:
+    def closed_among(
+        self, pod: Pod, reservations: Mapping[_Key, ReservationTerms], *, lends_to_victims: bool = True
+    ) -> list[_Key]:
         """Return the jobs whose reservations, on these terms, keep the pod out."""
         if self._is_waived:
             return []
@@ -170,18 +191,20 @@ class ReservedNodes:
                 terms.lent_until,
                 partial(is_ahead, job, pod, terms),
                 is_needed=blocking is not None and key not in blocking,
-                is_borrower=partial(self.is_borrower, pod, terms),
+                is_borrower=partial(self.is_borrower if lends_to_victims else self._is_brief, pod, terms),
             )
         ]
 
     def is_borrower(self, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod can delay the reserving job by minutes at most, although it may not end in time."""
-        if not terms.is_end_known:
-            run_time = run_time_of(self.sources.jobs, pod)
-            if min(run_time.limit, run_time.deadline - start_of(pod, self.now)) <= BRIEF_SECONDS and self.now < inf:
-                return True
         soon = self.now + (0 if terms.is_end_known else BRIEF_SECONDS)
-        return inf > self.evictable_from(pod, terms) <= max(soon, terms.lent_until or 0.0)
+        return self._is_brief(pod, terms) or inf > self.evictable_from(pod, terms) <= max(soon, terms.lent_until or 0.0)
+
+    def _is_brief(self, pod: Pod, terms: ReservationTerms) -> bool:
+        if terms.is_end_known or self.now == inf:
+            return False
+        run_time = run_time_of(self.sources.jobs, pod)
+        return min(run_time.limit, run_time.deadline - start_of(pod, self.now)) <= BRIEF_SECONDS
 
     def evictable_from(self, pod: Pod, terms: ReservationTerms) -> float:
         """Return from when on the reserving job may evict the pod, whatever else starts or ends; -inf for now."""

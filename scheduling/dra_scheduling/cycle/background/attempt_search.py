@@ -79,7 +79,7 @@ class ForegroundSearch(PlaceSearch):
                 placed = checked_places(cluster, trial, found.places, (pod,))
             if placed:
                 return placed[0], 0
-        result = decide_pod(cluster, pod, self._short(budget), hints)
+        result = super().decide_pod(cluster, pod, self._short(budget), hints)
         if not self._was_long:
             return result
         return self._refusals((pod,), fits=isinstance(result[0], Assignment)).refusals[0], result[1]

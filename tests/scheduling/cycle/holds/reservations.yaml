@@ -406,6 +406,26 @@ the room is lent to a lower priority, and taken back when the rest is free:
     - {end: [x], evicts: [low]}
     - {end: [low], started: {big: a}}
 
+a pod is lent room for eviction only if no other node takes it:
+  nodes: &beside {a: {gpus: 4}, b: {gpus: 3}}
+  pods: &awaits {x: {gpus: 2, runs: a, started: 0, limit: 60, priority: 5}, big: {gpus: 4, priority: 5}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {short: {gpus: 1, limit: 20}}}, started: {short: a}}
+    - {add: {pods: {first: {gpus: 1}}}, started: {first: b}}
+    - {add: {pods: {second: {gpus: 2}}}, started: {second: b}}
+    - {add: {pods: {last: {gpus: 1}}}, started: {last: a}}
+    - {end: [x, short], evicts: [last]}
+
+a gang is lent room for eviction only if it fits nowhere else:
+  nodes: *beside
+  pods: *awaits
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {groups: {g: {min: 2}}, pods: {m: {gpus: 1, group: g, count: 2}}}, started: {m-00: b, m-01: b}}
+    - {add: {groups: {h: {min: 2}}, pods: {n: {gpus: 1, group: h, count: 2}}}, started: {n-00: "*", n-01: "*"}}
+    - {end: [x], evicts: [n-00, n-01]}
+
 room in a limit is lent to a lower priority too:
   quotas: {q: {quota: 2, limit: 2}}
   pods: {x: {gpus: 1, runs: a, priority: 5, queue: q, started: 0, limit: 60}, big: {gpus: 2, priority: 5, queue: q}}
