@@ -36,7 +36,8 @@ def new_session(connection: Connection, *, limit: int, **options: Any) -> aiohtt
 async def current_credentials(connection: Connection) -> Credentials:
     """Return the credentials, renewed on a thread if they are due. Raises `ConnectionError`."""
     try:
-        return connection.at_hand() or await asyncio.to_thread(connection.credentials)
+        known = connection.at_hand()
+        return await asyncio.to_thread(connection.credentials) if known is None else known
     except NoAccessError as error:
         raise ConnectionError(str(error)) from None
 

@@ -152,7 +152,7 @@ class ReservedNodes:
         hold = self.on(node)
         if hold is None or hold.reservation is None:
             return False
-        terms = {hold.beneficiary: hold.reservation.terms}
+        terms: dict[_Key, ReservationTerms] = {hold.beneficiary: hold.reservation.terms}
         return self.closed_among(pod, terms, lends_to_victims=False) != self.closed_among(pod, terms)
 
     def closed_to(self, pod: Pod) -> list[int]:

@@ -144,7 +144,7 @@ class BackgroundSearches(LoopPart):
                 if one.number == event.number:
                     one.has_ended, one.finding = True, event.finding
                     one.stale = MOST_ATTEMPTS if event.finding is None else one.stale
-                    one.unchecked = len(portions_of(event.finding and event.finding.victims))
+                    one.unchecked = len(portions_of(event.finding.victims if event.finding else None))
                     self._queue.resume(() if key == PLAN or one.unchecked else one.uids)
 
     def update(self, now: float) -> None:

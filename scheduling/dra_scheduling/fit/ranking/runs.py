@@ -149,7 +149,7 @@ class Runs:
     def advance(self) -> None:
         """Go on after the awaited pod, unless that has changed other nodes, too."""
         run, changes = self._run, self._changes
-        if run is not None and changes.is_exact and changes.since(run.cursor) == {run.node}:
+        if run is not None and changes.is_exact and changes.since(run.cursor) == frozenset({run.node}):
             run.placed, run.cursor, run.offered = run.placed + 1, changes.end, None
 
     def forget(self) -> None:
