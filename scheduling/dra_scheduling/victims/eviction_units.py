@@ -1,7 +1,7 @@
 """Units, the pods that are evicted together, and what a set of them costs."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
@@ -9,7 +9,7 @@ import msgspec
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
 from dra_scheduling.victims.lost_work import loss_of, stop_loss
-from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 
 
 class Tier(NamedTuple):
@@ -87,6 +87,11 @@ def loss_by(units: Iterable[Unit], now: float) -> int:
     paid = [unit for unit in units if unit.tier != FREE]
     stops = [stop_loss(unit.occupants, now) for unit in paid if not unit.is_surplus]
     return loss_of(occupants_of(paid), now) + sum(stops)
+
+
+def key_of_tiers(tiers: Mapping[VictimAttributes, Tier]) -> Hashable:
+    """Return what the bounds of nodes are kept by. Each promise adds leaving pods, free under any rights."""
+    return frozenset(one for one in tiers.items() if one[1] != FREE)
 
 
 def cost_of(units: Iterable[Unit], now: float, violations: int = 0) -> Cost:

@@ -18,7 +18,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.topology.domains import Domains
-from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, units_of
+from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, key_of_tiers, units_of
 from dra_scheduling.victims.lost_work import fractional_loss, loss_of, stop_loss
 from dra_scheduling.victims.occupants import Occupant, Occupants, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
@@ -64,14 +64,17 @@ class LeastCosts:
         parts = self._parts(pods)
         if not parts:
             return Cost()
-        count, loss = 1, 0
+        count, loss, alone = 1, 0, [cost.pods == 1 for cost, _ in parts]
         for name, amount in lacking.items():
             gains = [(sum([one.gain.get(name, 0) for one in some]), cost.loss) for cost, some in parts]
             count, loss = max(count, _fewest(gains, amount)), max(loss, fractional_loss(gains, amount, amount))
+            alone = [could and gain >= amount for could, (gain, _) in zip(alone, gains, strict=True)]
         columns = zip(*(cost for cost, _ in parts), strict=True)
         _, _, losses, sizes, jobs, priorities, ages = (sorted(one)[:count] for one in columns)
         tier = self._tiers[pods[-1].attributes]
-        return Cost(0, tier, max(loss, sum(losses)), sum(sizes), sum(jobs), sum(priorities), ages[-1])
+        # A small pod beside a gang is no reason to search the node for a single victim.
+        least = max(sum(sizes), 1 if any(alone) else 2)
+        return Cost(0, tier, max(loss, sum(losses)), least, sum(jobs), sum(priorities), ages[-1])
 
     def _parts(self, pods: Iterable[Occupant]) -> list[Part]:
         parts: dict[object, Part] = {}
@@ -181,7 +184,7 @@ class Candidates:
 
         Costs grow with time, so an old bound is still a bound.
         """
-        key, occupants = frozenset(self._tiers.items()), self._occupants
+        key, occupants = key_of_tiers(self._tiers), self._occupants
         rough: dict[str, Cost] = occupants.cost_table(key)
         bounds: NodeBounds[Cost] = (
             NodeBounds(occupants.on) if self._first_remote else occupants.bounds((key, self._preemptor.demands))
@@ -278,7 +281,7 @@ class Candidates:
 
     def _counted(self, nodes: Domain, *, is_exact: bool) -> _Counted:
         """Return the bound of a domain; unless it `is_exact`, that of an earlier time will do."""
-        now, key = self._occupants.now, (frozenset(self._tiers.items()), self._preemptor.demands[0], _Counted)
+        now, key = self._occupants.now, (key_of_tiers(self._tiers), self._preemptor.demands[0], _Counted)
         table: dict[str, _Counted] = {} if self._first_remote else self._occupants.cost_table(key)
         kept = [table[node] for node in nodes if node in table]
         is_kept = kept and len(nodes) == kept[0].size == len([one for one in kept if one is kept[0]])

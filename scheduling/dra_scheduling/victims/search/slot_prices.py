@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.gangs.node_counts import NodeCounts, pods_within
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.victims.eviction_units import Tier, Unit, goes_alone, units_of
+from dra_scheduling.victims.eviction_units import Tier, Unit, goes_alone, key_of_tiers, units_of
 from dra_scheduling.victims.lost_work import fractional_loss, loss_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.search.bounds import DemandRooms, PodDemand
@@ -59,7 +59,7 @@ class SlotPrices:
     ) -> None:
         self._occupants, self._tiers, self._check = occupants, tiers, check
         self._rooms, self.count = DemandRooms(occupants, demand), demand.count
-        self._known: dict[str, NodePrice] = occupants.cost_table((frozenset(tiers.items()), demand))
+        self._known: dict[str, NodePrice] = occupants.cost_table((key_of_tiers(tiers), demand))
         self._gangs: dict[JobKey, dict[str, _Part]] = {}
 
     def of(self, nodes: Iterable[str]) -> list[NodePrice]:
