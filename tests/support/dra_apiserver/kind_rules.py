@@ -113,6 +113,10 @@ def _template(template: Json) -> Json:
     return {**template, "spec": _claim(template.get("spec") or {})}
 
 
+def _with_volume_mode(value: Json) -> Json:
+    return {**value, "spec": {"volumeMode": "Filesystem", **value.get("spec", {})}}
+
+
 def _namespace(namespace: Json) -> Json:
     metadata = namespace["metadata"]
     return with_metadata(
@@ -177,6 +181,8 @@ _DEFAULTS: dict[str, Callable[[Json], Json]] = {
     "resourceclaims": _claim,
     "resourceclaimtemplates": _template,
     "namespaces": _namespace,
+    "persistentvolumeclaims": _with_volume_mode,
+    "persistentvolumes": _with_volume_mode,
 }
 _CHANGES: dict[str, Callable[[Json, Json], None]] = {
     "pods": _pod_change,

@@ -19,43 +19,23 @@ IMMEDIATE = ""
 POLL_SECONDS = 0.05
 
 
-class Provisioner:
-    """Creates a volume for each claim that the PV controller hands to the driver, for as long as the context lasts.
-
-    A segment is a value of the node label `topology_key`. `mirror` has to follow `STORAGE_KINDS`. On exit the
-    volumes are marked for deletion, so that they go with their claims.
+class CsiDriver:
+    """Creates the volume of a claim when it is asked to. A segment is a value of the node label `topology_key`.
 
     Attributes:
-        delay_seconds: how long a volume takes; `math.inf` holds all claims until it is lowered.
         refusing: segments in which the driver fails. Claims keep their selected node and are retried.
         exhausted: the segment of each ResourceExhausted so far, oldest first. The claim lost its selected node.
     """
 
-    def __init__(self, api: ApiClient, mirror: Mirror, driver: str, topology_key: str = HOSTNAME) -> None:
+    def __init__(self, api: ApiClient, driver: str, topology_key: str = HOSTNAME) -> None:
         self.driver = driver
         self.topology_key = topology_key
-        self.delay_seconds = 0.0
         self.refusing: set[str] = set()
         self.exhausted: list[str] = []
         self._api = api
-        self._mirror = mirror
         self._free_bytes: dict[str, int] = {}
         self._published: dict[str, Json] = {}
-        self._first_seen: dict[str, float] = {}
         self._provisioned: set[str] = set()
-        self._stopped = threading.Event()
-        self._thread = threading.Thread(target=self._run, name=f"provisioner {driver}", daemon=True)
-
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._stopped.set()
-        self._thread.join()
-        for uid in self._provisioned:
-            with suppress(ApiError, OSError):
-                self._api.delete(VOLUMES, f"pvc-{uid}")
 
     def limit(self, segment: str, size: str) -> None:
         """Sets the free space of a segment, which is unlimited at first. A published capacity becomes stale."""
@@ -69,23 +49,13 @@ class Provisioner:
         self._published[segment] = capacity
         return self._api.apply(capacity)
 
-    def _run(self) -> None:
-        while not self._stopped.wait(POLL_SECONDS):
-            for claim in filter(self._is_due, self._mirror.items(VOLUME_CLAIMS)):
-                # The next round retries, as a controller would.
-                with suppress(ApiError, OSError, http.client.HTTPException):
-                    self._provision(claim)
-
-    def _is_due(self, claim: Json) -> bool:
+    def lacks_volume(self, claim: Json) -> bool:
+        """Whether the claim is still to be provisioned."""
         meta = claim["metadata"]
-        if (meta.get("annotations") or {}).get(STORAGE_PROVISIONER) != self.driver:
-            return False
-        if claim["spec"].get("volumeName") or meta["uid"] in self._provisioned or "deletionTimestamp" in meta:
-            return False
-        now = time.monotonic()
-        return now - self._first_seen.setdefault(meta["uid"], now) >= self.delay_seconds
+        return not (claim["spec"].get("volumeName") or meta["uid"] in self._provisioned or "deletionTimestamp" in meta)
 
-    def _provision(self, claim: Json) -> None:
+    def provision(self, claim: Json) -> None:
+        """Makes one attempt. Raises `ApiError`."""
         selected = claim["metadata"]["annotations"].get(SELECTED_NODE)
         if not selected:
             of_class = self._api.get("storage.k8s.io/v1/storageclasses", claim["spec"]["storageClassName"])
@@ -132,6 +102,50 @@ class Provisioner:
         meta = claim["metadata"]
         patch = {"metadata": {"resourceVersion": meta["resourceVersion"], "annotations": {SELECTED_NODE: None}}}
         self._api.patch(path_of(VOLUME_CLAIMS, meta["name"], namespace=meta["namespace"]), patch)
+
+
+class Provisioner(CsiDriver):
+    """Creates a volume for each claim that the PV controller hands to the driver, for as long as the context lasts.
+
+    `mirror` has to follow `STORAGE_KINDS`. On exit the volumes are marked for deletion, so that they go with their
+    claims.
+
+    Attributes:
+        delay_seconds: how long a volume takes; `math.inf` holds all claims until it is lowered.
+    """
+
+    def __init__(self, api: ApiClient, mirror: Mirror, driver: str, topology_key: str = HOSTNAME) -> None:
+        super().__init__(api, driver, topology_key)
+        self.delay_seconds = 0.0
+        self._mirror = mirror
+        self._first_seen: dict[str, float] = {}
+        self._stopped = threading.Event()
+        self._thread = threading.Thread(target=self._run, name=f"provisioner {driver}", daemon=True)
+
+    def __enter__(self) -> Self:
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._stopped.set()
+        self._thread.join()
+        for uid in self._provisioned:
+            with suppress(ApiError, OSError):
+                self._api.delete(VOLUMES, f"pvc-{uid}")
+
+    def _run(self) -> None:
+        while not self._stopped.wait(POLL_SECONDS):
+            for claim in filter(self._is_due, self._mirror.items(VOLUME_CLAIMS)):
+                # The next round retries, as a controller would.
+                with suppress(ApiError, OSError, http.client.HTTPException):
+                    self.provision(claim)
+
+    def _is_due(self, claim: Json) -> bool:
+        meta = claim["metadata"]
+        if (meta.get("annotations") or {}).get(STORAGE_PROVISIONER) != self.driver or not self.lacks_volume(claim):
+            return False
+        now = time.monotonic()
+        return now - self._first_seen.setdefault(meta["uid"], now) >= self.delay_seconds
 
 
 def _bytes(size: str) -> int:

@@ -5,11 +5,9 @@ Time passes only while the test waits or makes a request.
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager, nullcontext
-from http import HTTPStatus
 from pathlib import Path
 
-import orjson
-
+from dra_apiserver.memory_client import MemoryClient
 from dra_apiserver.object_store import StoredChange, copied
 from dra_apiserver.server import MemoryServer
 from dra_cluster.cluster import Cluster
@@ -17,7 +15,7 @@ from dra_cluster.mirror import KINDS, Answer, Mirror
 from dra_cluster.virtual.network import VirtualProxy
 from dra_cluster.virtual.operators import VirtualOperators
 from dra_cluster.witness import Witness
-from dra_controlplane.client import ApiClient, ApiError, Json
+from dra_controlplane.client import ApiClient
 from dra_controlplane.installation import KWOK
 from dra_controlplane.waiting import PATIENCE, Clock, clock, going_by, wait_until
 from dra_soak.claim_controller import ClaimController
@@ -44,30 +42,6 @@ class VirtualClock(Clock):
 
     def sleep(self, seconds: float) -> None:
         self._loop.advance(seconds)
-
-
-class MemoryClient(ApiClient):
-    """An administrator. The operators go on while a request of the test is under way."""
-
-    def __init__(self, server: MemoryServer) -> None:
-        super().__init__("https://memory", tls=None)
-        self._server = server
-
-    def request(
-        self,
-        method: str,
-        path: str,
-        body: object = None,
-        *,
-        content_type: str = "application/json",
-        accept: str = "application/json",
-    ) -> Json:
-        clock().sleep(REQUEST_SECONDS)
-        body = orjson.loads(body) if isinstance(body, bytes) else body
-        code, answer = self._server.handle(method, path, body, content_type, accept)
-        if code >= HTTPStatus.BAD_REQUEST:
-            raise ApiError(f"{method} {path}", code, answer)
-        return copied(answer)
 
 
 class MemoryMirror(Mirror):
@@ -100,7 +74,7 @@ def virtual_cluster(rights: Path, gates: Mapping[str, bool]) -> Iterator[Cluster
     server = MemoryServer(loop.wall_time)
     server.add_namespace(NAMESPACE)
     ClaimController(Stored(server, loop.wall_time), lambda *call: loop.call_later(CONTROLLER_SECONDS, *call))
-    api, proxy = MemoryClient(server), VirtualProxy(Network(server, loop))
+    api, proxy = MemoryClient(server, REQUEST_SECONDS), VirtualProxy(Network(server, loop))
     mirror = MemoryMirror(api, server)
     with closing(loop), going_by(VirtualClock(loop)), VirtualOperators(proxy, (rights, KWOK)) as operators:
         yield Cluster(
