@@ -8,7 +8,8 @@ import pytest
 
 from dra_apiserver.server import MemoryServer
 from dra_histories.checker.books import Books
-from dra_histories.checker.events import Bound, Created, Deleted, Needs, NodeSet, QueueSet, Submitted
+from dra_histories.checker.events import Bound, Created, Deleted, Needs, NodeSet, Nominated, QueueSet, Submitted
+from dra_histories.controllers.jobs import BatchJob
 from dra_histories.controllers.pods import LonePod
 from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest
 from dra_histories.plans import Wish
@@ -144,6 +145,34 @@ def test_an_earlier_minimum_counts_only_if_the_fault_can_have_hidden_the_edit(fa
     books.add(Bound("member", "node"))
 
     assert books.gangs["g"].is_whole == is_whole
+
+
+@pytest.mark.parametrize(
+    ("is_decided", "broken"), [(True, ""), (False, "part: g-1-1 is bound, though the minimum of g was never decided")]
+)
+def test_a_new_member_may_be_bound_alone_only_beside_the_earlier_minimum(*, is_decided: bool, broken: str) -> None:
+    site = Site()
+    gang = BatchJob(site.world, Wish("g", "Gang"))
+    gang.sync()
+    site.world.note(Nominated("g-0-0", "node" * is_decided))
+    gang.scale(3)
+    gang.sync()
+    site.bind("g-1-1", "gpu-0")
+
+    assert site.broken == broken
+
+
+@pytest.mark.parametrize(
+    ("is_never_stale", "gpus", "found"), [(True, 1, ["start"]), (True, 2, []), (False, 2, ["part"])]
+)
+def test_a_gang_that_is_never_stale_may_stay_in_part_while_its_replacement_does_not_fit(is_never_stale, gpus, found):
+    site = Site()
+    events = [Deleted("p"), Deleted("q"), Submitted("g", is_never_stale=is_never_stale), Needs("g", {"": 2})]
+    for one in (*events, Created("g-0", "g", "g", 1), Bound("g-0", "node", ("gpu-0",)), Created("g-1", "g", "g", gpus)):
+        site.world.note(one)
+    faults = [*loose_ends(site.stored, site.world.books), *idle_jobs(site.stored, site.world.books, ())]
+
+    assert [invariant for invariant, _ in faults] == found
 
 
 @pytest.mark.parametrize(

@@ -8,10 +8,10 @@ FIRST_FOREIGN = 5_000_000
 UNDER_KUEUE = {"Pod", "Stream", "Deployment", "Gang", "JobSet", "LWS", "MPI"}
 
 
-def with_foreign_jobs(plan: Plan, seed: int, groups: tuple[str, ...] = (VOLCANO, COSCHEDULING)) -> Plan:
+def with_foreign_jobs(plan: Plan, seed: int) -> Plan:
     """Return the plan with other sources for about half of its workloads. Kueue takes some back for a while."""
     dice, steps = Random(f"foreign {seed}"), list(plan.steps)
-    wishes = tuple(_with_source(dice, one, groups) for one in plan.wishes)
+    wishes = tuple(_with_source(dice, one) for one in plan.wishes)
     submitted = {one.target: one.time for one in steps if one.verb == "submit"}
     for wish in wishes:
         if wish.source == KUEUE and wish.kind != "Stream" and dice.random() < 0.5:
@@ -21,7 +21,7 @@ def with_foreign_jobs(plan: Plan, seed: int, groups: tuple[str, ...] = (VOLCANO,
     return plan._replace(wishes=wishes, steps=tuple(sorted(steps, key=lambda one: one.time)))
 
 
-def _with_source(dice: Random, wish: Wish, groups: tuple[str, ...]) -> Wish:
-    if wish.kind == "Gang" and groups and dice.random() < 0.45:
-        return wish._replace(source=dice.choice(groups), has_pod_group=True)
+def _with_source(dice: Random, wish: Wish) -> Wish:
+    if wish.kind == "Gang" and dice.random() < 0.45:
+        return wish._replace(source=dice.choice((VOLCANO, COSCHEDULING)), has_pod_group=True)
     return wish._replace(source=KUEUE) if wish.kind in UNDER_KUEUE and dice.random() < 0.5 else wish

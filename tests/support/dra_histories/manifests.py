@@ -8,7 +8,7 @@ from dra_histories.plans import PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY
 GPU, DRIVER, NAMESPACE = "nvidia.com/gpu", "gpu.nvidia.com", "default"
 FAULT = "gpu.nvidia.com/xid"
 RACK = "example.com/rack"
-RESOURCES = "resource.k8s.io/v1"
+RESOURCES, GROUPS = "resource.k8s.io/v1", "scheduling.k8s.io/v1beta1"
 MIG, UNREACHABLE = "mig.nvidia.com", "node.kubernetes.io/unreachable"
 CARD_GIB = 80
 SHAREABLE = {"allowMultipleAllocations": True, "capacity": {"memory": {"value": "80Gi"}}}

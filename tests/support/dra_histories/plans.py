@@ -20,7 +20,7 @@ VERBS = {
     "cordon": 1,
     "restart": 4,
 }
-KUEUE, VOLCANO, COSCHEDULING = "Kueue", "Volcano", "coscheduling"
+KUEUE, VOLCANO, COSCHEDULING, KUBERNETES = "Kueue", "Volcano", "coscheduling", "Kubernetes"
 SCATTERED = 0.25
 """The share of plans that begin with a reason to move pods, which seldom comes by chance."""
 
@@ -66,6 +66,8 @@ class Wish(NamedTuple):
     """Seconds between the `size` jobs of a stream."""
     source: str = ""
     """The other system that describes it. Kueue admits a gang without its surplus."""
+    is_never_stale: bool = False
+    """Its PodGroup of another system has no grace period, which is their default."""
 
 
 class Step(NamedTuple):

@@ -60,6 +60,7 @@ def tell(seed: int, plant: str | None, trace: str | None) -> int:
     outcome, plan = play_seed(seed, plant, on_change if trace else None), soak_plan(seed)
     changes += (f"{float(line[:12]):9.3f}s    {line[12:]}" for line in outcome.log if trace and re.search(trace, line))
     print(*(f"{name}={value}" for name, value in plan.settings), f"machines={plan.machines} sharing={plan.sharing}")
+    print(f"storage={plan.storage} sources={ {one.name: one.source for one in plan.wishes if one.source} }")
     print(*sorted(changes + story(outcome.history), key=lambda line: float(line.partition("s")[0])), sep="\n")
     print(_counted(outcome.counts), f"digest {outcome.digest:08x}", sep="\n")
     print(_verdict(outcome) if outcome.violation else "all invariants hold")

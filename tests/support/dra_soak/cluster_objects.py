@@ -4,7 +4,7 @@ from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import DRIVER, RACK, RESOURCES, manifest
 
 FABRIC, FABRIC_DEVICES = "fabric.example.com", 2
-POOL, MACHINE_GPUS, MACHINE_RACK = "pool", 4, 9
+POOL, MACHINE_GPUS, MACHINE_RACK, MACHINE_ZONE = "pool", 4, 9, "zone-a"
 MACHINE = NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK)
 
 
@@ -28,12 +28,13 @@ def shared_claim(workload: str, namespace: str) -> dict:
     return manifest(RESOURCES, "ResourceClaim", f"{workload}-link", {"namespace": namespace}, spec=spec)
 
 
-def instance_type() -> dict:
+def instance_type(attach_limits: dict[str, int] | None = None) -> dict:
     spec = {
-        "offerings": [{"zone": "zone-a", "price": "4"}],
+        "offerings": [{"zone": MACHINE_ZONE, "price": "4"}],
         "capacity": {"cpu": "64", "memory": "256Gi"},
         "devices": {"groups": [{"driver": DRIVER, "name": "gpu-{index}", "count": MACHINE_GPUS}]},
     }
+    spec |= {"volumeAttachLimits": attach_limits} if attach_limits else {}
     return manifest("dra-scheduler.dev/v1alpha1", "InstanceType", "four-gpus", spec=spec)
 
 

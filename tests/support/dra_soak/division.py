@@ -26,7 +26,7 @@ class TwoShards:
         for wish in plan.wishes:
             if ("Queue", wish.queue) in self._east if wish.queue in parents else dice.getrandbits(1):
                 self._east.add(("Pod", wish.name))
-        world.labelled = self._labelled
+        world.webhooks.append(self._labelled)
         # With a step, so that binds and evictions are under way.
         for step in (one for one in plan.steps if dice.random() < MOVES_A_STEP):
             world.after(step.time + dice.choice([0, 0.01, 0.05, 1, 20]), self._move, dice.choice(plan.nodes).name)

@@ -1,13 +1,19 @@
 """What users and hardware do in a soak: the steps of a history, and those that concern drivers and machines."""
 
+from functools import partial
+
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
 from dra_histories.controllers.pods import LonePod
+from dra_histories.controllers.workload import Workload
 from dra_histories.manifests import mig_classes
 from dra_histories.plans import Step, Wish
 from dra_histories.play import Outside
 from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
+from dra_soak.kueue_jobs import KueueJobs
 from dra_soak.plans import SoakPlan
+from dra_soak.storage.soak_storage import SoakStorage
+from dra_soak.storage.storage_plans import PROVISIONER_VERBS
 from dra_soak.world import SoakWorld
 
 NEVER = "kwok.dra-scheduler.dev/never"
@@ -18,17 +24,20 @@ class SoakOutside(Outside):
     def __init__(self, world: SoakWorld, plan: SoakPlan) -> None:
         for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
             world.save(raw)
+        self._storage = SoakStorage(world, plan.storage, plan.nodes) if plan.storage else None
+        self._kueue, self._impatient = KueueJobs(world), plan.impatient
         super().__init__(world, plan)
         self._machines, self._edition, self._duds_until = plan.machines, 0, 0.0
         self._planned = [one.name for one in plan.wishes]
         if plan.machines:
-            world.save(instance_type())
+            world.save(instance_type(plan.storage and plan.storage.limits))
             world.save(node_pool(plan.machines))
             world.stored.listen("NodeClaim", self._node_claim_changed)
+        world.stored.listen("Pod", self._pod_changed)
 
     def act(self, step: Step) -> None:
         world = self._world
-        if step.verb in {"driver", "drift", "dud", "terminate"}:
+        if step.verb in {"driver", "drift", "dud", "terminate", *PROVISIONER_VERBS}:
             world.note(ev.Acted(step.verb, step.target))
         match step.verb:
             case "driver":
@@ -41,9 +50,27 @@ class SoakOutside(Outside):
             case "terminate":
                 if claims := list(world.stored.of("NodeClaim").values()):
                     world.stored.delete(claims[step.number % len(claims)])
+            case verb if verb in PROVISIONER_VERBS:
+                self._storage.disturb(step)
+            case _:
+                self._on_work(step, self._workloads.get(step.target))
+
+    def _on_work(self, step: Step, workload: Workload | None) -> None:
+        world, is_live = self._world, workload is not None and not workload.has_ended
+        match step.verb:
             case "cancel":
-                super().act(step)
+                # Also one that Kueue has taken back.
+                workload.end() if is_live and workload.is_stopped else super().act(step)
                 world.after(1, world.drop_workload, step.target)
+            case "force":
+                bound = [one for one in world.pods.values() if one.node]
+                if pods := [one for one in bound if one.owner is workload] or bound:
+                    world.force(pods[step.number % len(pods)])
+            case "take back" if is_live:
+                self._kueue.evict(workload, step.number, partial(super().act, step))
+            case "admit" if is_live:
+                super().act(step)
+                self._kueue.resume(workload)
             case _:
                 super().act(step)
 
@@ -93,6 +120,12 @@ class SoakOutside(Outside):
                 if pod.node not in self._lost:
                     self._world.note(ev.Acted(step.verb, pod.made.pod))
                     self._world.set_node(now._replace(tainted=tainted))
+
+    def _pod_changed(self, old: dict | None, new: dict | None) -> None:
+        if old and new and "deletionTimestamp" in new["metadata"].keys() - old["metadata"]:
+            pod = self._world.pods.get(new["metadata"]["name"])
+            if pod and pod.node and pod.made.workload in self._impatient:
+                self._world.soon(self._world.force, pod)
 
     def _node_claim_changed(self, old: dict | None, new: dict | None) -> None:
         if old is None and self._world.now < self._duds_until:

@@ -4,11 +4,12 @@ from random import Random
 from typing import NamedTuple
 
 from dra_histories.checker.events import NodeSet, QueueSet
-from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
+from dra_histories.foreign_plans import with_foreign_jobs
 from dra_histories.manifests import DRIVER, GPU, MIG
 from dra_histories.mixed_plans import MONTH, mixed_plan, resident
-from dra_histories.plans import Step, Wish, random_queues, random_steps, random_wish
+from dra_histories.plans import COSCHEDULING, KUBERNETES, VOLCANO, Step, Wish, random_queues, random_steps, random_wish
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
+from dra_soak.storage.storage_plans import StoragePlan, provisioner_faults, random_storage
 
 USER_VERBS = {"scale": 4, "crash": 4, "delete": 3, "quota": 2, "lose": 2, "cordon": 1, "taint": 1, "driver": 2}
 MACHINE_VERBS = {"terminate": 2, "drift": 1, "dud": 1}
@@ -28,6 +29,9 @@ FIRST_SHARDED = 1_000_000
 """From this seed on, the cluster has two shards."""
 FIRST_MIXED = 2_000_000
 """From this one on it has one again, and the invariants about waiting. Two seeds in three play a mixed history."""
+FIRST_FULL = 2_700_000
+"""From this one on, most seeds also have volumes, forced deletions, and the groups of other systems."""
+GROUPS = {KUBERNETES, VOLCANO, COSCHEDULING}
 
 
 class Blow(NamedTuple):
@@ -78,6 +82,9 @@ class SoakPlan(NamedTuple):
     """The limit of the NodePool; without machines there is none."""
     settings: tuple[tuple[str, str], ...] = ()
     ambushes: tuple[Ambush, ...] = ()
+    storage: StoragePlan | None = None
+    impatient: tuple[str, ...] = ()
+    """The workloads whose terminating pods are deleted by force."""
 
     @property
     def is_sharded(self) -> bool:
@@ -87,20 +94,60 @@ class SoakPlan(NamedTuple):
     def is_mixed(self) -> bool:
         return self.seed >= FIRST_MIXED
 
-    @property
-    def has_kueue(self) -> bool:
-        return self.seed >= FIRST_FOREIGN
-
 
 def soak_plan(seed: int) -> SoakPlan:
-    return _history(seed) if seed >= FIRST_FOREIGN or (seed >= FIRST_MIXED and seed % 3) else _waves(seed)
+    plan = _history(seed) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
+    if seed < FIRST_FULL:
+        return plan
+    dice, known = Random(f"full {seed}"), plan.steps
+    for add in (_with_other_groups, _with_volumes, _with_forced_deletions):
+        plan = add(dice, plan) if dice.random() < 0.75 else plan
+    # Idle replicas cost time.
+    steps = sorted((one for one in plan.steps if one.time < known[-1].time + 120), key=lambda one: one.time)
+    lease = int(dict(plan.settings)["DRA_LEASE_SECONDS"])
+    blows = [_blow(dice, one.time - 1, lease) for one in steps if one not in known and dice.random() < 0.25]
+    return plan._replace(steps=tuple(steps), blows=tuple(sorted((*plan.blows, *blows))))
+
+
+def _with_other_groups(dice: Random, plan: SoakPlan) -> SoakPlan:
+    """Return the plan with jobs of Kueue and other PodGroups. Kueue may take a while to stop a job that it evicts."""
+    gangs = {one.name for one in plan.wishes if one.kind == "Gang" and dice.random() < 0.4}
+    own = tuple(one._replace(source=KUBERNETES) for one in plan.wishes if one.name in gangs)
+    plan = with_foreign_jobs(
+        plan._replace(wishes=tuple(one for one in plan.wishes if one.name not in gangs)), plan.seed
+    )
+    wishes = (one._replace(is_never_stale=one.source in GROUPS and dice.random() < 0.5) for one in (*plan.wishes, *own))
+    steps = (one._replace(number=dice.choice([0, 0, 40])) if one.verb == "take back" else one for one in plan.steps)
+    return plan._replace(wishes=tuple(wishes), steps=tuple(steps))
+
+
+def _with_volumes(dice: Random, plan: SoakPlan) -> SoakPlan:
+    storage = random_storage(dice, plan.nodes, plan.wishes)
+    times = [one.time for one in plan.steps if one.verb == "submit" and one.target in storage.workloads]
+    aimed = [time for time in times if dice.random() < 0.3]
+    lease = int(dict(plan.settings)["DRA_LEASE_SECONDS"])
+    blows = (_blow(dice, time, lease)._replace(aim="/persistentvolume", write=dice.randrange(4)) for time in aimed)
+    return plan._replace(
+        storage=storage,
+        steps=(*plan.steps, *provisioner_faults(dice, times)),
+        blows=(*plan.blows, *blows),
+        settings=(*plan.settings, ("DRA_BINDING_TIMEOUT_SECONDS", dice.choice(["45", "600"]))),
+    )
+
+
+def _with_forced_deletions(dice: Random, plan: SoakPlan) -> SoakPlan:
+    submits = dice.choices([one for one in plan.steps if one.verb == "submit"], k=dice.randint(2, 4))
+    steps = (Step(one.time + dice.choice([1, 15, 40, 150]), "force", one.target, dice.randrange(6)) for one in submits)
+    return plan._replace(
+        steps=(*plan.steps, *steps),
+        impatient=tuple(one.name for one in plan.wishes if dice.random() < 0.3),
+        settings=(*plan.settings, ("DRA_COOLDOWN_SECONDS", dice.choice(["30", "30", "90"]))),
+    )
 
 
 def _history(seed: int) -> SoakPlan:
     """Return the mixed history of this seed, with faults around a few of its steps, and calm times between them."""
     dice, plan = Random(f"soak {seed}"), mixed_plan(seed)
-    # The stored objects are known by the name of their kind, so the soak has no other PodGroups.
-    plan = with_foreign_jobs(plan, seed, groups=()) if seed >= FIRST_FOREIGN else plan
     # Blows take the place of restarts.
     steps = [one._replace(time=_sooner(one.time)) for one in plan.steps if one.verb != "restart"]
     times = sorted({one.time for one in steps})

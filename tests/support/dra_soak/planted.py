@@ -13,9 +13,14 @@ from dra_binder.plan import Bound
 from dra_binder.steps import read_pod
 from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
-from dra_soak.plans import FIRST_MIXED
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
+from dra_scheduling.volumes.node_volumes import NodeVolumes
+from dra_soak.plans import FIRST_FULL, FIRST_MIXED
 
 _WRITE_HOLDS = HoldWriter._replace
+_COUNT_VOLUMES = NodeVolumes._count  # noqa: SLF001  it is replaced
+_KUEUE = "dra_scheduling.jobs.sources.kueue_workloads"
 
 
 class Plant(NamedTuple):
@@ -73,6 +78,19 @@ def _spare_only_higher(rights, attributes) -> int | str:
 
 def _exceeds_by_more_than_one(ceiling, amounts) -> bool:
     return amounts.get(ceiling.resource, 0) > max(ceiling.bound - ceiling.used, 0) + 10**9
+
+
+async def _at_once(*_) -> None:
+    return None
+
+
+def _never_detach(volumes, source, mounts, step) -> None:
+    if step > 0 or not mounts.attachables or mounts.attachables[0].handle.startswith("claim "):
+        _COUNT_VOLUMES(volumes, source, mounts, step)
+
+
+def _evicted_for_good(workload) -> str:
+    return "was evicted" if any(one.type == "Evicted" for one in workload.status.conditions) else _why_stopped(workload)
 
 
 PLANTED = {
@@ -158,5 +176,47 @@ PLANTED = {
         "a Job is taken to survive every eviction",
         {"dra_scheduling.jobs.families.built_in._backoff_limit": lambda _: inf},
         FIRST_MIXED,
+    ),
+    "any-zone": Plant(
+        "a bound volume is reached from every node",
+        {
+            "dra_scheduling.volumes.matching.is_accessible": lambda *_: True,
+            "dra_binder.volume_steps._unusable_volume": _nothing,
+        },
+        FIRST_FULL,
+    ),
+    "no-provisioning": Plant(
+        "a bind does not wait for its volumes", {"dra_binder.attempt.volume_readiness": _at_once}, FIRST_FULL
+    ),
+    "taken-volume": Plant(
+        "a volume that is chosen for one claim is still free for another",
+        {"dra_scheduling.volumes.book.add_count": _nothing, "dra_binder.volume_steps._unavailable": _nothing},
+        FIRST_FULL,
+    ),
+    "no-attach-limit": Plant(
+        "a node attaches any number of volumes",
+        {"dra_scheduling.fit.plugins.node_volume_limits.WantedAttachments.refusal": _nothing},
+        FIRST_FULL,
+    ),
+    "kept-attachment": Plant(
+        "a volume counts against the attach limit after its pod has gone",
+        {"dra_scheduling.volumes.node_volumes.NodeVolumes._count": _never_detach},
+        FIRST_FULL,
+    ),
+    "no-cooldown": Plant(
+        "the GPUs of a force-deleted pod are free at once",
+        {"dra_scheduling.cycle.holds.forced_deletions.CooldownHolds.replacing": lambda *_: ClusterEvent.NOTHING},
+        FIRST_FULL,
+    ),
+    "no-min-count": Plant(
+        "a PodGroup of Kubernetes needs one pod",
+        {"dra_scheduling.jobs.sources.kubernetes_podgroups._minimum": lambda _: 1},
+        FIRST_FULL,
+    ),
+    "split-workload": Plant("a Workload of Kueue needs one pod", {f"{_KUEUE}._counts": lambda _: {"": 1}}, FIRST_FULL),
+    "kueue-victim": Plant("the pods of Kueue are victims like any others", {f"{_KUEUE}.KUEUE": ""}, FIRST_FULL),
+    "unadmitted": Plant("an evicted Workload counts as admitted", {f"{_KUEUE}._why_stopped": lambda _: ""}, FIRST_FULL),
+    "no-readmission": Plant(
+        "a Workload that was evicted once stays so", {f"{_KUEUE}._why_stopped": _evicted_for_good}, FIRST_FULL
     ),
 }

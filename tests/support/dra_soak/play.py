@@ -10,16 +10,18 @@ from typing import NamedTuple
 
 from dra_apiserver.served_kinds import custom_kind
 from dra_apiserver.server import MemoryServer
-from dra_builders.foreign_jobs import KUEUE_API
+from dra_builders.foreign_jobs import COSCHEDULING_API, KUEUE_API, VOLCANO_API
 from dra_histories.checker import events as ev
 from dra_histories.failures import told
-from dra_histories.plans import Step
+from dra_histories.manifests import GROUPS
+from dra_histories.plans import COSCHEDULING, KUBERNETES, KUEUE, VOLCANO, Step
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import TwoShards
 from dra_soak.network import Network
 from dra_soak.outside import SoakOutside
 from dra_soak.plans import SoakPlan
+from dra_soak.storage.storage_plans import PROVISIONER_VERBS
 from dra_soak.stored import Stored
 from dra_soak.storms import Storms
 from dra_soak.virtual_loop import VirtualLoop
@@ -30,8 +32,14 @@ QUIET_SECONDS = 120.0
 """A cluster is at rest after so long without an event, if no loose end is left."""
 BOUND_SECONDS = 1800.0
 """So long after the last fault or step it must be: a Job backs off for 10 minutes, an InstanceType for 5, then 10."""
-OUTAGES = {"driver": 0.0, "dud": 600.0}
+OUTAGES = {"driver": 0.0, "dud": 600.0} | dict.fromkeys(PROVISIONER_VERBS, 0.0)
 """The steps that keep GPUs away, with the seconds that they may do so after their own: an InstanceType's back-off."""
+KINDS_OF_SOURCES = {
+    KUEUE: custom_kind(KUEUE_API, "Workload"),
+    KUBERNETES: custom_kind(GROUPS, "PodGroup", has_status=True),
+    VOLCANO: custom_kind(VOLCANO_API, "PodGroup"),
+    COSCHEDULING: custom_kind(COSCHEDULING_API, "PodGroup"),
+}
 
 
 class Outcome(NamedTuple):
@@ -64,11 +72,12 @@ class _Game:
         self._counts, self._seconds_to_rest = Counter(), 0.0
         self._loop, ids = VirtualLoop(), Random(f"uids {plan.seed}")
         server = MemoryServer(self._loop.wall_time, lambda: f"{ids.getrandbits(48):012x}")
-        if plan.has_kueue:
-            server.serve(custom_kind(KUEUE_API, "Workload"))
+        for source in sorted({one.source for one in plan.wishes} - {""}):
+            server.serve(KINDS_OF_SOURCES[source])
         stored = Stored(server, self._loop.wall_time)
         self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing)
-        self._checker = SoakChecker(self._world, self._counts)
+        self._world.books.confined = plan.storage.workloads if plan.storage else ()
+        self._checker = SoakChecker(self._world, self._counts, dict(plan.settings))
         if plan.is_mixed:
             self._checker.judge_waits(plan.machines)
         if on_change:
@@ -138,7 +147,7 @@ class _Game:
         if self._checker.waiting and self._checker.waiting.is_undecided:
             yield "rest", "a job still waits, perhaps without a good reason"
         yield from self._checker.loose
-        yield from idle_jobs(world.stored, world.books, self._plan.sharing)
+        yield from idle_jobs(world.stored, world.books, self._plan.sharing, self._plan.storage)
         if any(world.now < one.waits_until for one in world.books.gangs.values()):
             yield "rest", "a Job still backs off"
 

@@ -11,6 +11,7 @@ from dra_soak.kubelet import claim_names, is_finished
 
 JSON, MERGE_PATCH = "application/json", "application/merge-patch+json"
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
+CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
 WORKLOAD_KINDS = {
     "JobSet": "jobset.x-k8s.io/v1alpha2",
     "LeaderWorkerSet": "leaderworkerset.x-k8s.io/v1",
@@ -46,6 +47,10 @@ class Stored:
     def get(self, kind: str, namespace: str, name: str) -> dict | None:
         return self._objects[kind].get((namespace, name))
 
+    def find(self, raw: dict) -> dict | None:
+        """Return the object of that name as it is stored, of any kind."""
+        return self.server.store.objects[self.server.kind_of(raw)].get(key_of(raw))
+
     def running_pods(self) -> Iterator[dict]:
         """Yield the pods whose containers may run."""
         return (one for one in self.of("Pod").values() if one["spec"].get("nodeName") and not is_finished(one))
@@ -53,12 +58,17 @@ class Stored:
     def claims_of(self, pod: dict) -> list[dict | None]:
         return [self.get("ResourceClaim", pod["metadata"]["namespace"], name) for name in claim_names(pod)]
 
+    def current(self, raw: dict) -> dict | None:
+        """Return the object as it is now, unless it is gone or another one has its name."""
+        found = self.find(raw)
+        return found if found and found["metadata"]["uid"] == raw["metadata"]["uid"] else None
+
     def create(self, raw: dict) -> dict:
         return self._call("POST", self.server.path_of(raw).rpartition("/")[0], raw)
 
     def put(self, raw: dict) -> dict:
         """Create or replace an object, with its status if it has one."""
-        path, stored = self.server.path_of(raw), self.get(raw["kind"], *key_of(raw))
+        path, stored = self.server.path_of(raw), self.find(raw)
         if stored is None:
             stored = self.create(raw)
         else:
@@ -76,7 +86,7 @@ class Stored:
         self._call("PATCH", f"{self.server.path_of(pod)}/status", {"status": status}, STRATEGIC_PATCH)
 
     def delete(self, raw: dict, grace: int | None = None) -> None:
-        if self.get(raw["kind"], *key_of(raw)):
+        if self.find(raw):
             self._call("DELETE", self.server.path_of(raw), None if grace is None else {"gracePeriodSeconds": grace})
 
     def _call(self, method: str, path: str, body: dict | None, content_type: str = JSON) -> dict:
@@ -89,6 +99,13 @@ class Stored:
     def _changed(self, change: StoredChange) -> None:
         for listener in self._listeners[change.kind.kind]:
             listener(change.before, change.after)
+
+
+def is_binding(old: dict | None, new: dict | None) -> bool:
+    """Whether this change gives a pod its node."""
+    return bool(
+        old and new and new["spec"].get("nodeName") and not old["spec"].get("nodeName") and not is_finished(new)
+    )
 
 
 def live_machines(stored: Stored) -> dict[str, dict]:
@@ -108,3 +125,11 @@ def machine_limit(stored: Stored) -> int:
 def devices_of(claim: dict) -> list[tuple[str, str, str]]:
     results = claim.get("status", {}).get("allocation", {}).get("devices", {}).get("results", ())
     return [(one["driver"], one["pool"], one["device"]) for one in results]
+
+
+def volume_claim_keys(pod: dict) -> list[tuple[str, str]]:
+    namespace, name = key_of(pod)
+    return [
+        (namespace, f"{name}-{one['name']}" if "ephemeral" in one else one["persistentVolumeClaim"]["claimName"])
+        for one in pod["spec"].get("volumes", ())
+    ]

@@ -6,6 +6,7 @@ from random import Random
 
 from dra_histories.checker import events as ev
 from dra_histories.manifests import FAULT
+from dra_histories.plans import KUEUE
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import SHARDS
 from dra_soak.network import NO_FAULTS, FaultRates, Network
@@ -20,6 +21,7 @@ SHARDED = {
     **{name: {"DRA_ROLES": "binder,nodeclaims,podgroups,kwok"} for name in "ab"},
 }
 HELD_BACK = ("pods", "resourceclaims", "bindrequests", "nodes", "resourceslices", "podgroups", "holdsets", "nodeclaims")
+HELD_BACK_WITH_VOLUMES = ("persistentvolumes", "persistentvolumeclaims")
 LONGEST_HOLD_BACK = 60.0
 RUSH_SECONDS = 30.0
 """So long the work that comes with an ambush outlasts it."""
@@ -32,6 +34,8 @@ class Storms:
         self, world: SoakWorld, network: Network, plan: SoakPlan, checker: SoakChecker, outside: SoakOutside
     ) -> None:
         self._outside = outside
+        self._held_back = HELD_BACK + HELD_BACK_WITH_VOLUMES * bool(plan.storage)
+        self._held_back += ("workloads",) * any(one.source == KUEUE for one in plan.wishes)
         self._world, self._checker, self._dice = world, checker, Random(f"storms {plan.seed}")
         processes = SHARDED if plan.is_sharded else {"a": {}, "b": {}}
         settings = ENVIRONMENT | dict(plan.settings)
@@ -111,7 +115,7 @@ class Storms:
             case "skew":
                 replica.skew(blow.seconds, 1 + blow.seconds / 100)
             case "hold_back":
-                replica.hold_back(self._dice.choice(HELD_BACK), min(blow.seconds, LONGEST_HOLD_BACK))
+                replica.hold_back(self._dice.choice(self._held_back), min(blow.seconds, LONGEST_HOLD_BACK))
             case "expire":
                 replica.expire(min(blow.seconds, LONGEST_HOLD_BACK))
             case "deny":

@@ -35,8 +35,8 @@ class SoakWorld:
         """Those that have not finished."""
         self.racks: dict[str, str] = {}
         self.evicted: Callable[[dict], ev.Evicted] = lambda raw: ev.Evicted(raw["metadata"]["name"], "")
-        self.labelled: Callable[[dict], dict] = lambda raw: raw
-        """Returns an object with the label of its shard."""
+        self.webhooks: list[Callable[[dict], dict]] = []
+        """Each returns an object that is about to be written with what it adds."""
         self._uids: dict[LivePod, str] = {}
         self._saved: dict[tuple[str, str, str], dict] = {}
         self._nodes: dict[str, ev.NodeSet] = {}
@@ -67,11 +67,11 @@ class SoakWorld:
     def save(self, raw: dict) -> dict:
         """Create an object, or write what has changed since it was last saved; return it as it is stored."""
         key = raw["kind"], *key_of(raw)
-        before, stored = self._saved.get(key), self.stored.get(*key)
+        before, stored = self._saved.get(key), self.stored.find(raw)
         self._saved[key] = raw
         # The Eviction API writes the status of a budget, too.
         if stored is None or raw != before or raw["kind"] == "PodDisruptionBudget":
-            return self.stored.put(self.labelled(raw))
+            return self.stored.put(self._admitted(raw))
         return stored
 
     def drop(self, raw: dict) -> None:
@@ -119,7 +119,7 @@ class SoakWorld:
             entry = {"name": "link", "resourceClaimName": claim["metadata"]["name"]}
             raw["spec"]["resourceClaims"] = [*raw["spec"].get("resourceClaims", ()), entry]
         self.note(pod.made)
-        created = self.stored.create(self.labelled(raw))
+        created = self.stored.create(self._admitted(raw))
         self.pods[pod.made.pod], self._uids[pod] = pod, created["metadata"]["uid"]
         return created
 
@@ -127,6 +127,12 @@ class SoakWorld:
         """Delete a pod gracefully."""
         if pod.is_active and (raw := self._object(pod)):
             self.stored.delete(raw)
+
+    def force(self, pod: LivePod) -> None:
+        """Remove a pod at once, while its containers run on."""
+        if not pod.phase and (raw := self._object(pod)):
+            self.note(ev.Acted("force", pod.made.pod))
+            self.stored.delete(raw, grace=0)
 
     def end(self, pod: LivePod, phase: str, *, stays: bool = False) -> None:
         """End the pod's containers. Its object is removed, unless it `stays`."""
@@ -142,6 +148,11 @@ class SoakWorld:
         """Remove the object of a pod that has finished."""
         if raw := self._object(pod):
             self.stored.delete(raw, grace=0)
+
+    def _admitted(self, raw: dict) -> dict:
+        for webhook in self.webhooks:
+            raw = webhook(raw)
+        return raw
 
     def _object(self, pod: LivePod) -> dict | None:
         raw = self.stored.get("Pod", *pod.key)

@@ -28,6 +28,8 @@ class Ask(NamedTuple):
 def asks(books: Books) -> list[Ask]:
     found = []
     for gang in dict.fromkeys(one.gang for one in books.pods.values() if not one.node):
+        if gang.workload.workload in books.confined:
+            continue
         running = gang.running
         children = [one for one in gang.members if one.made.parent and not one.node]
         # A later stage whose controller backs off has no pod to be placed with the others.

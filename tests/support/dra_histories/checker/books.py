@@ -1,6 +1,7 @@
 """The cluster at one moment of a history, kept by adding up its events."""
 
 from collections import Counter
+from collections.abc import Container
 from dataclasses import dataclass, field
 from math import inf
 
@@ -113,6 +114,8 @@ class Books:
         """By workload, when its eviction back-off ends."""
         self.pool: ev.PoolSet | None = None
         self.held = ev.Held()
+        self.confined: Container[str] = ()
+        """The workloads whose volumes may keep their pods off a node. No event shows which."""
         self.oldest_view = lambda _: -inf
         """Since when a scheduler that acts at this time may have missed an edit, while it is down or disturbed."""
 

@@ -70,6 +70,8 @@ class Submitted(NamedTuple):
     """Its first pod is a driver, which will create pods with so many GPUs."""
     is_kueues: bool = False
     """Kueue has admitted it: it has no queue, evicts nobody, and only a faulty device evicts it."""
+    is_never_stale: bool = False
+    """What is left of a gang is neither evicted nor moved."""
 
 
 SMALL_SECONDS = 600

@@ -55,7 +55,7 @@ class LastRetries:
         books = self._books
         pending = [one for one in gang.members if not one.node]
         is_busy = books.terminating or books.promised
-        if is_busy or books.held.has_others or gang.workload.in_one_rack:
+        if is_busy or books.held.has_others or gang.workload.in_one_rack or gang.workload.workload in books.confined:
             return False
         ask, running = Ask(gang, [one.made.gpus for one in pending]), [one for one in books.pods.values() if one.runs]
         if not pending or ask.is_fraction or not has([*gang.running, *pending], gang.needs.minimum):

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus
 
-POD_FAILURES = frozenset({"crash", "delete"})
+POD_FAILURES = frozenset({"crash", "delete", "force"})
 HARMLESS = frozenset({"submit", "restart", "finish", "cancel", "uncordon", "repair"})
 """What comes from outside, and takes nobody's place away."""
 

@@ -53,7 +53,9 @@ class Evictions:
             # A leader whose group has lost its room must go, too.
             began = min(one.bound_at for one in gang.running)
             since = began if self._disturbed_at >= began else since
-        if has(gang.running, gang.needs.minimum) and pod not in halves(gang.running):
+        if gang.workload.is_never_stale:
+            yield "right", "though its gang is never stale"
+        elif has(gang.running, gang.needs.minimum) and pod not in halves(gang.running):
             yield "right", "though its gang has its minimum"
         elif reason == ev.GANG_MOVED:
             if gang.reached is None:

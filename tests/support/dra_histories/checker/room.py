@@ -1,11 +1,14 @@
 """Judges binds against nodes, devices, limits and minimums, and finds gangs that wait beside room that is theirs."""
 
 from collections import Counter
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from math import ceil
 
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.events import IN_QUEUES
+
+CanMount = Callable[[Gang, int, dict[str, int]], bool]
+"""Whether so many waiting pods of a gang find their volumes where they fit, given the free GPUs of each node."""
 
 
 def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
@@ -34,7 +37,9 @@ def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
             yield "part", f"{gang.name} is split over racks"
 
 
-def idle_faults(books: Books, reserved: Sequence[tuple[str, Sequence[str]]] = ()) -> Iterator[tuple[str, str]]:
+def idle_faults(
+    books: Books, reserved: Sequence[tuple[str, Sequence[str]]] = (), can_mount: CanMount = lambda *_: True
+) -> Iterator[tuple[str, str]]:
     """Yield the gangs that do not run at rest, though free GPUs and their queues would let them."""
     for node, pods in reserved:
         if not any(name in books.pods and not books.pods[name].node for name in pods):
@@ -45,8 +50,8 @@ def idle_faults(books: Books, reserved: Sequence[tuple[str, Sequence[str]]] = ()
         own = {one.made.pod for one in gang.members}
         closed = {node for node, pods in reserved if own.isdisjoint(pods)}
         ahead = {one for one in in_queues if one is not gang}
-        sizes = [] if gang.running else sizes_of(gang)
-        if sizes and _fits(books, gang, sizes, closed) and _may(books, gang, sum(sizes), ahead):
+        sizes = _replacements(gang) if gang.running else sizes_of(gang)
+        if sizes and _fits(books, gang, sizes, closed, can_mount) and _may(books, gang, sum(sizes), ahead):
             yield "start", f"{gang.name} stays pending, though it has room"
 
 
@@ -75,7 +80,20 @@ def sizes_of(gang: Gang) -> list[int]:
     return sizes + [gang.workload.child_gpus] * bool(gang.workload.child_gpus) if pending else []
 
 
-def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str]) -> bool:
+def _replacements(gang: Gang) -> list[float]:
+    """Return the GPUs of each pod that a gang lacks which nobody will evict; nothing unless all of them exist."""
+    if not gang.workload.is_never_stale or gang.needs.later:
+        return []
+    sizes = []
+    for part, count in (Counter(gang.needs.minimum) - Counter(one.made.part for one in gang.running)).items():
+        found = [one.made.gpus for one in gang.members if one.made.part == part and not one.node]
+        if len(found) < count:
+            return []
+        sizes += found[:count]
+    return sizes
+
+
+def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str], can_mount: CanMount) -> bool:
     nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned and one.name not in reserved]
     nodes = [one for one in nodes if serves(one, gang, sizes)]
     rivals = [one for one in books.pods.values() if one.node and one.gang.workload.is_lws and gang.workload.is_lws]
@@ -83,9 +101,10 @@ def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str]) 
         books.nodes[one.node].rack for one in rivals if one.gang.workload.in_one_rack or gang.workload.in_one_rack
     }
     nodes = [one for one in nodes if one.rack not in closed]
-    racks = {one.rack for one in nodes}
+    racks = {books.nodes[one.node].rack for one in gang.running} or {one.rack for one in nodes}
     domains = [[one for one in nodes if one.rack == rack] for rack in racks] if gang.workload.in_one_rack else [nodes]
-    return any(packs([*map(ceil, sizes)], [books.free(one) for one in domain]) for domain in domains)
+    rooms = ({one.name: books.free(one) for one in domain} for domain in domains)
+    return any(packs([*map(ceil, sizes)], [*one.values()]) and can_mount(gang, len(sizes), one) for one in rooms)
 
 
 def packs(sizes: list[int], free: list[int]) -> bool:

@@ -2,8 +2,8 @@
 
 from dra_histories.checker import events as ev
 from dra_histories.controllers.workload import Workload
-from dra_histories.manifests import RACK
-from dra_histories.plans import COSCHEDULING, VOLCANO
+from dra_histories.manifests import GROUPS, RACK, VALUES
+from dra_histories.plans import COSCHEDULING, KUBERNETES, VOLCANO
 from dra_histories.world import LivePod
 
 FIRST_BACKOFF, LONGEST_BACKOFF = 10, 600
@@ -114,8 +114,7 @@ class BatchJob(Workload):
     def sync(self) -> None:
         wish, labels, annotations, metadata = self.wish, {}, {}, {}
         size = wish.size - wish.surplus * bool(self.kueue)
-        # By default these groups are never stale.
-        stale = {"annotations": {"kai.scheduler/staleness-grace-period": "60s"}}
+        stale = {} if wish.is_never_stale else {"annotations": {"kai.scheduler/staleness-grace-period": "60s"}}
         if wish.kind == "Gang":
             minimum = wish.size - wish.surplus
             self.needs(self.name, {"": minimum})
@@ -129,6 +128,8 @@ class BatchJob(Workload):
                     "scheduling.x-k8s.io/v1alpha1", "PodGroup", self.name, None, stale, spec={"minMember": minimum}
                 )
                 labels = {"scheduling.x-k8s.io/pod-group": self.name}
+            elif wish.source == KUBERNETES:
+                self.save(GROUPS, "PodGroup", self.name, None, stale, spec=self._kubernetes_group(minimum))
             elif wish.has_pod_group:
                 spec = {"minMember": minimum, "queue": wish.queue, "priorityClassName": wish.priority}
                 spec |= {"topologyConstraint": {"requiredTopologyLevel": RACK}} if wish.in_one_rack else {}
@@ -136,9 +137,17 @@ class BatchJob(Workload):
                 annotations = {"pod-group-name": self.name}
             elif not self.kueue:
                 metadata = {"annotations": {"kai.scheduler/batch-min-member": str(minimum)}}
-        self._job.sync(job_spec(self, size, self.template(wish.gpus, "Never", labels, annotations)), None, metadata)
+        template = self.template(wish.gpus, "Never", labels, annotations)
+        template["spec"] |= {"schedulingGroup": {"podGroupName": self.name}} if wish.source == KUBERNETES else {}
+        self._job.sync(job_spec(self, size, template), None, metadata)
         if self._job.state:
             self.end(has_failed=self._job.state == "Failed")
+
+    def _kubernetes_group(self, minimum: int) -> dict:
+        wish = self.wish
+        spec = {"schedulingPolicy": {"gang": {"minCount": minimum}}}
+        spec |= {"priorityClassName": wish.priority, "priority": VALUES[wish.priority]}
+        return spec | ({"schedulingConstraints": {"topology": [{"key": RACK}]}} if wish.in_one_rack else {})
 
     def take_back(self) -> None:
         super().take_back()

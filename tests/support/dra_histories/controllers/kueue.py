@@ -16,7 +16,7 @@ class Admissions:
         self._counts: dict[str, dict[str, int]] = {}
         self._seen: set[str] = set()
         self._since = self._world.now
-        self.is_taken_back = False
+        self.is_taken_back = self._was_taken_back = False
 
     def admit(self, gang: str, counts) -> None:
         self._counts[gang], lag = dict(counts), self._workload.wish.lag
@@ -34,6 +34,7 @@ class Admissions:
 
     def set_taken_back(self, *, is_taken_back: bool) -> None:
         self.is_taken_back, self._since = is_taken_back, self._world.now
+        self._was_taken_back |= is_taken_back
         for gang in self._counts:
             self._save(gang)
 
@@ -43,11 +44,11 @@ class Admissions:
         if wish.kind == "Gang":
             sets[0] |= {"count": wish.size, "minCount": 1} if wish.surplus else {}
             sets[0] |= {"topologyRequest": {"required": RACK}} if wish.in_one_rack else {}
-        true = ("Admitted", "Evicted") if self.is_taken_back else ("Admitted",)
+        holds = {"Admitted": True} | ({"Evicted": self.is_taken_back} if self._was_taken_back else {})
         since = time_of(START + self._since)
         status = {
             "admission": {"podSetAssignments": [{"name": name, "count": count} for name, count in counts.items()]},
-            "conditions": [{"type": one, "status": "True", "lastTransitionTime": since} for one in true],
+            "conditions": [{"type": one, "status": str(holds[one]), "lastTransitionTime": since} for one in holds],
         }
         spec, meta = {"podSets": sets, "priority": VALUES[wish.priority]}, {"namespace": NAMESPACE}
         self._seen.add(gang)

@@ -6,7 +6,7 @@ from math import inf
 from dra_histories.checker import events as ev
 from dra_histories.controllers.kueue import Admissions
 from dra_histories.manifests import GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest, reference
-from dra_histories.plans import KUEUE, Wish
+from dra_histories.plans import KUBERNETES, KUEUE, Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
@@ -31,7 +31,8 @@ class Workload:
             bool(wish.every),
             wish.gpus if wish.kind == "Spark" else 0,
         )
-        world.note(ev.Submitted(self.name, *terms, is_kueues=bool(self.kueue)))
+        is_never_stale = bool(self.kueue) or wish.is_never_stale
+        world.note(ev.Submitted(self.name, *terms, is_kueues=bool(self.kueue), is_never_stale=is_never_stale))
         self._working: LivePod | None = None
         for gpus in sorted({wish.gpus, wish.head_gpus} - {0}) if wish.has_claims else ():
             spec = {"spec": claim_spec(gpus, is_mig=wish.is_mig)}
@@ -94,8 +95,8 @@ class Workload:
             meta["ownerReferences"] = [reference(owner)]
         elif self.wish.queue:
             meta["labels"] = {"kai.scheduler/queue": self.wish.queue}
-        is_in_workload = self.kueue and self.wish.kind == "Gang"
-        if owner is None and self.wish.in_one_rack and not (self.is_exclusive or is_in_workload):
+        is_in_group = self.wish.source in {KUEUE, KUBERNETES} and self.wish.kind == "Gang"
+        if owner is None and self.wish.in_one_rack and not (self.is_exclusive or is_in_group):
             meta["annotations"] = meta.get("annotations", {}) | {"kai.scheduler/topology-required-placement": RACK}
         return self.world.save(manifest(api_version, kind, name, meta, **fields))
 

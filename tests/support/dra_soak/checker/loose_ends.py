@@ -1,6 +1,7 @@
 """What may be so for a while, and must not last: leaks, gangs in part, and jobs that wait beside room."""
 
 from collections.abc import Iterator
+from functools import partial
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books
@@ -8,7 +9,9 @@ from dra_histories.checker.rights import awaits_victims_until
 from dra_histories.checker.room import idle_faults
 from dra_soak.checker.eviction_rights import announces_terms, has_ended
 from dra_soak.checker.records import RESERVATIONS, all_holds, workload_of
+from dra_soak.checker.volumes import can_mount
 from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE
+from dra_soak.storage.storage_plans import StoragePlan
 from dra_soak.stored import Stored, devices_of, live_machines, machine_limit
 
 SPECIAL = "resource.kubernetes.io/extended-resource-claim"
@@ -22,14 +25,15 @@ def loose_ends(stored: Stored, books: Books) -> Faults:
     if len(live_machines(stored)) > machine_limit(stored):
         yield "limit", "the NodePool stays over its limit"
     for gang in books.gangs.values():
-        # A budget or its own back-off may forbid to evict the rest.
+        # A budget or its own back-off may forbid to evict the rest. `idle_jobs` judges a gang that is never stale.
         braked = books.spared_until.get(gang.workload.workload, 0)
         is_spared = gang.workload.budget or gang.lost_room or books.now < max(gang.waits_until, braked)
+        is_spared = is_spared or gang.workload.is_never_stale
         if gang.is_in_part and not is_spared and awaits_victims_until(books, gang) < books.now:
             yield "part", f"{gang.name} runs in part: {', '.join(one.made.pod for one in gang.running)}"
 
 
-def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...]) -> Faults:
+def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...], storage: StoragePlan | None = None) -> Faults:
     """Yield the gangs that wait, though free GPUs or machines that the NodePool still allows would hold them."""
     reserved = [
         (
@@ -41,7 +45,7 @@ def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...]) -> Faults:
     ]
     names = [f"unlaunched-{index}" for index in range(machine_limit(stored) - len(stored.of("NodeClaim")))]
     books.nodes |= {name: MACHINE._replace(name=name) for name in names}
-    found = list(idle_faults(books, reserved))
+    found = list(idle_faults(books, reserved, partial(can_mount, stored, storage)))
     for name in names:
         del books.nodes[name]
     claims = stored.of("ResourceClaim").items()

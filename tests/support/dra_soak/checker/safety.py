@@ -2,7 +2,7 @@
 
 import json
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from http import HTTPStatus
 from math import ceil
 
@@ -11,8 +11,8 @@ from dra_histories.checker.books import Books, Member, card, has, loads
 from dra_histories.manifests import DRIVER
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
 from dra_soak.checker.trouble import Trouble, moments
-from dra_soak.kubelet import claim_names, is_finished
-from dra_soak.stored import Stored, devices_of, is_launched, live_machines, machine_limit
+from dra_soak.kubelet import claim_names
+from dra_soak.stored import Stored, devices_of, is_binding, is_launched, live_machines, machine_limit
 
 Faults = Iterator[tuple[str, str]]
 
@@ -29,11 +29,14 @@ class Safety:
         self._to_undo: dict[str, set[str]] = {}
         """By a claim's UID, the pods whose Binding was refused while it was reserved for them, as it is still."""
         world.evicted = self._evicted
-        judges = {"Pod": self._pod, "ResourceClaim": self._claim, "NodeClaim": self._node_claim}
-        for kind, judge in judges.items():
-            self._stored.listen(kind, lambda old, new, judge=judge: self._tell(judge(old, new)))
+        self.add({"Pod": self._pod, "ResourceClaim": self._claim, "NodeClaim": self._node_claim})
         self._stored.listen("BindRequest", self._request)
         self._stored.listen("Node", self._node)
+
+    def add(self, judges: Mapping[str, Callable[[dict | None, dict | None], Faults | None]]) -> None:
+        """Show each change of a kind to its judge."""
+        for kind, judge in judges.items():
+            self._stored.listen(kind, lambda old, new, judge=judge: self._tell(judge(old, new) or ()))
 
     def answered(self, _: str, path: str, __: bytes | None, status: int) -> None:
         """Take note of a request of the operator."""
@@ -93,7 +96,7 @@ class Safety:
         return claim is None or "deletionTimestamp" in claim["metadata"]
 
     def _pod(self, old: dict | None, new: dict | None) -> Faults:
-        if old and new and new["spec"].get("nodeName") and not old["spec"].get("nodeName") and not is_finished(new):
+        if is_binding(old, new):
             self._counts["binds"] += 1
             pod = self._books.pods[new["metadata"]["name"]]
             yield from self._devices(pod, new)
@@ -162,8 +165,8 @@ class Safety:
             and (new is None or "deletionTimestamp" in new["metadata"])
         ):
             node = old["metadata"]["name"]
-            if not self._stored.is_ours and all(_has_gang(books, node) for books in self._views()):
-                yield "right", f"the NodeClaim {node} is deleted under a running gang"
+            if not self._stored.is_ours and all(_is_protected(books, node) for books in self._views()):
+                yield "right", f"the NodeClaim {node} is deleted under a running gang or a pod of Kueue"
 
 
 def _is_reserved(claim: dict, pod: dict) -> bool:
@@ -180,9 +183,9 @@ def _tainted(books: Books, node: str) -> tuple[str, ...]:
     return books.nodes[node].tainted if node in books.nodes else ()
 
 
-def _has_gang(books: Books, node: str) -> bool:
+def _is_protected(books: Books, node: str) -> bool:
     gangs = (one.gang for one in books.pods.values() if one.runs and one.node == node)
-    return any(one.is_whole and sum(one.floor.values()) > 1 for one in gangs)
+    return any(one.workload.is_kueues or (one.is_whole and sum(one.floor.values()) > 1) for one in gangs)
 
 
 def _is_decided(pod: Member) -> bool:
@@ -192,7 +195,9 @@ def _is_decided(pod: Member) -> bool:
 def _has_company(books: Books, made: ev.Created, decided_now: set[str]) -> bool:
     """Whether the pod's gang has its minimum in this view. A decision on an old view is newer than that view."""
     if (pod := books.pods.get(made.pod)) is None:
-        return False
+        # A PodGroup can lag behind pods. Then a new pod is surplus, if the others have that minimum to this day.
+        gang = books.gangs.get(made.gang)
+        return bool(gang) and has([one for one in gang.members if one.made.pod in decided_now], gang.needs.minimum)
     gang = pod.gang
     decided = [one for one in gang.members if one is pod or _is_decided(one) or one.made.pod in decided_now]
     return has(

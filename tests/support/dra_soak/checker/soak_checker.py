@@ -1,18 +1,25 @@
 """The invariants of a soak, and the first one that is broken."""
 
 from collections import Counter
+from collections.abc import Mapping
 
 from dra_histories.checker import events as ev
 from dra_histories.checker import invariants
+from dra_soak.checker.admissions import AdmissionJudge
+from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
 from dra_soak.checker.loose_ends import loose_ends
 from dra_soak.checker.records import braked, held
 from dra_soak.checker.safety import Safety
 from dra_soak.checker.trouble import Trouble
+from dra_soak.checker.volumes import VolumeJudge
 from dra_soak.checker.waiting import Waiting
 from dra_soak.virtual_loop import EPOCH
 
 INVARIANTS = {
     "device": "no device is in use twice, and a bound pod has and keeps what it asked for",
+    "cooldown": "no device of a force-deleted pod is given out within its cool-down",
+    "volume": "a pod is bound only where it can have its volumes, and no volume is given twice",
+    "admitted": "a pod of Kueue is bound only while its Workload is admitted",
     "limit": "no queue and no NodePool exceeds its limit",
     "right": "every eviction has a right",
     "part": "no gang starts in part, or stays so",
@@ -27,7 +34,7 @@ LOOSE_SECONDS = 300.0
 
 
 class SoakChecker:
-    def __init__(self, world, counts: Counter) -> None:
+    def __init__(self, world, counts: Counter, settings: Mapping[str, str] | None = None) -> None:
         self._world = world
         self.trouble = Trouble()
         world.books.oldest_view = self.trouble.oldest_view
@@ -35,12 +42,19 @@ class SoakChecker:
         self.loose: dict[tuple[str, str], float] = {}
         """The loose ends of the last look, each with the time since which it is there."""
         self.safety = Safety(world, self.trouble, self.broken, counts)
+        cooldown = float((settings or {}).get("DRA_COOLDOWN_SECONDS", COOLDOWN_SECONDS))
+        for judge in (
+            CooldownJudge(world, self.trouble, cooldown, counts),
+            VolumeJudge(world.stored, counts),
+            AdmissionJudge(world, self.trouble, counts),
+        ):
+            self.safety.add(judge.by_kind)
         self.waiting: Waiting | None = None
         world.stored.listen("EvictionRecord", self._record_changed)
 
     def judge_waits(self, machines: int) -> None:
         """Add the invariants about waiting. They know one shard, and no claim that pods share."""
-        self.waiting = Waiting(self._world.history, self.trouble, machines)
+        self.waiting = Waiting(self._world.history, self.trouble, machines, self._world.books.confined)
         self._world.stored.listen("HoldSet", self._holds_changed)
 
     def broken(self, invariant: str, text: str) -> None:

@@ -1,6 +1,6 @@
 """The histories' invariants about waiting and last retries, for the times without faults."""
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from math import floor
 
 from dra_histories.checker import events as ev
@@ -21,10 +21,11 @@ class Waiting:
     `outages` are the times in which a driver or the cloud fails. They excuse waits, and no old view.
     """
 
-    def __init__(self, history: ev.History, trouble: Trouble, machines: int) -> None:
+    def __init__(self, history: ev.History, trouble: Trouble, machines: int, confined: Container[str]) -> None:
         self._history, self._trouble, self._read = history, trouble, 0
         self._books, self.outages = Books(), Trouble()
         self._books.pool = ev.PoolSet(machines, MACHINE) if machines else None
+        self._books.confined = confined
         self._waits, self._retries = Waits(self._books), LastRetries(self._books)
 
     @property
