@@ -12,6 +12,7 @@ from dra_builders.shorthand import merged
 from dra_histories.manifests import NAMESPACE
 from dra_operator.api_resources import BY_KIND, POD_GROUPS, PODS
 from dra_operator.metrics import QUEUE_QUOTA, ROLE_IDLE
+from dra_operator.roles.scheduler.role import SchedulerRole
 from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_soak.small_site import SmallSite
 
@@ -146,5 +147,26 @@ def test_queues_are_measured_only_once_every_kind_is_listed():
         closed.clear()
         await asyncio.sleep(60)
         assert is_measured()
+
+    site.run(story)
+
+
+def test_a_leader_measures_queues_although_events_never_pause(monkeypatch):
+    site = SmallSite()
+    site.server.put(queue("never-quiet", {"quota": 1}))
+    # Under load, the next event has always arrived by the end of a turn.
+    sample = SchedulerRole._sample  # noqa: SLF001
+
+    def under_load(role, now):
+        with monkeypatch.context() as patch:
+            patch.setattr(role._thread.inbox, "empty", lambda: False)  # noqa: SLF001
+            return sample(role, now)
+
+    monkeypatch.setattr(SchedulerRole, "_sample", under_load)
+
+    async def story(_):
+        site.add_pod("p")
+        await asyncio.sleep(60)
+        assert any(one.labels["queue"] == "never-quiet" for metric in QUEUE_QUOTA.collect() for one in metric.samples)
 
     site.run(story)

@@ -155,7 +155,7 @@ class SchedulerRole:
             loop,
             clock=steady_wall_clock(),
             calls=Calls(
-                ask_caught_up=lambda: self._call(self._catch_up_wanted.set),
+                ask_caught_up=self._ask_caught_up,
                 deliver=self._deliver,
                 failed=lambda error: self._call(failed, f"the scheduling thread ended: {error!r}"),
                 sample=self._sample,
@@ -301,6 +301,11 @@ class SchedulerRole:
                     writer.on_leadership(has_taken_over=True)
                 self._reporter.plan_began = None
                 self._thread.inbox.put(LeadershipChanged(is_leading=True))
+
+    def _ask_caught_up(self) -> None:
+        # Only a leader asks, and it has taken in the lists before the lead. Under load its inbox may never be empty.
+        self._has_lists = self._is_loaded = True
+        self._call(self._catch_up_wanted.set)
 
     def _sample(self, now: float) -> float:
         """Read on the scheduling thread what is written besides decisions; return when to do so again."""
