@@ -31,7 +31,8 @@ class TooLarge(NamedTuple):
     def text(self, subject: str) -> str:
         """Return the sentence about a job."""
         if not self.pods:
-            return f"no node has what {subject} needs, even an empty one"
+            # Nodes outside of every domain were not counted.
+            return f"no node{self.level and f' in any {self.level}'} has what {subject} needs, even an empty one"
         where = f"in one {self.level}, even an empty one" if self.level else "even on empty nodes"
         return f"{subject} does not fit {where}: there is room for at most {self.pods} of {self.wanted} pods"
 
@@ -44,8 +45,13 @@ class LeastAmount(NamedTuple):
     devices: Selection | None = None
 
 
-def too_large(cluster: Cluster, pod: Pod) -> TooLarge | None:
+KnownRoom = dict[tuple[tuple[LeastAmount, ...], tuple[str, ...], int], int]
+"""The counts so far. They hold while the cluster does not change."""
+
+
+def too_large(cluster: Cluster, pod: Pod, known: KnownRoom | None = None) -> TooLarge | None:
     """Return the proof for a pending pod, or for the minimum of its gang; None if there is none."""
+    known = {} if known is None else known
     jobs, job = cluster.jobs, cluster.jobs.job_of(pod)
     lacking = job.root.lacking(jobs.counts(job)) if job.is_gang else 0
     pods = list(filter(cluster.is_pending, jobs.members(job))) if lacking else [pod]
@@ -55,8 +61,12 @@ def too_large(cluster: Cluster, pod: Pod) -> TooLarge | None:
     shared = {key for key, count in users.items() if count > 1}
     spare = max(len(pods) - max(lacking, 1), 0)
     for demands, count in Counter(demands_of(cluster, one, shared) for one in pods).items():
-        if (wanted := count - spare) > 0 and (most := _most_pods(cluster, demands, labels, wanted)) < wanted:
-            return TooLarge(most, wanted, labels[-1] if labels else "")
+        if (wanted := count - spare) <= 0:
+            continue
+        if (asked := (demands, labels, wanted)) not in known:
+            known[asked] = _most_pods(cluster, *asked)
+        if known[asked] < wanted:
+            return TooLarge(known[asked], wanted, labels[-1] if labels else "")
     return None
 
 

@@ -11,7 +11,7 @@ from dra_cli.reports.simulation_result import Left, Simulation, devices_text
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Table, counted
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.cycle.status.wait_messages import wait_message
+from dra_scheduling.cycle.status.wait_messages import message_maker
 
 
 def simulation_blocks(simulation: Simulation, *, is_wide: bool = False) -> list[Block]:
@@ -52,10 +52,10 @@ def simulation_blocks(simulation: Simulation, *, is_wide: bool = False) -> list[
 
 def _pending_rows(simulation: Simulation, *, is_wide: bool) -> tuple[tuple[str, str], ...]:
     """Return one row for the pods of a job that wait for the same reason."""
-    cluster = simulation.cluster
+    cluster, message_of = simulation.cluster, message_maker(simulation.cluster)
 
     def why(one: Left) -> str:
-        return cluster.jobs.named(one.message) if is_wide else wait_message(cluster, one)
+        return cluster.jobs.named(one.message) if is_wide else message_of(one)
 
     groups = grouped_by(simulation.pending, lambda one: (cluster.jobs.job_of(one.pod).key, why(one)))
     return tuple((first_of([one.pod for one in some]), message) for (_, message), some in groups.items())

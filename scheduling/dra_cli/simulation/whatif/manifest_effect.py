@@ -36,7 +36,7 @@ from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.cluster import in_scheduling_order
 from dra_scheduling.cycle.decisions import PodCondition
-from dra_scheduling.cycle.status.wait_messages import wait_message
+from dra_scheduling.cycle.status.wait_messages import message_maker
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.job import JobKey
@@ -172,6 +172,7 @@ class _Played:
         self.simulation = found = simulate(manifests, frozen=partial(_skipped, frozen, queues), warm=warm)
         outcomes: tuple[Assignment | PodCondition, ...] = (*found.assignments, *found.nominations, *found.pending)
         self.outcomes = {one.pod.key: one for one in outcomes}
+        self._message_of = message_maker(found.cluster)
 
     def result(self) -> _Result:
         found, own = self.simulation, frozenset(pod.key for pod in self._own)
@@ -182,7 +183,7 @@ class _Played:
             others={
                 key: (
                     _prospect(one),
-                    f"on node {one.node}" if isinstance(one, Assignment) else wait_message(found.cluster, one),
+                    f"on node {one.node}" if isinstance(one, Assignment) else self._message_of(one),
                 )
                 for key, one in self.outcomes.items()
                 if key not in own
@@ -213,7 +214,7 @@ class _Played:
             if isinstance(outcome, Nominated):
                 row = replace(row, node_claim=outcome.node_claim)
             elif outcome is not None and not isinstance(outcome, Assignment):
-                row = replace(row, message=wait_message(cluster, outcome))
+                row = replace(row, message=self._message_of(outcome))
             owner = pod.metadata.controller
             same = (owner.uid if owner else job.key, row.message) if row.message else pod.key
             rows.setdefault(same, row)

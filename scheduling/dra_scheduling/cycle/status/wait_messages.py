@@ -26,7 +26,7 @@ from dra_scheduling.cycle.nodes.nomination_messages import is_tied_to_plan
 from dra_scheduling.disruption import Stay
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, extended_names
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
-from dra_scheduling.gangs.empty_nodes import TooLarge, demands_of, too_large
+from dra_scheduling.gangs.empty_nodes import KnownRoom, TooLarge, demands_of, too_large
 from dra_scheduling.jobs.remedies import (
     MissingQueue,
     QueueInOtherShard,
@@ -81,13 +81,27 @@ def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf
     """Return the decisions with the texts that are written to conditions, Events and the log."""
     if not (decisions.conditions or decisions.stale or decisions.notices or decisions.disruption):
         return decisions
-    jobs, known, conditions = cluster.jobs, dict[object, str](), []
-    for one in decisions.conditions:
-        # Thousands of equal pods are refused at once.
-        job = jobs.job_of(one.pod)
+    jobs, message_of = cluster.jobs, message_maker(cluster, other_shard)
+    steps = decisions.disruption
+    return replace(
+        decisions,
+        conditions=tuple(replace(one, message=message_of(one)) for one in decisions.conditions),
+        stale=tuple(replace(one, message=jobs.named(one.message, one.job.namespace)) for one in decisions.stale),
+        notices=tuple(replace(one, message=jobs.named(one.message, one.namespace)) for one in decisions.notices),
+        disruption=tuple(replace(one, notice=jobs.named(one.notice)) if type(one) is Stay else one for one in steps),
+    )
+
+
+def message_maker(cluster: Cluster, other_shard: OtherShardOf = no_other_shard) -> Callable[[PodCondition], str]:
+    """Return `wait_message` for a cluster that does not change meanwhile. Thousands of equal pods wait at once."""
+    known: dict[object, str] = {}
+    counted: KnownRoom = {}
+
+    def message_of(one: PodCondition) -> str:
+        job = cluster.jobs.job_of(one.pod)
         own = job.key if job.is_gang or job.key in cluster.reservations.terms else job.key.namespace
         # Reserved nodes say the same to pods of any size.
-        is_reserved = not job.is_gang and any(each.reason == NODE_RESERVED for each in one.reasons)
+        is_reserved = not _is_of_minimum(one) and any(each.reason == NODE_RESERVED for each in one.reasons)
         size = demands_of(cluster, one.pod) if is_reserved else ()
         # The message has only the most frequent reasons, and the nearest one may be another.
         key = (
@@ -99,19 +113,18 @@ def for_people(cluster: Cluster, decisions: Decisions, other_shard: OtherShardOf
             _awaited_until(cluster, one),
         )
         if key not in known:
-            known[key] = wait_message(cluster, one, other_shard)
-        conditions.append(replace(one, message=known[key]))
-    steps = decisions.disruption
-    return replace(
-        decisions,
-        conditions=tuple(conditions),
-        stale=tuple(replace(one, message=jobs.named(one.message, one.job.namespace)) for one in decisions.stale),
-        notices=tuple(replace(one, message=jobs.named(one.message, one.namespace)) for one in decisions.notices),
-        disruption=tuple(replace(one, notice=jobs.named(one.notice)) if type(one) is Stay else one for one in steps),
-    )
+            known[key] = wait_message(cluster, one, other_shard, counted)
+        return known[key]
+
+    return message_of
 
 
-def wait_message(cluster: Cluster, outcome: PodCondition, other_shard: OtherShardOf = no_other_shard) -> str:
+def wait_message(
+    cluster: Cluster,
+    outcome: PodCondition,
+    other_shard: OtherShardOf = no_other_shard,
+    counted: KnownRoom | None = None,
+) -> str:
     """Return the message of the pod's condition `PodScheduled`."""
     pod, reason = outcome.pod, outcome.reasons[0].reason if outcome.reasons else ""
     if reason == NO_QUEUE:
@@ -125,7 +138,7 @@ def wait_message(cluster: Cluster, outcome: PodCondition, other_shard: OtherShar
         if len(text) > room and outcome.reasons:
             text = text.replace(outcome.reasons[0].facts.optional, "", 1)
         return shortened(text, room) + start
-    clauses = _with_room_for_the_end(list(_clauses(cluster, _reworded(outcome, named))))
+    clauses = _with_room_for_the_end(list(_clauses(cluster, _reworded(outcome, named), counted)))
     return fitted(clauses, LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons))
 
 
@@ -134,6 +147,11 @@ def in_other_shard(cluster: Cluster, pod: Pod, other_shard: OtherShardOf) -> Que
     job = cluster.jobs.job_of(pod)
     found = None if job.manager else other_shard(job.queue)
     return found and found._replace(labelled=cluster.jobs.labelled_for(pod))
+
+
+def _is_of_minimum(outcome: PodCondition) -> bool:
+    """Whether a gang is refused as a whole, and not one pod, which may be a surplus member."""
+    return isinstance(outcome, Refused) and outcome.gang is not None and not outcome.gang.is_surplus
 
 
 def _awaited_until(cluster: Cluster, outcome: PodCondition) -> str:
@@ -177,13 +195,13 @@ def _reworded(outcome: Refused, named: Callable[[str], str]) -> Refused:
     )
 
 
-def _clauses(cluster: Cluster, outcome: Refused) -> Iterator[Clause]:
+def _clauses(cluster: Cluster, outcome: Refused, counted: KnownRoom | None) -> Iterator[Clause]:
     """Yield the causes, the lasting ones first, then the time, why nobody is evicted, and the remedy."""
     parts = {kind: [each for one in outcome.remarks if one.kind is kind for each in one.parts] for kind in RemarkKind}
     own = outcome.reasons[: len(outcome.reasons) - sum(one.reasons for one in outcome.remarks)]
     unserved = _unserved(cluster, outcome.pod, own)
     holds = [one for one in parts[RemarkKind.HELD] if _may_keep_out(one, own)]
-    if size := _too_large(cluster, outcome.pod, own, holds):
+    if size := _too_large(cluster, outcome.pod, own, holds, counted):
         yield from _of_size(cluster, outcome, size, own)
         holds, parts[RemarkKind.VICTIMS] = [], []
     else:
@@ -236,17 +254,17 @@ def _order(reason: FoldedReason, *, has_devices: bool) -> tuple[bool, bool]:
 
 
 def _too_large(
-    cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason], holds: Sequence[RemarkPart]
+    cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason], holds: Sequence[RemarkPart], counted: KnownRoom | None
 ) -> TooLarge | None:
     """Return why the job would not fit anyway, if somebody's hold is about to be blamed. New nodes may be larger."""
     # For a lone pod, only holds on nodes that would take it are remarked on.
     is_held = bool(holds) and cluster.jobs.job_of(pod).is_gang
     is_blamed = any(one.reason == NODE_RESERVED or (is_held and one.nodes) for one in reasons)
-    return too_large(cluster, pod) if is_blamed and not cluster.inventory.pools else None
+    return too_large(cluster, pod, counted) if is_blamed and not cluster.inventory.pools else None
 
 
 def _of_size(cluster: Cluster, outcome: Refused, size: TooLarge, reasons: Sequence[FoldedReason]) -> Iterator[Clause]:
-    subject = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short if outcome.gang else "the pod"
+    subject = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short if _is_of_minimum(outcome) else "the pod"
     yield Clause(_in_part(size.text(subject), Keep.ESSENTIAL))
     # Where not even one pod fits, the other nodes say what is lacking.
     for one in () if size.pods else reasons[bool(outcome.gang) :][:SHOWN_REASONS]:

@@ -7,14 +7,19 @@ from msgspec.structs import replace
 
 from dra_builders.values import node
 from dra_builders.worlds import made
+from dra_cases.call_counts import calls_to
 from dra_cases.command import as_list, dra
 from dra_cases.gpu_clusters import objects, objects_of
-from dra_cases.stuck_jobs import CLASS, FLAWS, MINIMUM, NOW, sound_job
+from dra_cases.stuck_jobs import CLASS, FLAWS, MINIMUM, NOW, RUN_TIME, manifest, sound_job
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files
 from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
+from dra_operator.api_resources import POD_GROUPS
+from dra_scheduling.cycle.decisions import NO_DECISIONS
 from dra_scheduling.cycle.status.wait_messages import for_people
+from dra_scheduling.gangs.empty_nodes import _pods_on, too_large
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.wire import read
 
 EVERY_RETRY_SECONDS = 400
@@ -113,6 +118,63 @@ def test_pods_of_different_sizes_before_one_reserved_node_do_not_share_a_message
 
     assert said["huge"].startswith("no node has what the pod needs")
     assert "on 1: reserved for" in next(text for name, text in said.items() if name.startswith("job"))
+
+
+def test_surplus_members_of_different_sizes_do_not_share_a_message(tmp_path):
+    stuck = sound_job(1, 1, 1, is_gang=False)
+    FLAWS["reserved"](stuck, Random(1))
+    stuck.others.append(manifest(POD_GROUPS.api_version, "PodGroup", "g", spec={"minMember": 2, "queue": "team"}))
+    for name, count in (("huge", 5), ("modest", 1), ("small", 1), ("vast", 5)):
+        pod, claim = deepcopy(stuck.others[:2])
+        pod["metadata"]["name"] = claim["metadata"]["name"] = name
+        pod["spec"]["resourceClaims"][0]["resourceClaimName"] = name
+        pod["metadata"] |= {"annotations": {POD_GROUP_ANNOTATION: "g"}, "creationTimestamp": NOW}
+        claim["spec"]["devices"]["requests"][0]["exactly"]["count"] = count
+        stuck.others += [pod, claim]
+    stuck.run("n0", range(1, 2))
+    for pod, *_ in stuck.running.values():
+        pod["metadata"]["annotations"] = {POD_GROUP_ANNOTATION: "g", RUN_TIME: "1h"}
+
+    said = says(VictimWorld(site_of_files(*in_a_file(stuck, tmp_path)).snapshot.objects))
+
+    assert all("on 1: reserved for" in said[one] for one in ("modest", "small"))
+    assert all(said[one].startswith("no node has what the pod needs") for one in ("huge", "vast"))
+
+
+def test_large_nodes_outside_of_every_rack_are_not_said_to_be_missing(tmp_path):
+    stuck = beside_a_reservation(2, 4)
+    for one in stuck.nodes[2:]:
+        del one["metadata"]["labels"]["rack"]
+    for one in stuck.slices[2:]:
+        one["spec"]["devices"].append(one["spec"]["devices"][0] | {"name": "fifth"})
+    stuck.request["count"] = 5
+
+    assert condition_of(stuck, tmp_path).startswith("no node in any rack has what Job job needs")
+
+
+def test_the_nodes_are_counted_once_for_equal_pods_of_many_namespaces(tmp_path):
+    stuck = sound_job(3, 1, 1, is_gang=False)
+    FLAWS["reserved"](stuck, Random(1))
+    for number in range(5):
+        pod, claim = deepcopy(stuck.others[:2])
+        pod["metadata"]["namespace"] = claim["metadata"]["namespace"] = f"team-{number}"
+        claim["spec"]["devices"]["requests"][0]["exactly"]["count"] = 5
+        stuck.others += [pod, claim]
+    world = VictimWorld(site_of_files(*in_a_file(stuck, tmp_path)).snapshot.objects)
+    huge = tuple(one for each in world.run(0) for one in each.conditions if one.pod.key.namespace != "default")
+
+    def counts(conditions):
+        decisions = replace(NO_DECISIONS, conditions=conditions)
+        return calls_to(lambda: for_people(world.scheduler.cluster, decisions), _pods_on)
+
+    assert len(huge) == 5
+    assert counts(huge) == counts(huge[:1]) != [0]
+
+
+def test_a_simulation_counts_a_gang_once_and_not_for_each_member(tmp_path):
+    arguments = in_a_file(beside_a_reservation(20, 4), tmp_path)[:2]
+
+    assert calls_to(lambda: dra("simulate", *arguments, "--now", NOW), too_large) == [1]
 
 
 def test_a_lasting_reason_comes_first_and_unwanted_nodes_last(tmp_path):
