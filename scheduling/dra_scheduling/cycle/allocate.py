@@ -54,11 +54,10 @@ class PlaceSearch:
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return the pod's place or refusal, and the steps."""
         outcome, steps = decide_pod(cluster, pod, budget, hints)
-        if not isinstance(outcome, Assignment) or not _borrows(cluster, outcome, hints):
+        if not isinstance(outcome, Assignment):
             return outcome, steps
-        with cluster.reservations.closed_to_victims():
-            other, more = decide_pod(cluster, pod, budget, hints)
-        return other if isinstance(other, Assignment) else outcome, steps + more
+        place, more = pod_without_borrowing(cluster, outcome, budget, hints)
+        return place, steps + more
 
     def place_job(
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
@@ -69,18 +68,39 @@ class PlaceSearch:
         if not any(cluster.reservations.on(one.node) for one in found.assignments):
             return found
         trial.rollback(start)
-        if not any(_borrows(cluster, one, hints(one.pod)) for one in found.assignments):
-            return found
-        with cluster.reservations.closed_to_victims():
-            other = place_job(cluster, trial, pods, budget, hints=hints)
-        return replace(other if other.assignments else found, steps=found.steps + other.steps)
+        return job_without_borrowing(
+            cluster, found, hints, lambda: place_job(cluster, trial, pods, budget, hints=hints)
+        )
+
+
+def pod_without_borrowing(
+    cluster: Cluster, place: Assignment, budget: SearchBudget, hints: NodeHints
+) -> tuple[Assignment, int]:
+    """Return the place, or another one if the pod would be evicted from it for a reservation; and the steps."""
+    if not _borrows(cluster, place, hints):
+        return place, 0
+    with cluster.reservations.closed_to_victims():
+        other, steps = decide_pod(cluster, place.pod, budget, hints)
+    return other if isinstance(other, Assignment) and other.node not in hints.failed else place, steps
+
+
+def job_without_borrowing(
+    cluster: Cluster, found: JobPlacement, hints: HintsOf, place_again: Callable[[], JobPlacement]
+) -> JobPlacement:
+    """Return the same for the places of a gang, which are not assumed."""
+    if not any(_borrows(cluster, one, hints(one.pod)) for one in found.assignments):
+        return found
+    with cluster.reservations.closed_to_victims():
+        other = place_again()
+    fits = other.assignments and not any(one.node in hints(one.pod).failed for one in other.assignments)
+    return replace(other if fits else found, steps=found.steps + other.steps)
 
 
 def _borrows(cluster: Cluster, place: Assignment, hints: NodeHints) -> bool:
-    """Whether the pod would be evicted from this place for a reservation. A held or promised place is kept."""
-    if not cluster.reservations.would_be_victim(place.pod, place.node):
+    """Whether the pod would be evicted from this place for a reservation. A held, planned or promised one is kept."""
+    if not cluster.reservations.would_be_victim(place.pod, place.node) or place.node in (*hints.nominated, hints.only):
         return False
-    return not hints.nominated and cluster.placements.promise_of(place.pod.metadata.uid) is None
+    return cluster.placements.promise_of(place.pod.metadata.uid) is None
 
 
 TO_THE_END = PlaceSearch()

@@ -262,8 +262,18 @@ def _of_nodes(kept: ExplainCache, pod: Pod, *, is_scored: bool) -> Explanation:
         nearest_miss=_nearest_miss(cluster, pod_class, groups),
         volumes=volumes,
         domains=tuple(term_domains(cluster, pod_class)),
-        scores=score_groups(cluster, pod_class) if is_scored and groups and groups[0].fits else (),
+        scores=_scores(cluster, pod, pod_class) if is_scored and groups and groups[0].fits else (),
     )
+
+
+def _scores(cluster: Cluster, pod: Pod, pod_class: PodClass) -> tuple[ScoreGroup, ...]:
+    """Return the scores that decide: reserved room from which the pod would be evicted wins only if no other fits."""
+    scores = score_groups(cluster, pod_class)
+    if not scores or not cluster.reservations.would_be_victim(pod, scores[0].names[0]):
+        return scores
+    with cluster.reservations.closed_to_victims():
+        closed = class_of(cluster, pod)
+        return scores if isinstance(closed, Refusal) else score_groups(cluster, closed) or scores
 
 
 def class_of(cluster: Cluster, pod: Pod) -> PodClass | Refusal:

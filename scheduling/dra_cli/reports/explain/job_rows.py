@@ -8,7 +8,8 @@ from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import by_steps, other_members
+from dra_scheduling.cluster.pod_placement import no_hints
+from dra_scheduling.cycle.allocate import TO_THE_END, by_steps, other_members
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
@@ -75,6 +76,8 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
 
 def _tried(cluster: Cluster, pods: Sequence[Pod], nodes: Collection[str] | None = None) -> JobPlacement:
     with cluster.statement() as trial:
+        if nodes is None:
+            return TO_THE_END.place_job(cluster, trial, pods, by_steps(), no_hints)
         return place_job(cluster, trial, pods, by_steps(), nodes)
 
 

@@ -23,10 +23,16 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.cycle.allocate import PlaceSearch, allocate_job
+from dra_scheduling.cycle.allocate import (
+    TO_THE_END,
+    PlaceSearch,
+    allocate_job,
+    job_without_borrowing,
+    pod_without_borrowing,
+)
 from dra_scheduling.cycle.background import result_checks
 from dra_scheduling.cycle.background.result_checks import checked_places, checked_victims, job_basis, places_in
 from dra_scheduling.cycle.background.search_results import BackgroundResult, FoundVictims
@@ -36,7 +42,7 @@ from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.rules import static_refusal
-from dra_scheduling.gangs.job_placement import JobPlacement
+from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, Refused
@@ -78,7 +84,7 @@ class ForegroundSearch(PlaceSearch):
             with cluster.statement() if outer is None else nullcontext(outer) as trial:
                 placed = checked_places(cluster, trial, found.places, (pod,))
             if placed:
-                return placed[0], 0
+                return pod_without_borrowing(cluster, placed[0], self._short(budget), hints)
         result = super().decide_pod(cluster, pod, self._short(budget), hints)
         if not self._was_long:
             return result
@@ -90,12 +96,14 @@ class ForegroundSearch(PlaceSearch):
         """Return the places of a gang's next step, or the refusals."""
         places = () if self._result is None else self._result.places
         if places and (placed := checked_places(cluster, trial, places, pods)):
-            return JobPlacement(assignments=placed)
-        # Where a few places were lost meanwhile, the others are a good start.
-        nodes = {one.uid: (one.node,) for one in places}
+            again = partial(place_job, cluster, trial, pods, self._short(budget), hints=hints)
+            return job_without_borrowing(cluster, JobPlacement(assignments=placed), hints, again)
+        # Where a few places were lost meanwhile, the others are a good start. Borrowed ones would count as held.
+        found_on, borrows = {one.uid: one.node for one in places}, cluster.reservations.would_be_victim
+        nodes = {pod.key: (on,) for pod in pods if (on := found_on.get(pod.metadata.uid)) and not borrows(pod, on)}
 
         def near(pod: Pod) -> NodeHints:
-            return replace(hints(pod), nominated=nodes[pod.metadata.uid]) if pod.metadata.uid in nodes else hints(pod)
+            return replace(hints(pod), nominated=nodes[pod.key]) if pod.key in nodes else hints(pod)
 
         result = super().place_job(cluster, trial, pods, self._short(budget), near if nodes else hints)
         return self._refusals(pods, fits=bool(result.assignments)) if self._was_long else result
@@ -287,7 +295,7 @@ def would_overtake(
         else:
             is_behind = job.priority < other.priority
         if is_behind and not node:
-            outcome, _ = decide_pod(cluster, pod, budget, NO_HINTS)
+            outcome, _ = TO_THE_END.decide_pod(cluster, pod, budget, NO_HINTS)
             if not isinstance(outcome, Assignment):
                 return False
             node = outcome.node

@@ -552,3 +552,60 @@ def test_a_change_after_the_check_of_a_node_keeps_its_victims(monkeypatch: pytes
     world.run()
 
     assert world.victims == []
+
+
+def beside_a_reservation(**more: Json) -> BackgroundWorld:
+    """Return a world whose fullest node `a` is about to be reserved by a job that may evict the pods of priority 0."""
+    nodes = {"a": {"gpus": 4}, "b": {"gpus": 3, "labels": {"own": "b"}}, **more}
+    pods = {"x": {"gpus": 2, "runs": "a", "priority": 5}}
+    return BackgroundWorld({"nodes": nodes, "pods": pods}, readings=10**4)
+
+
+def reserve(world: BackgroundWorld) -> None:
+    world.add(big={"gpus": 4, "priority": 5})
+    world.run(1_000)
+    assert world.scheduler.cluster.reservations.on("a")
+
+
+def search_for(world: BackgroundWorld, count: int, **pod: object) -> set[str]:
+    """Add a job whose search goes to the background; return the nodes that it finds."""
+    world.ports["deadlines"].readings = 0
+    said = {"groups": {"g": {"min": count}}, "pods": {"m": {"gpus": 1, "count": count, "group": "g", **pod}}}
+    world.put(*objects(said if count > 1 else {"pods": {"m": {"gpus": 1, **pod}}}))
+    world.run()
+    world.ports["deadlines"].readings = 10**4
+    return {one.node for one in world.searches.started[0][1].places}
+
+
+def test_a_gang_that_lost_its_places_does_not_borrow_while_it_fits_elsewhere() -> None:
+    world = beside_a_reservation(c={"gpus": 3})
+    reserve(world)
+    assert search_for(world, 2) == {"b"}
+    world.put(*objects({"pods": {"late": {"gpus": 3, "runs": "b", "priority": 5}}}))
+
+    world.finish()
+
+    assert world.placed == {"m-00": "c", "m-01": "c"}
+
+
+@pytest.mark.parametrize("count", [1, 2], ids=["a pod", "a gang"])
+def test_a_result_does_not_borrow_once_the_job_fits_elsewhere(count: int) -> None:
+    world = beside_a_reservation(b={"gpus": 3, "taints": ["broken=yes:NoSchedule"]})
+    reserve(world)
+    assert search_for(world, count) == {"a"}
+    world.put(*objects({"nodes": {"b": {"gpus": 3}}}))
+
+    world.finish()
+
+    assert list(world.placed.values()) == ["b"] * count
+
+
+def test_a_pod_that_avoids_reserved_room_does_not_overtake_a_search() -> None:
+    world = beside_a_reservation()
+    reserve(world)
+    assert search_for(world, 3, priority=3, selector={"own": "b"}) == {"b"}
+    world.add(low={"gpus": 1})
+
+    world.finish()
+
+    assert world.placed == {"m-00": "b", "m-01": "b", "m-02": "b", "low": "a"}

@@ -13,8 +13,11 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.sampling import sample_size
 from dra_cases.victim_worlds import VictimWorld
+from dra_cli.reports.explain.explain_pod import explain_with_supply
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_prechecks import present_class
+from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
@@ -396,3 +399,33 @@ def test_beyond_eight_reservations_each_queue_still_gets_one(queues, reserving):
     world = Waiting({"nodes": nodes, "quotas": {f"q{number}": 24 for number in range(queues)}, "pods": pods})
     world.wait(960)
     assert len(world.reserved) == reserving
+
+
+def with_a_borrower(count=1):
+    """Return a cluster and a pending pod that scores best on the reserved node `a`, and also fits on `b`."""
+    world = Waiting(CASES["a pod is lent room for eviction only if no other node takes it"])
+    world.take({"wait": 15})
+    said = {"groups": {"g": {"min": count}}, "pods": {"m": {"gpus": 1, "group": "g", "count": count}}}
+    world.put(*objects(said if count > 1 else {"pods": {"m-00": {"gpus": 1}}}))
+    return world.scheduler.cluster, world.find(Pod, "m-00")
+
+
+@pytest.mark.parametrize("count", [1, 2], ids=["a pod", "a gang"])
+@pytest.mark.parametrize(
+    ("hints", "node"),
+    [(NodeHints(only="a"), "a"), (NodeHints(failed=("b",)), "a"), (NodeHints(nominated=("gone",)), "b")],
+    ids=["planned there", "its volumes failed elsewhere", "its held place is lost"],
+)
+def test_only_a_node_on_which_a_job_can_start_keeps_it_from_borrowing(hints, node, count):
+    cluster, pod = with_a_borrower(count)
+
+    outcomes, _ = allocate_job(cluster, (pod, *other_members(cluster, pod)), by_steps(), lambda _: hints)
+
+    assert [getattr(one, "node", None) for one in outcomes] == [node] * count
+
+
+def test_explain_names_the_nodes_that_a_job_gets_instead_of_borrowing():
+    now = time_of(NOW + 900)
+
+    assert explain_with_supply(*with_a_borrower(), now).scores[0].names == ("b",)
+    assert explain_with_supply(*with_a_borrower(2), now).job.gang.verdict == "fits on b"
