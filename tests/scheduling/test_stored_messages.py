@@ -3,6 +3,7 @@
 import pytest
 
 from dra_cases.gpu_clusters import cluster_of
+from dra_cli.reports.wait_causes import cause_of
 from dra_scheduling.allocation.refusals import (
     NO_MATCH,
     NOT_ENOUGH,
@@ -44,10 +45,12 @@ from dra_scheduling.model.eviction_events import (
     preempted_for_spare,
     read_preemption,
 )
+from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain, stored_text_of_equal
 from dra_scheduling.victims.mass_fault_guard import CALMING, MassFault, stored_guard
-from dra_scheduling.wire import read_as
+from dra_scheduling.volumes.pod_volumes import missing_claim
+from dra_scheduling.wire import read, read_as
 
 POD = Pod(ObjectMeta(name="p", namespace="a"))
 GANG = JobKey("default", "g")
@@ -224,3 +227,11 @@ def test_the_refusal_in_an_older_recording_is_renamed_like_its_value(obstacle):
     other, members = "PodGroup default/h", {"g-1": "h-1"}
 
     assert stored_text_of_equal(refusal.text(), str(GANG), other, members) == refusal.of_equal(other, members).text()
+
+
+def test_a_missing_volume_claim_is_a_cause_of_its_own():
+    volumes = [{"name": "v", "persistentVolumeClaim": {"claimName": "data"}}]
+    pod = read({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": {"volumes": volumes}})
+    message = missing_claim(next(iter(volume_claims(pod)))).message
+
+    assert cause_of("Unschedulable", message, lambda: True)[0].title == "Its volume claim is missing"

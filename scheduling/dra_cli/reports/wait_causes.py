@@ -19,6 +19,7 @@ from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
+from dra_scheduling.volumes.pod_volumes import CLAIM_NOT_FOUND, is_stored_missing_claim
 
 
 class PendingCause(NamedTuple):
@@ -41,7 +42,9 @@ _VICTIMS = PendingCause(WAITING_FOR_VICTIMS, "Pods are making room", "info")
 _GANG = PendingCause("GangDoesNotFit", "The gang does not fit")
 _NO_NODE = PendingCause(UNSCHEDULABLE, "No node fits")
 _QUEUE = PendingCause("QueueInvalid", "Its queue cannot be used", "bad")
+_NO_VOLUME = PendingCause(CLAIM_NOT_FOUND, "Its volume claim is missing", "bad")
 _OTHERS = (
+    _NO_VOLUME,
     PendingCause(OVER_LIMIT, "Queue at its limit"),
     PendingCause(OVER_QUOTA, "Queue at its quota"),
     PendingCause(INCOMPLETE, "Members are missing"),
@@ -125,6 +128,8 @@ def cause_of(
     is_open = cause in {_NO_NODE, *_LACKING, _NEW_NODE}
     if is_open and (awaited := stored_nomination(message)):
         return _NEW_NODE if awaited in {WaitFor.NODE_CLAIM, WaitFor.NODES_OF_GANG} else _VICTIMS, message
+    if cause is _NO_NODE and is_stored_missing_claim(message):
+        return _NO_VOLUME, message
     clauses = read_line(message) if is_open or cause in {_GANG, _RESERVED, _DEVICES, _ROOM} else []
     known = [(one, nodes, text) for nodes, text in clauses if (one := _cause_on_nodes(text))]
     found, unmatched = [one for one in known if one[0] not in _LACKING], [one for one in known if one[0] in _LACKING]

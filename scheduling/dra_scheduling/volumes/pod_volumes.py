@@ -27,6 +27,7 @@ from dra_scheduling.volumes.topology import Access, class_access, is_accessible,
 
 Reason = TypeVar("Reason", FoldedReason, Refusal)
 NO_CLASS = StorageClass(ObjectMeta())
+CLAIM_NOT_FOUND = "VolumeClaimNotFound"
 VOLUME_CHANGES = ClusterEvent.VOLUMES | ClusterEvent.CLAIMS
 
 
@@ -120,7 +121,12 @@ def missing_claim(entry: PodVolumeClaim) -> Refusal:
         if entry.is_ephemeral
         else f"{named} not found in namespace {entry.key.namespace} (spec.volumes, {entry.volume})"
     )
-    return Refusal(reason="VolumeClaimNotFound", message=message, wake=ClusterEvent.CLAIMS)
+    return Refusal(reason=CLAIM_NOT_FOUND, message=message, wake=ClusterEvent.CLAIMS)
+
+
+def is_stored_missing_claim(message: str) -> bool:
+    """Whether a stored message is that of `missing_claim`, for a claim that no controller creates."""
+    return message.startswith('persistentvolumeclaim "') and '" not found in namespace ' in message
 
 
 def volume_title(volume: str) -> str:

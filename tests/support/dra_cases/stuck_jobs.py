@@ -286,7 +286,7 @@ _INSTRUCTIONS: dict[str, Callable[..., object]] = {
         count=int(count)
     ),
     r"request (\S+) instead of \S+ (\S+)(?: per pod)?": _request,
-    r"lower the gang's minimum from \d+ pods to (\d+)": _shrink,
+    r"lower the gang's minimum from \d+ pods to (\d+) \(annotation kai.scheduler/batch-min-member\)": _shrink,
     f"remove the selector .*V100. from {_TEMPLATE}": lambda world: world.request.pop("selectors"),
     f"remove the constraint on {CLASS}/numa from {_TEMPLATE}": lambda world: world.claim.pop("constraints"),
     rf"tolerate the taint (\S+) in {_TEMPLATE}, unless it marks a fault": lambda world, key: world.request.update(

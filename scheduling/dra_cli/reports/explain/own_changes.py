@@ -222,7 +222,8 @@ def smaller_job(trial: JobTrial) -> Iterator[Proposal]:
     if is_own and (group := _plain_group(trial)) and (minimum := group.spec.min_member or 1) > 1:
         lowered = partial(_with_minimum, trial, group)
         if size := _largest(trial, range(1, minimum), lowered):
-            text = f"lower the gang's minimum from {minimum} pods to {size}"
+            where = f" (annotation {MIN_MEMBER_ANNOTATION})" if _annotated(trial) else ""
+            text = f"lower the gang's minimum from {minimum} pods to {size}{where}"
             yield Proposal(RemedyKind.SMALLER_GANG, text, lowered(size))
 
 
@@ -390,12 +391,16 @@ def _plain_group(trial: JobTrial) -> PodGroup | None:
 def _with_minimum(trial: JobTrial, group: PodGroup, size: int) -> TrialChange:
     """Return the change of the group, and of the annotation that it was derived from."""
     edits = list(_of_group(group, min_member=size).edits)
-    marked: list[BatchJob | Pod | None] = [trial.cluster.jobs.batch_job_of(trial.lead), *trial.pods]
-    for one in marked:
-        if one is not None and MIN_MEMBER_ANNOTATION in (notes := one.metadata.annotations):
-            metadata = replace(one.metadata, annotations={**notes, MIN_MEMBER_ANNOTATION: str(size)})
-            edits.append(Edit(one, replace(one, metadata=metadata)))
+    for one in _annotated(trial):
+        notes = {**one.metadata.annotations, MIN_MEMBER_ANNOTATION: str(size)}
+        edits.append(Edit(one, replace(one, metadata=replace(one.metadata, annotations=notes))))
     return TrialChange(edits)
+
+
+def _annotated(trial: JobTrial) -> list[BatchJob | Pod]:
+    """Return the Job and the pods that state the gang's minimum."""
+    every: list[BatchJob | Pod | None] = [trial.cluster.jobs.batch_job_of(trial.lead), *trial.pods]
+    return [one for one in every if one is not None and MIN_MEMBER_ANNOTATION in one.metadata.annotations]
 
 
 def _of_group(group: PodGroup, **fields: object) -> TrialChange:
