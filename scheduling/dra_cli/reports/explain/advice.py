@@ -39,25 +39,35 @@ class Remedy(Value, frozen=True):
 
 
 class Advice(NamedTuple):
-    """Remedies, and a `note` on what has to be recreated for them."""
+    """Remedies, and a `note` on what has to be recreated for them.
+
+    The `contested` change makes room for the job, but other waiting jobs may take that.
+    """
 
     remedies: tuple[Remedy, ...]
     note: str
+    contested: str = ""
 
 
-def tried_remedies(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> Advice | None:
+def tried_remedies(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> Advice:
     """Return a few remedies of different kinds, each enough by itself. Those that keep the job as it is come first."""
     found: dict[RemedyKind, Proposal] = {}
+    contested = ""
     for one in _proposals(trial, groups, room):
         # Any change of a template includes new pods, and these may be enough.
         is_needless = one.kind in found or (one.source and RemedyKind.RECREATE_PODS in found)
-        if not is_needless and trial.fits(one.change) and trial.starts(one.change):
-            found[one.kind] = one
+        if not is_needless and trial.fits(one.change):
+            if trial.starts(one.change):
+                found[one.kind] = one
+            elif not trial.is_spent:
+                contested = contested or one.text
         if len(found) == MOST_REMEDIES or trial.is_spent:
             break
+    if not found:
+        return Advice((), "", contested)
     sources = sorted({one.source for one in found.values() if one.source})
     note = recreation_note(trial.cluster, trial.lead, sources, changes_pods=not OF_POD_TEMPLATE.isdisjoint(found))
-    return Advice(tuple(Remedy(one.kind, one.text, one.jobs) for one in found.values()), note) if found else None
+    return Advice(tuple(Remedy(one.kind, one.text, one.jobs) for one in found.values()), note, contested)
 
 
 def _proposals(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> Iterator[Proposal]:

@@ -57,6 +57,7 @@ MISTAKES = frozenset(
 )
 """The reasons that hold on every node until somebody changes an object."""
 NO_REMEDY = "no single change that was tried lets it start"
+RIVALS = "other waiting jobs may come first"
 NOT_ALL_TRIED = "none was found, but the job is too large to try every change"
 
 
@@ -201,22 +202,24 @@ def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeG
         summary = replace(summary, cause=f"{summary.cause}. {nearest}")
     if flavor := flavor_cause(trial):
         summary = replace(summary, cause=f"{summary.cause}. {flavor}")
-    if advice := tried_remedies(trial, groups, room):
+    if (advice := tried_remedies(trial, groups, room)).remedies:
         return replace(summary, remedies=advice.remedies, note=advice.note, first_step="")
     if trial.pods[1:] and not job.is_gang:
         first = JobTrial(trial.cluster, [trial.lead], effort // 2)
-        if not first.fits(NO_CHANGE) and (advice := tried_remedies(first, groups, nearest_room(first, groups))):
-            return replace(summary, remedies=advice.remedies, note=advice.note, is_for_next_pod=True, first_step="")
+        if not first.fits(NO_CHANGE) and (own := tried_remedies(first, groups, nearest_room(first, groups))).remedies:
+            return replace(summary, remedies=own.remedies, note=own.note, is_for_next_pod=True, first_step="")
     # Without nodes to ask, the cause is a message that names what to mend.
     if summary.first_step or not groups:
         return summary
+    if advice.contested:
+        return replace(summary, first_step=f"{advice.contested}; then there is room, but {RIVALS}")
     return replace(summary, no_remedy=NOT_ALL_TRIED if trial.is_spent else NO_REMEDY)
 
 
 def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> WaitSummary:
     nodes = in_short(sorted({one.node for one in placement.assignments}), SHOWN)
     if not trial.starts() and not trial.is_spent:
-        cause = f"there is room on {nodes}, but other waiting jobs may come first"
+        cause = f"there is room on {nodes}, but {RIVALS}"
         return WaitSummary(subject="", cause=cause, start=_start(found.line))
     written = written_reason([found.pod])
     last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED

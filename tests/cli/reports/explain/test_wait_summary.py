@@ -1,12 +1,13 @@
 """The first lines of `dra explain`."""
 
 import json
+from copy import deepcopy
 from random import Random
 
 import pytest
 
 from dra_cases.command import as_list, dra
-from dra_cases.stuck_jobs import FLAWS, NOW, sound_job
+from dra_cases.stuck_jobs import FLAWS, NOW, QUEUE, queue, sound_job
 from dra_cases.web_sites import site_of_files
 from dra_cli.reports.explain.explain_pod import explain_briefly
 from dra_cli.reports.explain.shared_cache import explain_cache
@@ -145,6 +146,18 @@ def test_the_tables_name_no_derived_group_and_have_no_empty_column():
 
 def test_the_tables_have_a_verdict_for_each_rack_where_one_pod_fits():
     assert len([line for line in said(gang("rack"), output="wide") if line.startswith(("r0 ", "r1 "))]) == 2
+
+
+def test_a_change_whose_room_another_job_may_take_is_a_first_step():
+    world = sound_job(1, 1, 4, is_gang=False)
+    world.nodes[0]["spec"]["unschedulable"] = True
+    rival = deepcopy(world.job)
+    rival["metadata"] |= {"name": "rival", "labels": {QUEUE: "other"}}
+    world.others, world.queues["other"] = [rival], queue("other")
+
+    assert said(world)[3:] == [
+        "First step: uncordon node n0; then there is room, but other waiting jobs may come first"
+    ]
 
 
 def test_the_lasting_reason_comes_before_the_queues_limit_and_no_half_remedy_is_given():
