@@ -4,6 +4,7 @@ shows: a template claim that nobody has made yet means wait, never that no devic
 pending:
   trainer:
     message: claim gpu is not yet made from ResourceClaimTemplate default/one-gpu
+    condition: ["ResourceClaimTemplate one-gpu does not exist: create it"]
     reasons: {ClaimNotCreated: 0}
 ---
 apiVersion: resource.k8s.io/v1

@@ -78,7 +78,7 @@ async def test_an_old_metric_has_the_value_of_the_new_one():
     DEVICES.labels("reserved").set(5)
 
     (page,) = await served("/metrics")
-    values = dict(line.rsplit(" ", 1) for line in page.splitlines() if not line.startswith("#"))
+    values = dict(line.rsplit(" ", 1) for line in page.split("\n") if line and not line.startswith("#"))
 
     assert (values["dra_devices_taken"], values["dra_devices_held"]) == ("3.0", "5.0")
     for name in ('outcomes_total{outcome="assigned"}', 'cycle_seconds_bucket{le="0.01"}'):

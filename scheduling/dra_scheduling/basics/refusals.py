@@ -142,20 +142,19 @@ class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
 def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = ()) -> tuple[FoldedReason, ...]:
     """Return one entry per distinct refusal, the one that holds on most nodes first, with the nearest miss's figure.
 
-    `repeated` are more refusals, each with its number of nodes.
+    `repeated` are more refusals, each with its number of nodes. One without nodes only says whether its like can pass.
     """
     every = tuple(refusals)
     # Nodes that look the same share one object, so that thousands of them are few.
     distinct = {id(refusal): refusal for refusal in every}
     counts: Counter[tuple[str, str]] = Counter()
     nearest: dict[tuple[str, str], Refusal] = {}
-    passing: set[tuple[str, str]] = set()
     counted = [(distinct[identity], nodes) for identity, nodes in Counter(map(id, every)).items()]
-    for refusal, nodes in (*counted, *(one for one in repeated if one[1])):
+    counted += repeated
+    passing = {(refusal.reason, refusal.message) for refusal, _ in counted if not refusal.is_lasting}
+    for refusal, nodes in (one for one in counted if one[1]):
         key = (refusal.reason, refusal.message)
         counts[key] += nodes
-        if not refusal.is_lasting:
-            passing.add(key)
         best = nearest.get(key)
         if best is None or _nearness(refusal) > _nearness(best):
             nearest[key] = refusal

@@ -34,6 +34,7 @@ LONGEST_TEXT = 256
 KEPT_BYTES = 2**18
 """Of the other parts, so much JSON. Replicas arrive together, and what has gone is to be forgotten soon."""
 _EMPTY: dict[str, object] = {}
+_NO_STATUS = PodStatus()
 
 # Equal texts are parsed to one Quantity, and a kept part keeps its quantities alive, so their ids stay unique.
 _content = msgspec.json.Encoder(enc_hook=id).encode
@@ -167,7 +168,10 @@ def _pod_status(own: PodStatus) -> PodStatus:
     if common is rest:
         _share_fields(rest, "conditions", "container_statuses", "init_container_statuses")
         _share_fields(rest, "allocated_resources", "resources")
-        _share_texts(rest, "phase", "start_time")
+        _share_texts(rest, "start_time")
+        # A text that is the very default would be left out when the pod is written.
+        if rest.phase != _NO_STATUS.phase:
+            _share_texts(rest, "phase")
     if not own.resource_claim_statuses and own.extended_resource_claim_status is None:
         return common
     return replace(

@@ -71,7 +71,8 @@ def test_a_pod_costs_the_node_of_its_predecessor_and_its_own(terms: Json, touche
     cluster, pod = MeteredCluster(nodes), {"labels": WEB, **terms}
 
     assert cluster.cost(first=pod) == (nodes + 1, touched)
-    assert cluster.cost(more=pod | {"count": 20}) == (20 * 2, 20 * touched)
+    # Without rules across nodes the pods form a run, in which the node is asked once for each.
+    assert cluster.cost(more=pod | {"count": 20}) == (20 * 2 if terms else 24, 20 * touched)
 
 
 def test_a_new_workload_uses_the_verdicts_of_an_earlier_one_with_equal_requests() -> None:
@@ -138,5 +139,5 @@ def test_a_count_that_nobody_reads_stops_costing() -> None:
     cluster = MeteredCluster()
     cluster.place(a=SPREAD)
 
-    assert cluster.cost(plain={"labels": WEB, "count": 200}) == (400, SPARE_UPDATES - 1)
+    assert cluster.cost(plain={"labels": WEB, "count": 200}) == (228, SPARE_UPDATES - 1)
     assert cluster.topology.kept == 0

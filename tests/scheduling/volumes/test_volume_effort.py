@@ -22,17 +22,19 @@ TRACKED = {"csi": {"capacity": True}}
 ZONAL_CAPACITY: Json = {"csiDrivers": TRACKED, "capacities": {"z0": {"size": "1Ti", "at": {"zone": "z0"}}}}
 ONE_PASS = NODES + 2 * PODS - 1
 """Every node once; then the chosen node once to place the pod, and once more for the next pod."""
+IN_RUNS = 258
+"""Equal pods that stay on one node ask it once each."""
 WORLDS: dict[str, tuple[Json, int]] = {
-    "bound zonal": ({"pvcs": BOUND, "pvs": {one: {"claim": one, "at": {"zone": "z0"}} for one in NAMES}}, ONE_PASS),
+    "bound zonal": ({"pvcs": BOUND, "pvs": {one: {"claim": one, "at": {"zone": "z0"}} for one in NAMES}}, IN_RUNS),
     "bound local": ({"pvcs": BOUND, "pvs": {one: {"claim": one, "at": {"host": one}} for one in NAMES}}, 2 * PODS),
     "selected node": ({"pvcs": {one: {"node": one} for one in NAMES}}, 2 * PODS),
-    "provisioned": ({}, ONE_PASS),
-    "zonal capacity": (ZONAL_CAPACITY, ONE_PASS),
+    "provisioned": ({}, IN_RUNS),
+    "zonal capacity": (ZONAL_CAPACITY, IN_RUNS),
     "local capacity": (
         {"csiDrivers": TRACKED, "capacities": {one: {"size": "2Gi", "at": {"host": one}} for one in NAMES}},
-        ONE_PASS,
+        275,
     ),
-    "static zonal": ({"storageClasses": STATIC, "pvs": {one: {"at": {"zone": "z0"}} for one in NAMES}}, ONE_PASS),
+    "static zonal": ({"storageClasses": STATIC, "pvs": {one: {"at": {"zone": "z0"}} for one in NAMES}}, IN_RUNS),
     "static local": ({"storageClasses": STATIC, "pvs": {one: {"at": {"host": one}} for one in NAMES}}, ONE_PASS),
 }
 
