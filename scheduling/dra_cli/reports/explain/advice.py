@@ -52,7 +52,7 @@ class Advice(NamedTuple):
 def tried_remedies(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> Advice:
     """Return a few remedies of different kinds, each enough by itself. Those that keep the job as it is come first."""
     found: dict[RemedyKind, Proposal] = {}
-    contested = ""
+    contested: list[Proposal] = []
     for one in _proposals(trial, groups, room):
         # Any change of a template includes new pods, and these may be enough.
         is_needless = one.kind in found or (one.source and RemedyKind.RECREATE_PODS in found)
@@ -60,14 +60,16 @@ def tried_remedies(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | No
             if trial.starts(one.change):
                 found[one.kind] = one
             elif not trial.is_spent:
-                contested = contested or one.text
+                contested.append(one)
         if len(found) == MOST_REMEDIES or trial.is_spent:
             break
     if not found:
-        return Advice((), "", contested)
+        # It is of no use to name jobs to wait for, if others get their room.
+        changes = (one.text for one in contested if not one.jobs)
+        return Advice((), "", next(changes, "wait for running jobs to end" if contested else ""))
     sources = sorted({one.source for one in found.values() if one.source})
     note = recreation_note(trial.cluster, trial.lead, sources, changes_pods=not OF_POD_TEMPLATE.isdisjoint(found))
-    return Advice(tuple(Remedy(one.kind, one.text, one.jobs) for one in found.values()), note, contested)
+    return Advice(tuple(Remedy(one.kind, one.text, one.jobs) for one in found.values()), note)
 
 
 def _proposals(trial: JobTrial, groups: Sequence[NodeGroup], room: Room | None) -> Iterator[Proposal]:

@@ -158,6 +158,9 @@ def test_a_change_whose_room_another_job_may_take_is_a_first_step():
     assert said(world)[3:] == [
         "First step: uncordon node n0; then there is room, but other waiting jobs may come first"
     ]
+    world.nodes[0]["spec"]["unschedulable"] = False
+    world.run("n0", range(4))
+    assert said(world)[3].startswith("First step: wait for running jobs to end; then there is room, but other")
 
 
 def test_the_lasting_reason_comes_before_the_queues_limit_and_no_half_remedy_is_given():
