@@ -37,6 +37,7 @@ from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import too_large
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, UnservedResource, job_at_risk
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
@@ -187,12 +188,23 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
         step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
         if is_hopeless and all(one.view.shortage for one in groups):
             step = next((one.text for one in with_new_claims(trial)), "")
+        step = _above_parallelism(cluster, found.pod) or step
         start = _start_of(
             found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
         )
         summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
     will_evict = found.job and found.job.victims and eviction.mode is EvictionMode.ON
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
+
+
+def _above_parallelism(cluster: Cluster, pod: Pod) -> str:
+    """Return the remedy for a Job that never has as many pods as its gang needs, else nothing."""
+    job, batch_job = cluster.jobs.job_of(pod), cluster.jobs.batch_job_of(pod)
+    if batch_job is None or MIN_MEMBER_ANNOTATION not in batch_job.metadata.annotations or job.manager:
+        return ""
+    most = batch_job.spec.parallelism
+    is_above = not job.root.children and 0 < most < job.root.minimum
+    return f"lower {MIN_MEMBER_ANNOTATION} to {most}, or raise the Job's parallelism" if is_above else ""
 
 
 def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeGroup], effort: int) -> WaitSummary:
@@ -244,7 +256,7 @@ def _cause(
         return f"{nodes_cause(cluster, pod, groups, _who(trial))}. Besides, {own}" if is_hopeless else own
     is_of_pod = refusal and fitting is None and refusal.reasons and not refusal.reasons[0].nodes
     if refusal is not None and (is_of_pod or not isinstance(refusal, Refused)):
-        return refusal.message
+        return f"{refusal.message}. Besides, {_of_nodes(trial, pod, groups)}" if is_hopeless else refusal.message
     is_reserved = any(each.reason == NODE_RESERVED for one in groups for each in one.view.refusals)
     if (size := too_large(cluster, pod) if is_reserved and not is_hopeless else None) or fitting is None:
         return size.text("it") if size else _of_nodes(trial, pod, groups)

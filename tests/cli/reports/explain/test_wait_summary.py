@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from dra_cases.command import as_list, dra
-from dra_cases.stuck_jobs import FLAWS, NOW, QUEUE, queue, sound_job
+from dra_cases.stuck_jobs import FLAWS, MINIMUM, NOW, QUEUE, queue, sound_job
 from dra_cases.web_sites import site_of_files
 from dra_cli.reports.explain.explain_pod import explain_briefly
 from dra_cli.reports.explain.shared_cache import explain_cache
@@ -161,6 +161,19 @@ def test_a_change_whose_room_another_job_may_take_is_a_first_step():
     world.nodes[0]["spec"]["unschedulable"] = False
     world.run("n0", range(4))
     assert said(world)[3].startswith("First step: wait for running jobs to end; then there is room, but other")
+
+
+def test_a_gang_without_enough_pods_and_without_a_node_is_told_both():
+    world = gang()
+    world.notes[MINIMUM] = "3"
+    for node in world.nodes:
+        node["spec"]["taints"] = [{"key": "maintenance", "effect": "NoSchedule"}]
+
+    _, why, _, step = said(world)
+
+    assert "waits for pods: it needs 3" in why
+    assert "maintenance" in why.partition(". Besides, ")[2]
+    assert step == f"First step: lower {MINIMUM} to 2, or raise the Job's parallelism"
 
 
 def test_the_lasting_reason_comes_before_the_queues_limit_and_no_half_remedy_is_given():
