@@ -1,16 +1,19 @@
 import argparse
+import contextlib
 import re
+import subprocess
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from dra_bench import binds, newnodes, page, quality
-from dra_bench.__main__ import ON_PAGE, names
+from dra_bench.__main__ import QUALITY, SECTIONS, names
 from dra_bench.binds import Binds
 from dra_bench.clock import Took, milliseconds
 from dra_bench.gate import requests_in
 from dra_bench.load import writes_in
-from dra_bench.machine import this_machine
+from dra_bench.machine import ROOT, this_machine, wait_until_quiet
 from dra_bench.processes import Cost
 from dra_bench.report import Table
 from dra_bench.upstream import Theirs
@@ -62,24 +65,111 @@ def test_a_page_without_a_place_for_the_results_is_refused() -> None:
 def test_the_page_of_the_project_has_a_place_for_what_a_run_measures_and_for_nothing_else() -> None:
     marks = re.findall(r"<!-- /(\S+) -->", page.PAGE.read_text())
 
-    assert sorted(marks) == sorted((page.MACHINE, *ON_PAGE, page.QUALITY_MACHINE, *quality.ON_PAGE))
+    assert marks == [page.MACHINE, *page.PLACES]
+    assert {place.section for place in page.PLACES.values()} <= {*SECTIONS, QUALITY}
+    assert [mark for mark, place in page.PLACES.items() if place.section == QUALITY] == [
+        mark for mark in quality.tables([]) if mark != "quality-trickle"
+    ]
 
 
-def test_a_whole_run_names_its_commit_once_and_leaves_no_older_figures(tmp_path: Path) -> None:
-    path, machine = tmp_path / "page.md", this_machine()
-    path.write_text(f"<!-- machine -->\n2026-01-01, commit 0ab; 2 cores\n<!-- /machine -->\n{PAGE}")
-    assert (page.is_of("0ab", path), page.is_of(machine.commit, path)) == (True, False)
-
-    page.begin(machine, ("binds", "start-up"), path)
-    page.write("start-up", "new\n", path)
-
-    text = path.read_text()
-    assert page.is_of(machine.commit, path)
-    assert [text.count(part) for part in ("commit 0ab;", "\nold\n", "\nnew\n", page.NOT_MEASURED)] == [0, 0, 1, 1]
+@pytest.mark.parametrize("mark", ["binds", "gang-binds", "binds-plain", "shards", "small-pods"])
+def test_a_section_has_the_columns_that_the_page_shows(mark) -> None:
+    assert set(page.PLACES[mark].columns) <= set(SECTIONS[mark].table([]).columns)
 
 
-def test_a_table_reads_as_markdown() -> None:
-    assert Table(("a", "b"), (("1", "2"),)).markdown() == "| a | b |\n| --- | --- |\n| 1 | 2 |\n"
+def test_the_readme_repeats_only_figures_of_the_page() -> None:
+    tables = "".join(re.findall(r"^\|.*", page.PAGE.read_text(), re.MULTILINE))
+    figures = {float(one.replace(",", "")) for one in re.findall(r"\d[\d,]*\.?\d*", tables)}
+    quoted = re.findall(
+        r"(\d[\d,]*\.?\d*)\s(?:%|times|MiB|seconds\sto|to\s\S+\stimes)", (ROOT / "README.md").read_text()
+    )
+
+    assert quoted
+    assert {float(one.replace(",", "")) for one in quoted} <= figures
+
+
+class Runs:
+    """Stands for the benchmarks: each table has the number of the run in all its cells."""
+
+    def __init__(self, path):
+        self.path, self.number = path, 0
+        path.write_text(page.PAGE.read_text())
+
+    def fill(self, machine, broken=None):
+        self.number += 1
+        asked = []
+
+        def measure(section):
+            if section == broken:
+                raise KeyboardInterrupt
+            asked.append(section)
+            places = {mark: one for mark, one in page.PLACES.items() if one.section == section}
+            return {mark: self.table((*one.columns, "more")) for mark, one in places.items()}
+
+        with contextlib.suppress(KeyboardInterrupt):
+            page.fill(machine, measure, self.path)
+        return asked
+
+    def table(self, columns):
+        return Table(columns, ((f"run-{self.number}",) * len(columns),))
+
+    def shown(self):
+        return set(re.findall(r"^\| (\S+) .*\n<!--", self.path.read_text(), re.MULTILINE))
+
+
+@pytest.fixture(scope="module")
+def machine():
+    return replace(this_machine(), commit="0ab")
+
+
+def test_a_run_that_breaks_off_leaves_no_older_figures_and_the_next_goes_on(tmp_path, machine) -> None:
+    runs = Runs(tmp_path / "page.md")
+
+    assert runs.fill(machine, broken="gang-binds") == ["binds"]
+    assert runs.shown() == {"run-1"}
+    assert runs.fill(replace(machine, date="tomorrow", load=0.2))[0] == "gang-binds"
+    assert runs.shown() == {"run-1", "run-2"}
+    assert page.NOT_MEASURED not in runs.path.read_text()
+    assert runs.path.read_text().count(str(machine)) == 1
+
+
+@pytest.mark.parametrize(
+    ("broken", "other"), [("growth", {"commit": "1cd"}), ("growth", {"processor": "another"}), (None, {})]
+)
+def test_another_commit_or_machine_or_a_whole_page_begins_anew(tmp_path, machine, broken, other) -> None:
+    runs = Runs(tmp_path / "page.md")
+    runs.fill(machine, broken)
+
+    runs.fill(replace(machine, **other))
+
+    assert runs.shown() == {"run-2"}
+
+
+def test_only_the_page_may_differ_from_the_commit(tmp_path) -> None:
+    files = [tmp_path / "page.md", tmp_path / "code.py"]
+    for path in files:
+        path.write_text("old")
+    for words in ("init", "add .", "-c user.name=a -c user.email=a@example.com commit -m old"):
+        subprocess.run(["git", *words.split()], cwd=tmp_path, check=True, capture_output=True)
+    for path in files:
+        path.write_text("new")
+
+    assert page.other_changes(files[0], tmp_path) == ["code.py"]
+
+
+def test_a_machine_that_stays_busy_is_refused(monkeypatch) -> None:
+    monkeypatch.setattr("os.getloadavg", lambda: (1.5, 0, 0))
+    monkeypatch.setattr("dra_bench.machine.QUIET_WITHIN_SECONDS", -1)
+
+    with pytest.raises(RuntimeError, match=r"quiet machine, but the load is 1\.5"):
+        wait_until_quiet(print)
+
+
+def test_a_table_reads_as_markdown_with_the_columns_that_are_named() -> None:
+    table = Table(("a", "b", "c"), (("1", "2", "3"),))
+
+    assert table.only(("a", "c")).markdown() == "| a | c |\n|---|---|\n| 1 | 3 |\n"
+    assert table.only(()) == table
 
 
 def test_writes_are_counted_by_verb_and_resource_whatever_their_answer() -> None:

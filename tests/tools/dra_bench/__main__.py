@@ -1,4 +1,4 @@
-"""`make bench`: each section measures and shows its table. Some also go into `docs/reference/benchmarks.md`."""
+"""`make bench`: each section measures and shows its table. `ONLY=page` writes `docs/reference/benchmarks.md`."""
 
 import argparse
 import sys
@@ -40,7 +40,7 @@ from dra_bench import (
     sweeps,
     web_pages,
 )
-from dra_bench.machine import Machine, this_machine
+from dra_bench.machine import this_machine, wait_until_quiet
 from dra_bench.pod_workloads import WORKLOADS
 from dra_bench.report import Table, is_chosen
 from dra_controlplane.errors import ControlPlaneError
@@ -93,13 +93,15 @@ SECTIONS: Mapping[str, Section] = {
     "overload": Section(overload.measure, overload.table, SELECTABLE),
     "ui": Section(web_pages.measure, web_pages.table, ("size",)),
 }
-ON_PAGE = ("binds", "gang-binds", "binds-plain")
+USUAL = ("binds", "gang-binds", "binds-plain")
 """What is measured unless sections are named."""
 QUALITY = "quality"
-"""Has several tables, and a line of its own for machine and commit, since it needs traces that not everyone has."""
+"""Has several tables."""
+PAGE = "page"
 GROUPS: Mapping[str, tuple[str, ...]] = {
     "all": (*(name for name in SECTIONS if name != "churn"), QUALITY),
     QUALITY: (QUALITY,),
+    PAGE: (PAGE,),
     "allocator": ("searches", "one-pod", "memory"),
     "gangs": ("gang-decisions", "gang-binds"),
     "victims": ("victim-decisions", "victim-binds"),
@@ -115,12 +117,11 @@ def main() -> int:
         if arguments.against:
             return _compare(arguments, results)
         _say(f"on {machine}")
-        sections = [name for name in arguments.only or ON_PAGE if name != QUALITY]
-        if QUALITY in arguments.only:
-            results[QUALITY] = _run_quality(arguments, machine)
-        written = ON_PAGE if set(sections) & set(ON_PAGE) and _takes_page(arguments, sections, machine) else ()
-        for name in sections:
-            results[name] = _run(name, arguments, is_written=name in written)
+        for name in arguments.only or USUAL:
+            if name == PAGE:
+                _write_page(arguments, results)
+            else:
+                _run(name, arguments, results)
     except (ControlPlaneError, OracleError, TimeoutError, RuntimeError) as error:
         _say(f"failed: {error}")
         return FAILED
@@ -145,21 +146,25 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--traces", type=Path, metavar="FOLDER", help="the public traces, for quality")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
-    parser.add_argument("--no-page", action="store_true", help=f"leave {page.PAGE.name} as it is")
+    parser.add_argument(
+        "--no-page", action="store_true", help=argparse.SUPPRESS
+    )  # --against passes it to older commits
     arguments = parser.parse_args()
     if arguments.against and QUALITY in arguments.only:
         parser.error("quality is compared with reference policies, not with another commit")
+    if PAGE in arguments.only and (arguments.against or arguments.rows or arguments.size or arguments.no_page):
+        parser.error("the page is measured whole: leave out --against, --rows, --nodes and --no-page")
     return arguments
 
 
 def names(text: str) -> tuple[str, ...]:
-    """Return the sections that a comma list names, each once; those of the page for an empty one."""
+    """Return the sections that a comma list names, each once; the usual ones for an empty one."""
     wanted = [name.strip() for name in text.split(",") if name.strip()]
     if unknown := sorted(set(wanted) - set(SECTIONS) - set(GROUPS)):
         known = ", ".join((*SECTIONS, *GROUPS))
         raise argparse.ArgumentTypeError(f"there is no section {unknown[0]}, only {known}")
     chosen = (section for name in wanted for section in GROUPS.get(name, (name,)))
-    return tuple(dict.fromkeys(chosen)) or ON_PAGE
+    return tuple(dict.fromkeys(chosen)) or USUAL
 
 
 def row_patterns(text: str) -> tuple[str, ...]:
@@ -183,41 +188,33 @@ def _compare(arguments: argparse.Namespace, results: dict[str, object]) -> int:
     return FAILED if worse else 0
 
 
-def _takes_page(arguments: argparse.Namespace, sections: Sequence[str], machine: Machine) -> bool:
-    """Return whether results go into the page, whose figures are all of one commit; a whole run begins it anew."""
-    if arguments.no_page or arguments.rows or arguments.size:
-        return False
-    if set(sections) >= set(ON_PAGE):
-        page.begin(machine, ON_PAGE)
-    elif not page.is_of(machine.commit):
-        _say(f"{page.PAGE.name} is of another commit, and stays as it is")
-        return False
-    return True
+def _write_page(arguments: argparse.Namespace, results: dict[str, object]) -> None:
+    quality.check_traces(_say, arguments.traces)
+    if changed := page.other_changes():
+        raise RuntimeError(f"the page names a commit, but {changed[0]} differs from it; commit that first")
+    wait_until_quiet(_say)
+    page.fill(this_machine(), lambda name: _run(name, arguments, results))
 
 
-def _run(name: str, arguments: argparse.Namespace, *, is_written: bool) -> Sequence[Any]:
-    section, started = SECTIONS[name], time.monotonic()
-    options = {key: value for key, value in vars(arguments).items() if key in section.options and value}
-    measured = section.measure(lambda line: _say(f"{name}: {line}"), **options)
-    table = section.table(measured)
-    if is_written:
-        page.write(name, table.markdown())
-    if arguments.output == "table":
-        _show(name, table)
-    _say(f"{name}: measured in {time.monotonic() - started:.0f} s")
-    return measured
+def _run(name: str, arguments: argparse.Namespace, results: dict[str, object]) -> Mapping[str, Table]:
+    """Measure a section into the results, and return its tables by name."""
+    started = time.monotonic()
 
+    def say(line: str) -> None:
+        _say(f"{name}: {line}")
 
-def _run_quality(arguments: argparse.Namespace, machine: Machine) -> Sequence[Any]:
-    measured = quality.measure(lambda line: _say(f"{QUALITY}: {line}"), arguments.traces, arguments.size or 0)
-    tables = quality.tables(measured)
-    if arguments.traces and not (arguments.no_page or arguments.size):
-        page.write(page.QUALITY_MACHINE, f"{machine}.\n")
-        for mark in quality.ON_PAGE:
-            page.write(mark, tables[mark].markdown())
-    for mark, table in tables.items() if arguments.output == "table" else ():
-        _show(mark, table)
-    return measured
+    if name == QUALITY:
+        results[name] = played = quality.measure(say, arguments.traces, arguments.size or 0)
+        tables = quality.tables(played)
+    else:
+        section = SECTIONS[name]
+        options = {key: value for key, value in vars(arguments).items() if key in section.options and value}
+        results[name] = measured = section.measure(say, **options)
+        tables = {name: section.table(measured)}
+    for title, table in tables.items() if arguments.output == "table" else ():
+        _show(title, table)
+    say(f"measured in {time.monotonic() - started:.0f} s")
+    return tables
 
 
 def _show(title: str, table: Table) -> None:

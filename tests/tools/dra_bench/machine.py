@@ -3,22 +3,27 @@
 import datetime as dt
 import os
 import platform
-import subprocess
 import sys
+import time
 from importlib.metadata import version
 from pathlib import Path
 
 import msgspec
 
+from dra_bench.report import Say
+from dra_checkout import git
 from dra_controlplane.build import chosen_module
 from dra_tools.image_python import build_of
 
 ROOT = Path(__file__).parents[3]
 LIBRARIES = ("kopf", "aiohttp", "msgspec", "orjson")
+QUIET_LOAD = 0.5
+QUIET_WITHIN_SECONDS = 180.0
+LOOK_SECONDS = 10.0
 
 
 class Machine(msgspec.Struct, frozen=True, kw_only=True):
-    """One machine at one time. `load` is the load average before the benchmark: above 0.5 something else runs."""
+    """One machine at one time. `load` is the load average before the benchmark."""
 
     date: str
     commit: str
@@ -30,20 +35,35 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     kubernetes: str
     libraries: dict[str, str]
 
-    def __str__(self) -> str:
-        """Everything in one line."""
+    @property
+    def setting(self) -> str:
+        """What must be the same for figures to be of one run: commit, hardware and programs."""
         libraries = ", ".join(f"{name} {number}" for name, number in self.libraries.items())
         return (
-            f"{self.date}, commit {self.commit}; {self.cores} cores of {self.processor}, {self.memory_gib:.0f} GiB, "
-            f"load {self.load:.1f} before; Kubernetes {self.kubernetes}; Python {self.python}, {libraries}"
+            f"commit {self.commit}; {self.cores} cores of {self.processor}, {self.memory_gib:.0f} GiB; "
+            f"Kubernetes {self.kubernetes}; Python {self.python}, {libraries}"
         )
+
+    def __str__(self) -> str:
+        """Everything in one line."""
+        return f"{self.date}, {self.setting}; load {self.load:.1f} before"
+
+
+def wait_until_quiet(say: Say) -> None:
+    """Wait for the load of the installation to pass. Raises `RuntimeError` if something else keeps running."""
+    end = time.monotonic() + QUIET_WITHIN_SECONDS
+    while (load := os.getloadavg()[0]) > QUIET_LOAD:
+        if time.monotonic() > end:
+            raise RuntimeError(f"the page needs a quiet machine, but the load is {load:.1f}")
+        say(f"waiting for the load to fall from {load:.1f} to {QUIET_LOAD}")
+        time.sleep(LOOK_SECONDS)
 
 
 def this_machine() -> Machine:
     """Return the machine that this process runs on."""
     return Machine(
         date=dt.datetime.now(dt.UTC).date().isoformat(),
-        commit=_commit(),
+        commit=git(ROOT, "rev-parse", "--short=8", "HEAD") or "unknown",
         processor=_processor(),
         cores=os.cpu_count() or 1,
         memory_gib=os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30,
@@ -52,13 +72,6 @@ def this_machine() -> Machine:
         kubernetes=chosen_module().version,
         libraries={name: version(name) for name in LIBRARIES},
     )
-
-
-def _commit() -> str:
-    asked = subprocess.run(
-        ["git", "rev-parse", "--short", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False
-    )
-    return asked.stdout.strip() or "unknown"
 
 
 def _processor() -> str:

@@ -23,12 +23,10 @@ from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
-ON_PAGE = ("quality-packing", "quality-waits", "quality-queues")
-"""The tables that have a place in the page."""
-MARKS = (*ON_PAGE, "quality-starts", "quality-failures")
+TRICKLE = "trickle"
 WEEKS = (2201, 9401, 3898)
 """The first rows of a hard, a middling and a mild week."""
-NO_EVICTION = "eviction off"
+NO_EVICTION, EQUAL_QUOTAS = "eviction off", "equal quotas"
 WITHOUT_EVICTION = msgspec.structs.replace(DEFAULT_SETTINGS, eviction=EvictionSettings(mode=EvictionMode.OFF))
 FILES = ("alibaba-nodes.csv", *(f"alibaba-pods-{variant}.csv" for variant in VARIANTS), TRACE)
 SOURCES = (
@@ -66,13 +64,10 @@ def measure(say: Say, traces: Path | None = None, size: int = 0) -> list[Result]
 
     With a `size`, packing has only so many nodes, and a week four jobs for each of them.
     """
-    missing = [name for name in FILES if traces and not (traces / name).is_file()]
-    for line in SOURCES if missing or not traces else ():
-        say(line)
-    if missing:
-        raise RuntimeError(f"{traces} has no {', '.join(missing)}")
-    if not traces:
-        say("measuring on generated traces, which leaves the page as it is")
+    if traces:
+        check_traces(say, traces)
+    else:
+        say("\n".join((*SOURCES, "measuring on generated traces")))
     try:
         experiments = list(_public(traces, size) if traces else generated_experiments(size))
     except UnusableInputError as error:
@@ -88,17 +83,25 @@ def measure(say: Say, traces: Path | None = None, size: int = 0) -> list[Result]
     return [result for future in running for result in future.result()]
 
 
+def check_traces(say: Say, traces: Path | None) -> None:
+    """Raise `RuntimeError` unless the folder has all public traces, after saying where to get them."""
+    if missing := [name for name in FILES if not (traces and (traces / name).is_file())]:
+        say("\n".join(SOURCES))
+        raise RuntimeError(f"{traces} has no {', '.join(missing)}" if traces else "the page needs TRACES=folder")
+
+
 def tables(results: Sequence[Result]) -> dict[str, Table]:
-    """Return the table for each of `MARKS`."""
-    played = [one for one in results if isinstance(one, Played)]
-    made = (
-        packing.table([one for one in results if isinstance(one, Packed)]),
-        _weeks([one for one in played if not one.has_queues]),
-        _weeks([one for one in played if one.has_queues]),
-        start_estimates.table([one for one in results if isinstance(one, Estimates)]),
-        failure_costs.table([one for one in results if isinstance(one, Outages)]),
-    )
-    return dict(zip(MARKS, made, strict=True))
+    """Return the tables by their names."""
+    trickle = [one for one in results if isinstance(one, Played) and one.week.startswith(TRICKLE)]
+    played = [one for one in results if isinstance(one, Played) and one not in trickle]
+    return {
+        "quality-packing": packing.table([one for one in results if isinstance(one, Packed)]),
+        "quality-waits": _weeks([one for one in played if not one.has_queues]),
+        "quality-trickle": _weeks(trickle),
+        "quality-queues": _weeks([one for one in played if one.has_queues]),
+        "quality-starts": start_estimates.table([one for one in results if isinstance(one, Estimates)]),
+        "quality-failures": failure_costs.table([one for one in results if isinstance(one, Outages)]),
+    }
 
 
 def _public(folder: Path, size: int) -> Iterator[Experiment]:
@@ -137,7 +140,7 @@ def _of_week(name: str, make: Callable[..., Week], *, has_starts: bool = True) -
 
 def _trickle() -> Experiment:
     week = week_of(generated_traces.trickle(), 0, nodes=4)
-    return Experiment("trickle", partial(_played, "trickle", week, tuple(POLICIES)))
+    return Experiment(TRICKLE, partial(_played, TRICKLE, week, tuple(POLICIES)))
 
 
 def _with_failures(name: str, week: Week) -> Iterator[Experiment]:
@@ -153,6 +156,8 @@ def _played(name: str, week: Week, policies: Sequence[str]) -> list[Played]:
     figures = (*(weeks.reference(week, policy) for policy in policies), figures_of(play(week.rows, objects_of(week))))
     if has_queues := any(row.queue for row in week.rows):
         figures += (figures_of(play(week.rows, objects_of(week), WITHOUT_EVICTION), NO_EVICTION),)
+        equal = msgspec.structs.replace(week, has_equal_quotas=True)
+        figures += (figures_of(play(week.rows, objects_of(equal)), EQUAL_QUOTAS),)
     return [Played(f"{name}, {week.nodes} nodes", has_queues, figures)]
 
 
@@ -167,5 +172,5 @@ def _weeks(played: Sequence[Played]) -> Table:
         for number, figures in enumerate(one.figures)
     ]
     columns = [one for one in zip(("week", *weeks.COLUMNS), *rows, strict=True) if any(one[1:])]
-    header, *filled = zip(*columns, strict=True)
+    header, *filled = zip(*columns, strict=True) if rows else [()]
     return Table(header, tuple(filled))
