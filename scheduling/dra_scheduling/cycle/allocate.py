@@ -77,30 +77,32 @@ def pod_without_borrowing(
     cluster: Cluster, place: Assignment, budget: SearchBudget, hints: NodeHints
 ) -> tuple[Assignment, int]:
     """Return the place, or another one if the pod would be evicted from it for a reservation; and the steps."""
-    if not _borrows(cluster, place, hints):
+    if cluster.reservations.on(place.node) is None:
         return place, 0
-    with cluster.reservations.closed_to_victims():
+
+    def again() -> JobPlacement:
         other, steps = decide_pod(cluster, place.pod, budget, hints)
-    return other if isinstance(other, Assignment) and other.node not in hints.failed else place, steps
+        return JobPlacement(assignments=(other,) if isinstance(other, Assignment) else (), steps=steps)
+
+    found = job_without_borrowing(cluster, JobPlacement(assignments=(place,)), lambda _: hints, again)
+    return found.assignments[0], found.steps
 
 
 def job_without_borrowing(
     cluster: Cluster, found: JobPlacement, hints: HintsOf, place_again: Callable[[], JobPlacement]
 ) -> JobPlacement:
-    """Return the same for the places of a gang, which are not assumed."""
-    if not any(_borrows(cluster, one, hints(one.pod)) for one in found.assignments):
+    """Return the same for the places of a job, which are not assumed."""
+    chosen = ((one.pod, one.node) for one in found.assignments if not _is_settled(cluster, one, hints(one.pod)))
+    if (other := cluster.reservations.search_elsewhere(chosen, place_again)) is None:
         return found
-    with cluster.reservations.closed_to_victims():
-        other = place_again()
     fits = other.assignments and not any(one.node in hints(one.pod).failed for one in other.assignments)
     return replace(other if fits else found, steps=found.steps + other.steps)
 
 
-def _borrows(cluster: Cluster, place: Assignment, hints: NodeHints) -> bool:
-    """Whether the pod would be evicted from this place for a reservation. A held, planned or promised one is kept."""
-    if not cluster.reservations.would_be_victim(place.pod, place.node) or place.node in (*hints.nominated, hints.only):
-        return False
-    return cluster.placements.promise_of(place.pod.metadata.uid) is None
+def _is_settled(cluster: Cluster, place: Assignment, hints: NodeHints) -> bool:
+    """Whether the place is held or planned for the pod, or the pod has a promise."""
+    is_meant = place.node in (*hints.nominated, hints.only)
+    return is_meant or cluster.placements.promise_of(place.pod.metadata.uid) is not None
 
 
 TO_THE_END = PlaceSearch()

@@ -4,12 +4,12 @@
 and so does the forecast. Jobs that are owed a place are not asked at all (`cycle/holds/lent_holds.py`).
 """
 
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from enum import IntEnum
 from functools import partial
 from math import inf
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from dra_scheduling.basics.mappings import exchange, plus
 from dra_scheduling.charges.cluster_charges import ClusterCharges
@@ -25,6 +25,7 @@ from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
 
 _Key = tuple[str, str, str]
+_Found = TypeVar("_Found")
 BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 
@@ -138,12 +139,16 @@ class ReservedNodes:
         finally:
             self._is_waived = before
 
-    @contextmanager
-    def closed_to_victims(self) -> Iterator[None]:
-        """Within the block, keep out the pods that pass only because the reserving job may evict them."""
+    def search_elsewhere(self, places: Iterable[tuple[Pod, str]], search: Callable[[], _Found]) -> _Found | None:
+        """Return the result of a search with reservations closed to victims; None if no pod `would_be_victim` there.
+
+        A score cannot do this: a gang chooses its domain by room, before any node is scored.
+        """
+        if not any(self.would_be_victim(pod, node) for pod, node in places):
+            return None
         before, self._lends_to_victims = self._lends_to_victims, False
         try:
-            yield
+            return search()
         finally:
             self._lends_to_victims = before
 

@@ -268,12 +268,13 @@ def _of_nodes(kept: ExplainCache, pod: Pod, *, is_scored: bool) -> Explanation:
 
 def _scores(cluster: Cluster, pod: Pod, pod_class: PodClass) -> tuple[ScoreGroup, ...]:
     """Return the scores that decide: reserved room from which the pod would be evicted wins only if no other fits."""
-    scores = score_groups(cluster, pod_class)
-    if not scores or not cluster.reservations.would_be_victim(pod, scores[0].names[0]):
-        return scores
-    with cluster.reservations.closed_to_victims():
+
+    def again() -> tuple[ScoreGroup, ...]:
         closed = class_of(cluster, pod)
-        return scores if isinstance(closed, Refusal) else score_groups(cluster, closed) or scores
+        return () if isinstance(closed, Refusal) else score_groups(cluster, closed)
+
+    scores = score_groups(cluster, pod_class)
+    return cluster.reservations.search_elsewhere(((pod, best.names[0]) for best in scores[:1]), again) or scores
 
 
 def class_of(cluster: Cluster, pod: Pod) -> PodClass | Refusal:

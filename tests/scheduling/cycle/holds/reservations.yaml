@@ -426,6 +426,14 @@ a gang is lent room for eviction only if it fits nowhere else:
     - {add: {groups: {h: {min: 2}}, pods: {n: {gpus: 1, group: h, count: 2}}}, started: {n-00: "*", n-01: "*"}}
     - {end: [x], evicts: [n-00, n-01]}
 
+a gang takes an emptier rack instead of room that is lent for eviction:
+  nodes: {a: {gpus: 4, labels: {rack: r1}}, b: {gpus: 3, labels: {rack: r2}}}
+  pods: *awaits
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - add: {groups: {g: {min: 2, required: rack, topology: ""}}, pods: {m: {gpus: 1, group: g, count: 2}}}
+      started: {m-00: b, m-01: b}
+
 room in a limit is lent to a lower priority too:
   quotas: {q: {quota: 2, limit: 2}}
   pods: {x: {gpus: 1, runs: a, priority: 5, queue: q, started: 0, limit: 60}, big: {gpus: 2, priority: 5, queue: q}}
