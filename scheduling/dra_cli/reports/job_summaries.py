@@ -248,7 +248,7 @@ class JobSummaries:
         is_hidden = not self._snapshot.unseen.isdisjoint((ResourceSlice, Node, DeviceClass))
         if is_hidden:
             return True
-        offered = self._snapshot.kept(_offered_resources, Node)
+        offered = set[str]().union(*cluster.offers)
         by_name = (each for name, each in extended_selectors(cluster, pod).items() if name not in offered)
         asked = (*claim_selectors(cluster, pod), *(() if one is None else (one,) for one in by_name))
         return all(any(map(exists, every)) for every in asked)
@@ -264,10 +264,6 @@ def _shortfalls(cluster: Cluster, job: Job) -> Iterator[JobTrouble]:
         part, pods = next(iter(parts.items()))
         subject = f"subgroup {part}" if part else "the gang"
         yield JobTrouble(f"{progress(jobs, job, part, pods)}, needs repair", f"{subject} runs below its minimum")
-
-
-def _offered_resources(snapshot: Snapshot) -> frozenset[str]:
-    return frozenset[str]().union(*(state.offered for state in snapshot.cluster.nodes.values()))
 
 
 def _selections_with_devices(_: Snapshot) -> dict[Selectors, bool]:

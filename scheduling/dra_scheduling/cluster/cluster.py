@@ -15,7 +15,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, CloseAttributes
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
@@ -138,6 +138,8 @@ class Cluster:
         self.classes = ClassIndex()
         self.queues = QueueTree()
         self.nodes: dict[str, NodeState] = {}
+        self.offers: dict[frozenset[str], int] = {}
+        """The distinct sets of resources that the `nodes` offer themselves, each with its number of nodes."""
         self._by_machine: dict[str, set[str]] = {}
         self._by_owner: dict[str, set[str]] = {}
         self.namespaces: dict[str, Namespace] = {}
@@ -289,6 +291,7 @@ class Cluster:
             self.placements,
             self.inventory,
             self.volumes,
+            self.offers,
         )
         found = Statement(parts)
         if not self.journal.is_open:
@@ -351,14 +354,16 @@ class Cluster:
         if stuck := self.topology.observe_readiness(node.name, is_tainted_as_down=is_tainted_as_down(node)):
             self.changes.changed(node.name)
         if state is None:
-            self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))
+            state = self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))
             self._held_room.node_added(node.name)
         elif not state.is_changed_by(node):
             # No rule reads its conditions and annotations, but whoever looks after nodes does.
             state.node = node
             return stuck
         else:
+            add_count(self.offers, state.offered, -1)
             state.update(node)
+        add_count(self.offers, state.offered, 1)
         self.pools.forget_node(node.name)
         self.changes.changed(node.name)
         change = ClusterEvent.NODE | self.volumes.set_node(node.name, node.metadata.labels)
@@ -369,6 +374,7 @@ class Cluster:
         self.charges.touch_node(key.name, None)
         state = self.nodes.pop(key.name, None)
         if state is not None:
+            add_count(self.offers, state.offered, -1)
             self._link_node(key.name, state.node, None)
             self.placements.let_go(key.name)
             self._images.remove(key.name)

@@ -181,9 +181,9 @@ def _undecided(pod: Pod, summary: Summary, more: ClusterEvent, steps: int, *, is
 
 
 def _nowhere(cluster: Cluster, pod: Pod, pod_class: PodClass, summary: Summary, more: ClusterEvent) -> Outcome:
-    # If even the largest special claim is within the limit, there is no need to go through the nodes.
+    # If even the largest special claim is within the limit, no offer needs a look.
     if pod_class.extended and isinstance(pod_class.needs.on(frozenset(), cluster.classes), Refusal):
-        offers = {state.offered for state in cluster.nodes.values()} | cluster.inventory.offers
+        offers = cluster.offers.keys() | cluster.inventory.offers
         if (refusal := over_limit_everywhere(pod, offers, cluster.classes)) is not None:
             return _refused(pod, refusal, more)
     reasons = with_claim_names(cluster.volumes, pod, summary.folded)

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -74,6 +74,7 @@ class StatementParts(NamedTuple):
     placements: Commitments
     inventory: Inventory
     volumes: VolumeBook
+    offers: dict[frozenset[str], int]
 
 
 class Checkpoint(NamedTuple):
@@ -200,6 +201,7 @@ class Statement:
         state = self._parts.nodes.pop(node, None)
         if state is None:
             raise ValueError(f"Node {node} is not in the cluster, or is closed already")
+        add_count(self._parts.offers, state.offered, -1)
         self._journal.note(lambda: self._reopen(state))
         self._changes.changed(node)
         self._parts.topology.set_node(node, None)
@@ -348,6 +350,7 @@ class Statement:
         # While it was closed nobody kept what its pods take, and that is as it was by now.
         state.charges = self._placements.charges_on(state.node.name)
         self._parts.nodes[state.node.name] = state
+        add_count(self._parts.offers, state.offered, 1)
 
     def _note(self, notes: dict[_Key, _Value], key: _Key, value: _Value | None) -> None:
         """Keep a note of the statement's own, or drop it; the journal keeps the one before."""

@@ -119,7 +119,7 @@ class PartialGang:
         """The claims of all kinds of members, on any node: whatever tells devices apart for this gang."""
         claims: list[ParsedClaim] = []
         for pod_class in self._classes:
-            offers = {state.offered for state in self.cluster.nodes.values()} if len(pod_class.extended) > 1 else ()
+            offers = self.cluster.offers if len(pod_class.extended) > 1 else ()
             for offered in sorted({frozenset(), pod_class.extended, *offers}, key=sorted):
                 need = pod_class.needs.on(offered, self.cluster.classes)
                 if not isinstance(need, Refusal) and need.query is not None:

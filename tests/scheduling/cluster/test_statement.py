@@ -5,6 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from dra_cases.fleet import DRIVER, NIC, Fleet, claim, device_class, network_devices
+from dra_cases.gpu_clusters import cluster_of, objects
 from dra_cases.trials import allocate_each
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
@@ -12,7 +13,7 @@ from dra_scheduling.disruption import DisruptionView
 from dra_scheduling.disruption.simulate_scheduling import simulation
 from dra_scheduling.inventory.nominations import nominees_of
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import Everything
 
@@ -155,6 +156,24 @@ def test_a_closed_node_takes_no_pod_and_comes_back() -> None:
         with pytest.raises(ValueError, match="is closed already"):
             trial.close("n0")
     assert [one.node for one in placed(cluster)] == ["n0"]
+
+
+def test_the_offers_follow_nodes_that_come_change_close_and_go() -> None:
+    plugin = {"has": {"a.com/gpu": 1}}
+    cluster = cluster_of({"nodes": {"a": plugin, "b": plugin, "c": {}}})
+
+    def offers() -> dict[bool, int]:
+        return {"a.com/gpu" in names: nodes for names, nodes in cluster.offers.items()}
+
+    assert offers() == {True: 2, False: 1}
+    for value in objects({"nodes": {"a": plugin, "b": {}}}):
+        cluster.apply(value)
+    with cluster.statement() as trial:
+        trial.close("a")
+        assert offers() == {False: 2}
+    assert offers() == {True: 1, False: 2}
+    cluster.remove(Node, ObjectKey("", "a"))
+    assert offers() == {False: 2}
 
 
 def test_a_network_device_that_was_free_by_trial_leaves_no_node_to_look_at_again() -> None:

@@ -133,7 +133,7 @@ def node_groups(kept: ExplainCache, pod_class: PodClass) -> tuple[NodeGroup, ...
 
 def queries_of(cluster: Cluster, pod_class: PodClass) -> list[ClaimQuery]:
     """Return what the pods ask of devices; it depends on the extended resources that a node serves itself."""
-    needs = (pod_class.needs.on(one, cluster.classes) for one in {state.offered for state in cluster.nodes.values()})
+    needs = (pod_class.needs.on(one, cluster.classes) for one in cluster.offers)
     return [need.query for need in needs if not isinstance(need, Refusal) and need.query is not None]
 
 

@@ -214,7 +214,7 @@ class JobShapes:
 def _offered(cluster: Cluster) -> dict[str, int]:
     """Return the most GPUs of one node for each DeviceClass and extended resource."""
     inventory = cluster.inventory
-    resources = {name for state in cluster.nodes.values() for name in state.offered}
+    resources = set[str]().union(*cluster.offers)
     resources.update(name for one in inventory.instance_types.values() for name in one.spec.capacity)
     resources.update(one.spec.extended_resource_name for one in cluster.classes.classes.values())
     names = sorted({*cluster.classes.classes, *filter(is_explicit_name, resources)})

@@ -370,6 +370,5 @@ def _unserved(cluster: Cluster, pod: Pod, reasons: Sequence[FoldedReason]) -> Un
 
 def unserved_in(cluster: Cluster, resource: str) -> UnservedResource:
     """Return the mistake for a resource that no class of the cluster serves."""
-    offers = chain((state.offered for state in cluster.nodes.values()), cluster.inventory.offers)
-    offered = chain.from_iterable(offers)
+    offered = chain(*cluster.offers, *cluster.inventory.offers)
     return unserved_resource(resource, cluster.classes.classes.values(), offered)
