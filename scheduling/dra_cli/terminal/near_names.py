@@ -19,14 +19,28 @@ def not_found(command: str, subject: str, expected: str, known: Sequence[str], m
 
 def missing(kind: str, wanted: ObjectKey, similar: str, asker: str = "") -> UnusableInputError:
     """Return the error for an object that is not there, as kubectl words it. `asker` is the flag that names it."""
-    where = f" in namespace {wanted.namespace}" if wanted.namespace else ""
-    hint = f"; did you mean {similar}?" if similar else ""
+    where, hint = _where(wanted), _hint(similar)
     if asker:
         # Among the problems of files, each line has the same four parts.
         return UnusableInputError(
             InputProblem(asker, f"{kind} {wanted}", "-", f"expected a {kind.lower()} that is there{hint}")
         )
     return UnusableInputError(InputProblem("", "", "", f'{kind.lower()} "{wanted.name}" not found{where}{hint}'))
+
+
+def without_pods(kind: str, wanted: ObjectKey, similar: str) -> UnusableInputError:
+    """Return the error for a workload of a kind that is known only from its pods, so that it may well exist."""
+    why = "it does not exist, is suspended, or its controller has created none (kubectl describe)"
+    message = f'no pods of {kind.lower()} "{wanted.name}"{_where(wanted)}: {why}{_hint(similar)}'
+    return UnusableInputError(InputProblem("", "", "", message))
+
+
+def _where(key: ObjectKey) -> str:
+    return f" in namespace {key.namespace}" if key.namespace else ""
+
+
+def _hint(similar: str) -> str:
+    return f"; did you mean {similar}?" if similar else ""
 
 
 def near_keys(wanted: ObjectKey, keys: Collection[ObjectKey]) -> list[ObjectKey]:

@@ -6,7 +6,7 @@ from dra_cli.emulation.loaded_manifests import ManifestSubject, subject_of
 from dra_cli.emulation.manifest_reader import CONTROLLERS
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.terminal.kind_words import means
-from dra_cli.terminal.near_names import missing, near_keys
+from dra_cli.terminal.near_names import missing, near_keys, without_pods
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
@@ -69,7 +69,7 @@ class WorkloadIndex:
         if not found:
             similar = in_short(list(map(str, self._near(key, of_type) or of_type)), SHOWN)
             is_read = self._has_all_kinds or any(means(word, one) for one in _READ_KINDS)
-            raise missing(kind, key, similar) if is_read else _without_pods(kind, key, similar)
+            raise missing(kind, key, similar) if is_read else without_pods(kind, key, similar)
         message = f"expected one workload that is there, such as {in_short(list(map(str, found)), SHOWN)}"
         raise UnusableInputError(InputProblem(self._source, f"{kind} {key}", "-", message))
 
@@ -98,11 +98,3 @@ class WorkloadIndex:
         metadata = self._metadata.get(subject)
         for owner in metadata.owner_references if metadata is not None else ():
             yield ManifestSubject(owner.kind, ObjectKey(subject.key.namespace, owner.name))
-
-
-def _without_pods(kind: str, key: ObjectKey, similar: str) -> UnusableInputError:
-    """Return the error for a workload of a kind that is known only from its pods, so that it may well exist."""
-    where = f" in namespace {key.namespace}" if key.namespace else ""
-    why = "it does not exist, is suspended, or its controller has created none (kubectl describe)"
-    hint = f"; did you mean {similar}?" if similar else ""
-    return UnusableInputError(InputProblem("", "", "", f'no pods of {kind.lower()} "{key.name}"{where}: {why}{hint}'))
