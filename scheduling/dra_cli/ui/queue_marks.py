@@ -33,7 +33,7 @@ class QueueMarks:
         for index, name in enumerate(dict.fromkeys(names)):
             letters = next((each for each in _abbreviations(name) if each not in taken), None) or str(next(numbers))
             taken.add(letters)
-            self._marks[name] = QueueMark(f"q{index % COLOURS}", letters)
+            self._marks[name] = QueueMark(_colour(index), letters)
 
     @property
     def names(self) -> list[str]:
@@ -48,12 +48,20 @@ class QueueMarks:
         """Return the mark of a queue, or a grey one if there is no such queue."""
         return self._marks.get(name, NO_QUEUE)
 
+    def colour_of(self, name: str | None, index: int) -> str:
+        """Return the colour of a plot's band. A name that no queue has gets one after theirs, by the band's `index`."""
+        return self(name).colour if name is None or name in self else _colour(len(self.names) + index)
+
 
 def queue_marks_of(snapshot: Snapshot) -> QueueMarks:
     """Return the marks of the snapshot's Queues: leaves first, and by age, so that a new one recolours no leaf."""
     queues = sorted(snapshot.of(Queue), key=lambda one: one.metadata.creation_timestamp or "")
     parents = {one.spec.parent_queue for one in queues}
     return QueueMarks(sorted((one.metadata.name for one in queues), key=parents.__contains__))
+
+
+def _colour(index: int) -> str:
+    return f"q{index % COLOURS}"
 
 
 def _abbreviations(name: str) -> Iterator[str]:

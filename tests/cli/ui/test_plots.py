@@ -8,6 +8,7 @@ from dra_cases.waiting_pods import waiting_pod
 from dra_cases.web_sites import site_of_files, site_of_objects
 from dra_cli.ui.plots.queue_history import MOST_PERIODS, WAITING_JOBS, QueueHistory, Series, sample_of
 from dra_cli.ui.plots.stacked_plots import stacked_plots
+from dra_cli.ui.queue_marks import COLOURS, QueueMarks
 from dra_cli.ui.site_thread import SiteThread
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.model.pods import Pod
@@ -74,3 +75,10 @@ def test_a_live_view_takes_samples_while_no_page_is_open() -> None:
         wait_until(lambda: [one.measure for one in history.latest] == [WAITING_JOBS], "a sample")
     finally:
         site.is_live = False
+
+
+def test_a_band_without_a_queue_gets_a_colour_after_those_of_the_queues() -> None:
+    marks = QueueMarks(["a", "b"])
+
+    bands = [("b", 0), ("gone", 1), ("", COLOURS - 2), (None, 3)]
+    assert [marks.colour_of(*one) for one in bands] == ["q1", "q3", "q0", "q-none"]
