@@ -15,11 +15,10 @@ from contextvars import ContextVar
 from typing import Any, TypeVar
 
 from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
-from dra_scheduling.model.expiry import expire_caches
+from dra_scheduling.model.expiry import YOUNG_OBJECTS, expire_caches
 
 T = TypeVar("T")
 
-YOUNG_OBJECTS = 50_000
 COLLECTION_SECONDS = 60.0
 COLLECTION_PART = 0.002
 """A collection stops every thread, so collections take this part of the time at most."""

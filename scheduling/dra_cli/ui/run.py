@@ -32,11 +32,10 @@ from dra_cli.ui.site_thread import SiteThread
 from dra_cli.ui.source_notices import file_notices
 from dra_cli.ui.web_server import WebServer
 from dra_cli.ui.web_site import WebSite
+from dra_scheduling.model.expiry import YOUNG_OBJECTS
 
 LONGEST_HEADER = 64 << 10
 """A login proxy's cookie or token lists the user's groups, and often exceeds aiohttp's 8 KiB."""
-YOUNG_OBJECTS = 50_000
-"""Garbage is looked for after so many new objects. With Python's 700, that takes half of the time of the first list."""
 
 
 def run_ui(arguments: argparse.Namespace) -> int:

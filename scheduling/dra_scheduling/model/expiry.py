@@ -1,11 +1,14 @@
-"""Caches of the whole process that are emptied now and then.
+"""When a process that runs for long frees memory: it collects garbage seldom, and empties its caches now and then.
 
-Under names that never come again they would fill for hours, with megabytes each. Only a cache belongs here whose
+Under names that never come again caches would fill for hours, with megabytes each. Only a cache belongs here whose
 results are cheap, and are compared by value.
 """
 
 from collections.abc import Callable
 from typing import Protocol, TypeVar
+
+YOUNG_OBJECTS = 50_000
+"""Garbage is looked for after so many new objects. With Python's 700, that takes half of the time of the first list."""
 
 
 class _Cached(Protocol):
