@@ -8,11 +8,11 @@ The caches are bounded and serve the whole process, since objects are decoded wh
 """
 
 from collections.abc import Hashable
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import TypeVar, cast
 
 import msgspec
-from msgspec.structs import force_setattr, replace
+from msgspec.structs import fields, force_setattr, replace
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
@@ -34,7 +34,6 @@ LONGEST_TEXT = 256
 KEPT_BYTES = 2**18
 """Of the other parts, so much JSON. Replicas arrive together, and what has gone is to be forgotten soon."""
 _EMPTY: dict[str, object] = {}
-_NO_STATUS = PodStatus()
 
 # Equal texts are parsed to one Quantity, and a kept part keeps its quantities alive, so their ids stay unique.
 _content = msgspec.json.Encoder(enc_hook=id).encode
@@ -168,10 +167,7 @@ def _pod_status(own: PodStatus) -> PodStatus:
     if common is rest:
         _share_fields(rest, "conditions", "container_statuses", "init_container_statuses")
         _share_fields(rest, "allocated_resources", "resources")
-        _share_texts(rest, "start_time")
-        # A text that is the very default would be left out when the pod is written.
-        if rest.phase != _NO_STATUS.phase:
-            _share_texts(rest, "phase")
+        _share_texts(rest, "start_time", "phase")
     if not own.resource_claim_statuses and own.extended_resource_claim_status is None:
         return common
     return replace(
@@ -242,8 +238,16 @@ def _share_empty(value: Value, *names: str) -> None:
 
 
 def _share_texts(value: Value, *names: str) -> None:
+    """A text like the default is not shared: only the default object itself is left out when the value is written."""
+    defaults = _defaults(type(value))
     for name in names:
-        force_setattr(value, name, _text(getattr(value, name)))
+        if (text := getattr(value, name)) != defaults[name]:
+            force_setattr(value, name, _text(text))
+
+
+@cache
+def _defaults(kind: type[Value]) -> dict[str, object]:
+    return {one.name: one.default for one in fields(kind)}
 
 
 @lru_cache(KEPT)

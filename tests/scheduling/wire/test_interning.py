@@ -1,8 +1,11 @@
 import json
 from typing import Any
 
+import pytest
+
 from dra_builders import worlds
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec
+from dra_scheduling.model.expiry import expire_caches
 from dra_scheduling.model.pods import Node, Pod, PodSpec
 from dra_scheduling.model.slices import Device, ResourceSlice
 from dra_scheduling.wire import read_as, write_value
@@ -70,3 +73,14 @@ def test_parts_of_different_types_with_the_same_json_stay_apart() -> None:
     specs = [read_as(kind, empty).spec for kind in (ResourceClaim, Pod, ResourceClaim)]
 
     assert list(map(type, specs)) == [ResourceClaimSpec, PodSpec, ResourceClaimSpec]
+
+
+@pytest.mark.parametrize("phases", [(None, "Pending"), ("Pending", None)])
+def test_a_default_phase_is_written_only_if_it_was_read(phases: tuple[str | None, ...]) -> None:
+    expire_caches()
+    for number, phase in enumerate(phases):
+        # Statuses that differ, so that only their texts are shared.
+        status = {"nominatedNodeName": f"{phases}-{number}", **({"phase": phase} if phase else {})}
+        raw = json.loads(json.dumps({"metadata": {"name": "p"}, "status": status}))
+
+        assert write_value(read_as(Pod, raw))["status"] == status
