@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from dra_cli.reports.eviction_rows import SHOWN
 from dra_cli.reports.explain.advice import Remedy, tried_remedies
+from dra_cli.reports.explain.attribute_values import existing_values
 from dra_cli.reports.explain.cluster_changes import missing_queue, missing_template, nearest_room, refusal_when_idle
 from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it, class_of
 from dra_cli.reports.explain.job_rows import promise_text
@@ -185,6 +186,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     else:
         is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
         cause = _cause(trial, found, groups, placement, is_hopeless=is_hopeless)
+        if is_hopeless and (values := existing_values(cluster, groups)):
+            cause = f"{cause}. {values}"
         step = "" if is_hopeless or not found.remedies else f"nodes are considered once {found.remedies[0]}"
         if is_hopeless and all(one.view.shortage for one in groups):
             step = next((one.text for one in with_new_claims(trial)), "")

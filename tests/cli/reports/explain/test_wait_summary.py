@@ -176,6 +176,41 @@ def test_a_gang_without_enough_pods_and_without_a_node_is_told_both():
     assert step == f"First step: lower {MINIMUM} to 2, or raise the Job's parallelism"
 
 
+def with_models(*models):
+    """Return a gang that asks for a V100, where the first devices are of these models and the others are H100."""
+    world = gang("selector")
+    for device, model in zip((one for each in world.slices for one in each["spec"]["devices"]), models, strict=False):
+        device["attributes"] = {"gpu.nvidia.com/productName": {"string": model}}
+    return world
+
+
+def test_a_model_that_no_device_has_gets_those_of_its_class_the_most_common_first():
+    world = with_models("A100", "T4", "T4", "NIC")
+    not_nic = 'device.attributes["gpu.nvidia.com"].productName != "NIC"'
+    world.device_class["spec"]["selectors"] = [{"cel": {"expression": not_nic}}]
+
+    assert said(world)[1] == (
+        "Why: each pod needs 4 V100; no node has such a device. "
+        "Devices of class gpu.nvidia.com have productName 'H100', 'T4', 'A100'"
+    )
+
+
+def test_the_list_of_models_is_short_and_has_no_control_characters():
+    why = said(with_models("\x1b[2J\n[b]", *"abcdefghij"))[1]
+
+    assert why.endswith(r"productName 'H100', '\x1b[2J\n[b]', 'a', 'b', 'c', 'd', 'e', 'f' and 4 more")
+
+
+def test_no_values_are_listed_for_a_selector_that_some_device_meets():
+    world = with_models("V100")
+    assert "Devices of" not in said(world)[1]
+
+    numa = {"cel": {"expression": 'has(device.attributes["gpu.nvidia.com"].numa)'}}
+    world.request["selectors"] = [numa, *world.request["selectors"]]
+    assert "no node has such a device" in said(world)[1]
+    assert "Devices of" not in said(world)[1]
+
+
 def test_the_lasting_reason_comes_before_the_queues_limit_and_no_half_remedy_is_given():
     _, why, start, advice = said(gang("limit", "selector"))
 

@@ -1,0 +1,45 @@
+"""The values that devices do have, for a selector that asks for one that none has."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from dra_cli.reports.explain.node_rows import NodeGroup
+from dra_cli.reports.running_machines import attribute_text
+from dra_scheduling.allocation.claims.validation import class_selector_texts
+from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.short_texts import shortened
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
+
+MOST_ATTRIBUTES, MOST_VALUES, LONGEST_VALUE = 3, 8, 80
+
+
+def existing_values(cluster: Cluster, groups: Sequence[NodeGroup]) -> str:
+    """Return a sentence on the attributes that the first selector without any device reads, else nothing."""
+    counts = [one for group in groups for one in group.view.requests]
+    matched = {(count.device_class, one.expression) for count in counts for one in count.selectors if one.left}
+    for asked in dict.fromkeys((count.device_class, one.expression) for count in counts for one in count.selectors):
+        if asked not in matched and (texts := list(_values_read(cluster, *asked))):
+            return f"Devices of class {asked[0]} have {'; '.join(texts[:MOST_ATTRIBUTES])}"
+    return ""
+
+
+def _values_read(cluster: Cluster, device_class: str, expression: str) -> Iterator[str]:
+    """Yield each attribute with its values, the most common first; nothing if the selector alone finds a device."""
+    of_class = class_selector_texts(cluster.classes.classes[device_class])
+    every, own = (device_criteria(selection(one)) for one in (of_class, (*of_class, SelectorText("", expression))))
+    pools = {pool for node in cluster.nodes.values() for pool in cluster.pools.on_node(node.place)}
+    if any(pool.verdict(own).matching for pool in pools):
+        return
+    devices = [(pool.key.driver, pool.device(one)) for pool in pools for one in members(pool.verdict(every).matching)]
+    for _, domain, name in sorted(one for one in own.selection.programs[-1].reads or () if one[0] == "attributes"):
+        values = Counter(
+            value
+            for driver, device in devices
+            for key, value in device.attributes.items()
+            if key.endswith(name) and full_name(key, driver) == f"{domain}/{name}"
+        )
+        if ranked := sorted((-count, attribute_text(value)) for value, count in values.items()):
+            yield f"{name} {in_short([shortened(text, LONGEST_VALUE) for _, text in ranked], MOST_VALUES)}"
