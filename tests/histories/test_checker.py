@@ -95,6 +95,12 @@ def kept_out(awaited=None, large=4, **terms):
     return [*jobs, reserved("w0"), 400, LATER]
 
 
+def beside_borrower(awaited, kept, **holder):
+    """The same with queues, of which `b` has no quota."""
+    jobs = [*running("v", **awaited), *pending("w", gpus=4, **holder), *pending("p", **kept)]
+    return [A._replace(quota=4), B._replace(quota=0), *jobs, reserved("w0"), 400, LATER]
+
+
 def stream(seconds, *before, **terms):
     """A job of all GPUs waits behind small jobs that overlap."""
     events = [*before, *running("s0-", is_small=True, **terms), *pending("w", gpus=4, queue="a" if before else "")]
@@ -119,6 +125,11 @@ AGAIN = [ev.Created("v1", "v", "v", 4), *bound("v", 1), *pending("q", priority=1
 SHARES = [ev.NodeSet("n", 1, has_dra=True, rack=1), *pending("v", 3, 0.5, minimum=1)]
 HALVES = [ev.NodeSet("n", 2, has_dra=True, has_mig=True), *pending("v", gpus=0.5, needs_mig=True), *pending("w")]
 TAINTED = [*DEVICES, ev.NodeSet("n", 4, has_dra=True, tainted=("gpu-0",)), ev.Evicted("v0", ev.FAULTY)]
+BORROWS_TAINTED = [
+    *(A._replace(quota=0), B, DEVICES[0], *pending("v", 2, queue="a"), *pending("w", queue="a")),
+    *(ev.Bound(pod, "n", (f"gpu-{index}",)) for index, pod in enumerate(("v0", "v1", "w0"))),
+    *TAINTED[-2:],
+]
 FAILS = ev.Ended("v", has_failed=True)
 POOL = ev.PoolSet(1, ev.NodeSet("pool", 4))
 BESIDE_QUOTA = [
@@ -300,6 +311,12 @@ CASES = {
     "it awaits a pod that is a month old": ("waste", [*running("v"), 30 * 86_400, *kept_out()[4:-2], 2_592_400, LATER]),
     "it may evict the small job": ("waste", kept_out(priority=-1)),
     "a budget would protect that": ("", kept_out(priority=-1, budget=1)),
+    "it may reclaim the small job": ("waste", beside_borrower({"queue": "a"}, {"queue": "b"}, queue="a")),
+    "it is Kueue's, and may not": ("", beside_borrower({"queue": "a"}, {"queue": "b"}, is_kueues=True)),
+    "it is Kueue's, and awaits a service that borrows": (
+        "waste",
+        beside_borrower({"queue": "b", "is_service": True}, {"queue": "a"}, is_kueues=True),
+    ),
     "the small job ends before the awaited pod": ("waste", kept_out({"declared": 3000}, declared=600)),
     "it ends after it": ("", kept_out({"declared": 3000}, declared=3600)),
     "room is kept for nobody": ("waste", [*pending("p"), 400, LATER]),
@@ -328,6 +345,12 @@ CASES = {
     "it fails at the end of a pod that was deleted before": (
         "",
         [*TAINTED[:-1], ev.Acted("delete", "v1"), ev.Deleted("v1"), TAINTED[-1], 10, ev.Gone("v1"), FAILS],
+    ),
+    "it fails of a reclaim in the same moment": ("", [*BORROWS_TAINTED, *reclaimed("v1"), FAILS]),
+    "that reclaim takes another job": ("failure", [*BORROWS_TAINTED, *reclaimed("w0"), FAILS]),
+    "the rest of it moves in the same moment": (
+        "moved failure",
+        [*BORROWS_TAINTED, *evicted("v1", reason=ev.GANG_MOVED), FAILS],
     ),
     "it fails of a crash": ("", [*TAINTED, ev.Acted("crash", "v1"), FAILS]),
     "a job fails as stale without a place for its replacement": (

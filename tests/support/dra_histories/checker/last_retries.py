@@ -10,6 +10,8 @@ from dra_histories.checker.places import HARMLESS, POD_FAILURES
 
 OPTIONAL = frozenset({ev.MOVED, ev.GANG_MOVED, ev.FAULTY})
 """The evictions to which there is always another way: to leave the pod alone."""
+FOR_OTHERS = frozenset({"Preempt", "Reclaim"})
+"""The evictions that may use up a last retry. The invariant `right` judges them."""
 COUNTED_SECONDS = 100.0
 """Within so long a pod has terminated, and its Job has counted it."""
 LAG_SECONDS = 1.0
@@ -31,6 +33,10 @@ class LastRetries:
     def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
         books = self._books
         match event:
+            case ev.Evicted(pod, reason) if reason in FOR_OTHERS:
+                # It counts even if the gang has just lost a pod for another reason.
+                self._judged = books.now, books.pods[pod].gang
+                self._needless.pop(books.pods[pod].made.workload, None)
             case ev.Evicted(pod, reason) if self._judged != (books.now, gang := books.pods[pod].gang):
                 self._judged = books.now, gang
                 self._needless.pop(gang.workload.workload, None)

@@ -184,7 +184,7 @@ class Waits:
         """Whether each pod of the job is above its quotas, and the holder within its own once it has room."""
         books = self._books
         side = [one for one in books.path(ask.job.queue) if one not in books.path(holder.job.queue)]
-        if not side or not books.is_preemptible(ask.job) or any(one.quota >= min(ask.sizes) for one in side):
+        if not side or not self._may_reclaim(holder, ask.job) or any(one.quota >= min(ask.sizes) for one in side):
             return False
         return is_in_quota(books, holder, [one for one in running if self._may_start(holder, [one])])
 
@@ -200,8 +200,11 @@ class Waits:
 
     def _may_lose(self, pod: Member, holder: Ask) -> bool:
         """Whether the holder might evict the pod once the rest of its room is free."""
-        books, victim = self._books, pod.gang.workload
-        return books.outranks(holder.job, victim) or (victim.queue != holder.job.queue and books.is_preemptible(victim))
+        return self._books.outranks(holder.job, pod.gang.workload) or self._may_reclaim(holder, pod.gang.workload)
+
+    def _may_reclaim(self, holder: Ask, victim: ev.Submitted) -> bool:
+        """Whether the holder could reclaim from the job if the quotas allowed it. Nobody is evicted for Kueue's."""
+        return not holder.job.is_kueues and victim.queue != holder.job.queue and self._books.is_preemptible(victim)
 
     def _may_start(self, ask: Ask, staying: list[Member]) -> bool:
         # `fits` is not exact for these.
