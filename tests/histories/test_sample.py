@@ -4,12 +4,15 @@ from collections import Counter
 
 import pytest
 
+from dra_cases.call_counts import calls_to
 from dra_cases.sampling import sample_size
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, random_plan
+from dra_histories.slow_plans import FIRST_SLOW
+from dra_scheduling.cycle.background.early_checks import EarlyChecks
 
 SEEDS = range(sample_size(120))
 
@@ -38,6 +41,15 @@ def test_they_hold_beside_the_jobs_of_kueue_volcano_and_coscheduling():
 
     assert {seed: found for seed, plan in plans.items() if (found := judged(plan)[1])} == {}
     assert {one.source for plan in plans.values() for one in plan.wishes} >= {KUEUE, VOLCANO, COSCHEDULING}
+
+
+def test_they_hold_while_victims_are_checked_in_portions():
+    plans, found = [plan_of(FIRST_SLOW + one) for one in (1, 19, 27, 31)], []
+
+    calls = calls_to(lambda: found.extend(judged(one)[1] for one in plans), EarlyChecks.check, EarlyChecks.still_true)
+
+    assert found == [[]] * len(plans)
+    assert all(calls)
 
 
 ONCE_FAILED = {

@@ -11,6 +11,7 @@ from dra_histories.checker.invariants import INVARIANTS
 from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.mixed_plans import FIRST_MIXED, plan_of
+from dra_histories.slow_plans import FIRST_SLOW
 
 PROGRESS_EVERY = 500
 
@@ -25,13 +26,15 @@ def summary(seed: int) -> tuple[list[ev.Violation], Counter]:
 
 
 def with_mixed(seeds: range) -> Iterator[int]:
-    """Yield the seeds, and after every fourth plain one a mixed one, after every eighth one with foreign jobs."""
+    """Yield the seeds, and after every fourth plain one a mixed one, after every eighth a foreign and a slow one."""
     for seed in seeds:
         yield seed
         if seed < FIRST_MIXED and seed % 4 == 1:
             yield FIRST_MIXED + seed // 4
         if seed < FIRST_MIXED and seed % 8 == 7:
             yield FIRST_FOREIGN + seed // 8
+        if seed < FIRST_MIXED and seed % 8 == 2:
+            yield FIRST_SLOW + seed // 8
 
 
 def run(asked: range, workers: int | None) -> int:

@@ -90,6 +90,8 @@ class Plan(NamedTuple):
     has_brake: bool = False
     machines: int = 0
     """The limit of the NodePool; without machines there is none."""
+    slow_seed: int = 0
+    """Unless it is 0, searches take long, by dice with this seed."""
 
 
 def random_plan(seed: int) -> Plan:

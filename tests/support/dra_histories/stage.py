@@ -1,8 +1,10 @@
 """One life of the operator: the simulator's loop, API and binder, the role `podgroups`, and the status of groups."""
 
 from collections.abc import Iterable
+from functools import partial
 from importlib.util import find_spec
 from math import inf
+from random import Random
 
 from msgspec.structs import replace
 
@@ -29,6 +31,11 @@ HAS_WORDING = find_spec("dra_scheduling.cycle.status.wait_messages") is not None
 if HAS_WORDING:
     from dra_histories.wording import check_decisions, check_text
 
+# Nor do they check victims in portions.
+HAS_PORTIONS = HAS_WORDING and find_spec("dra_scheduling.cycle.background.early_checks") is not None
+if HAS_PORTIONS:
+    from dra_histories.long_searches import SlowScheduler
+
 # The brake would hide loops of evictions. Older commits have none.
 NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct_fields__ else EvictionSettings()
 FAULTS = {"fault_taints": frozenset({FAULT})} if hasattr(NO_BRAKE, "fault_taints") else {}
@@ -40,6 +47,8 @@ RESERVATIONS = frozenset({"reservation", "quota"})
 def settings_of(plan) -> dict:
     """Return the scheduler's settings that a plan changes."""
     settings = {"staleness_seconds": plan.staleness_seconds, "reservation_seconds": plan.reservation_seconds}
+    if plan.slow_seed and HAS_PORTIONS:
+        settings["ports"] = {"scheduler_of": partial(SlowScheduler, Random(f"slow {plan.slow_seed}"))}
     if plan.has_brake:
         settings["eviction"] = EvictionSettings(**FAULTS)
     if any(one.has_mig for one in plan.nodes):
@@ -72,7 +81,7 @@ class Stage(SimulatedCluster):
     def __init__(self, objects: Iterable, workloads: Iterable[dict], now: float, watcher, settings: dict) -> None:
         # Older commits lack some settings.
         known = {name: value for name, value in settings.items() if hasattr(SETTINGS, name)}
-        super().__init__((), replace(SETTINGS, **known), (), time_of(now))
+        super().__init__((), replace(SETTINGS, **known), (), time_of(now), **settings.get("ports", {}))
         self._scheduler.observe(LeadershipChanged(is_leading=False), now)
         self.watcher = watcher
         self.api = WatchedApi(self._scheduler, now, self)
