@@ -26,13 +26,22 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.settings import EvictionSettings
 
+
+def _has_module(name: str) -> bool:
+    """Whether the commit that is played has it. `find_spec` raises if its package is missing."""
+    try:
+        return find_spec(name) is not None
+    except ModuleNotFoundError:
+        return False
+
+
 # Older commits have no rule for their texts.
-HAS_WORDING = find_spec("dra_scheduling.cycle.status.wait_messages") is not None
+HAS_WORDING = _has_module("dra_scheduling.cycle.status.wait_messages")
 if HAS_WORDING:
     from dra_histories.wording import check_decisions, check_text
 
 # Nor do they check victims in portions.
-HAS_PORTIONS = HAS_WORDING and find_spec("dra_scheduling.cycle.background.early_checks") is not None
+HAS_PORTIONS = _has_module("dra_scheduling.cycle.background.early_checks")
 if HAS_PORTIONS:
     from dra_histories.long_searches import SlowScheduler
 
