@@ -1,7 +1,7 @@
 """The pods on each node, as possible victims. This is a cache: a node and a pod are read again after a change."""
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterable, Mapping
+from collections.abc import Callable, Container, Hashable, Iterable, Mapping
 from enum import IntEnum
 from functools import cached_property
 from math import inf
@@ -253,8 +253,11 @@ class Occupants:
         cluster.jobs.time_watchers.append(self._jobs_changed)
         cluster.jobs.group_watchers.append(self._group_touched)
 
-    def refresh(self, now: float | None = None) -> None:
-        """Read the nodes again that have changed, and set the time."""
+    def refresh(self, now: float | None = None, *, only_new: Container[str] | None = None) -> None:
+        """Read the nodes again that have changed, and set the time.
+
+        With `only_new`, other nodes that were never read are left for later. That is not enough for a search.
+        """
         if now is not None and now != self.now:
             self._set_time(now)
         while self._touched_groups:
@@ -262,6 +265,9 @@ class Occupants:
         changed = self.cluster.changes.since(self._cursor)
         stale = {*self.on, *self.cluster.nodes} if changed is Everything.EVERYTHING else self._stale | changed
         self._cursor, self._stale = self.cluster.changes.end, set()
+        if only_new is not None:
+            self._stale = {node for node in stale if node not in self.on and node not in only_new}
+            stale -= self._stale
         former: dict[str, Occupant] = {}
         for node in stale:
             former |= self._drop(node)

@@ -5,6 +5,7 @@ are still the same, and no member's place depends on another node. It checks the
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from itertools import filterfalse, islice
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -60,16 +61,28 @@ class EarlyChecks:
     def __init__(self, cluster: Cluster, occupants: Callable[[], Occupants]) -> None:
         self._cluster, self._occupants = cluster, occupants
         self._verdicts: dict[str, _Verdict] = {}
+        self._found: FoundVictims | None = None
+        self._portions: list[dict[str, list[str]]] = []
         self._cursor = cluster.changes.end
 
     def clear(self) -> None:
         """Forget the last result."""
         self._verdicts.clear()
+        self._found, self._portions = None, []
 
-    def check(self, found: FoundVictims, portion: Mapping[str, Sequence[str]], pods: Sequence[Pod], now: float) -> None:
-        """Find out on which of these nodes the members fit once the victims there are gone."""
-        cluster, occupants = self._cluster, self._occupants()
-        occupants.refresh(now)
+    def portions(self, found: FoundVictims | None) -> Sequence[Mapping[str, Sequence[str]]]:
+        """Return the `portions_of` a result."""
+        if found is not self._found:
+            self._found, self._portions = found, portions_of(found)
+        return self._portions
+
+    def check(self, found: FoundVictims, left: int, pods: Sequence[Pod], now: float) -> None:
+        """Find out where the members fit once the victims are gone, in the first of the portions that are `left`."""
+        cluster, occupants, portion = self._cluster, self._occupants(), self.portions(found)[-left]
+        # If the loop has never searched by itself, all nodes are still to be read. Each portion takes its part.
+        unread = filterfalse(occupants.on.__contains__, cluster.nodes)
+        part = max(len(cluster.nodes) - len(occupants.on), 0) // left
+        occupants.refresh(now, only_new={*portion, *islice(unread, part)})
         self._drop_changed()
         by_uid = {pod.metadata.uid: pod for pod in pods}
         for node, places in grouped_by(

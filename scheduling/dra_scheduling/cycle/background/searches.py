@@ -14,7 +14,7 @@ import msgspec
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.background.early_checks import EarlyChecks, portions_of
+from dra_scheduling.cycle.background.early_checks import EarlyChecks
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.part import LoopPart
@@ -144,7 +144,7 @@ class BackgroundSearches(LoopPart):
                 if one.number == event.number:
                     one.has_ended, one.finding = True, event.finding
                     one.stale = MOST_ATTEMPTS if event.finding is None else one.stale
-                    one.unchecked = len(portions_of(event.finding.victims if event.finding else None))
+                    one.unchecked = len(self.early.portions(event.finding.victims if event.finding else None))
                     self._queue.resume(() if key == PLAN or one.unchecked else one.uids)
 
     def update(self, now: float) -> None:
@@ -153,7 +153,7 @@ class BackgroundSearches(LoopPart):
             one = self.by_key[key]
             if one.unchecked and one.finding and (victims := one.finding.victims):
                 left, one.unchecked, one.was_called = one.unchecked, one.unchecked - 1, False
-                self.early.check(victims, portions_of(victims)[-left], self._queue.pods_of(one.uids), now)
+                self.early.check(victims, left, self._queue.pods_of(one.uids), now)
                 return
             if self._is_ready(one) or (not one.was_called and self._queue.resume(one.uids)):
                 one.was_called = True

@@ -23,6 +23,7 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import SMALL_CROWD
 from dra_scheduling.gangs.job_placement import MANY_PODS
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.victims.occupants import Occupant
 
 PATIENCE = 0.04
 
@@ -521,6 +522,21 @@ def test_other_pods_are_placed_while_many_victims_are_checked(monkeypatch: pytes
     assert ([one.pod.key.name for one in first.assignments], len(first.victims)) == (["small"], 0)
     assert (len(world.victims), len(world.requests)) == (32, 5)
     world.assert_consistent()
+
+
+def test_each_portion_reads_a_part_of_the_pods_that_no_search_has_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, _ = checking_victims(monkeypatch, portions=0)
+    world.resume()
+
+    calls = [
+        calls_to(lambda: world.scheduler.decide(world.now), Occupant.__init__, early_checks.portions_of)
+        for _ in range(4)
+    ]
+
+    read, divided = zip(*calls, strict=True)
+    assert (sum(read), max(read) <= 16, divided) == (40, True, (1, 0, 0, 0))
+    world.run()
+    assert len(world.victims) == 32
 
 
 @pytest.mark.parametrize(("is_resumed", "evicted"), [(False, 0), (True, 32)], ids=["same loop", "from a snapshot"])
