@@ -282,23 +282,23 @@ def would_overtake(
     node = ""
     guards = (one for key, one in searches.by_key.items() if key != PLAN and (one.stale or not one.is_repeated))
     for other in islice(guards, MOST_GUARDS):
-        members = queue.pods_of(other.uids)
-        if uid in other.uids or not members or isinstance(wanted := present_class(cluster, members[-1]), Refusal):
-            continue
         if other.stale:
             # It has lost one result to other pods already.
             is_behind = job.priority <= other.priority and other.number > 0
-        elif wanted.has_devices and not own.has_devices:
-            is_behind = False
         elif cluster.queues and job.queue != other.queue and other.priority <= REPAIR_PRIORITY // 2:
             is_behind = cluster.reservations.rank_of(job, pod) > other.rank
         else:
             is_behind = job.priority < other.priority
-        if is_behind and not node:
+        members = queue.pods_of(other.uids) if is_behind and uid not in other.uids else ()
+        if not members or isinstance(wanted := present_class(cluster, members[-1]), Refusal):
+            continue
+        if wanted.has_devices and not own.has_devices and not other.stale:
+            continue
+        if not node:
             outcome, _ = TO_THE_END.decide_pod(cluster, pod, budget, NO_HINTS)
             if not isinstance(outcome, Assignment):
                 return False
             node = outcome.node
-        if is_behind and any(static_refusal(one, cluster.nodes[node].node) is None for one in members):
+        if any(static_refusal(one, cluster.nodes[node].node) is None for one in members):
             return True
     return False
