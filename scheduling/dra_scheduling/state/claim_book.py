@@ -65,6 +65,8 @@ class ClaimBook:
         self._assumed: dict[ObjectKey, AllocationResult] = {}
         self.of_groups: dict[ObjectKey, ResourceClaim] = {}
         """The claims that are reserved for a PodGroup."""
+        self.of_several: dict[ObjectKey, ResourceClaim] = {}
+        """The claims that are reserved for more than one consumer."""
         self._ledger = ledger
         self._pools = pools
         self._changes = changes
@@ -124,6 +126,8 @@ class ClaimBook:
         self._claims[key] = claim
         if claim.reserving_group:
             self.of_groups[key] = claim
+        if claim.status.reserved_for[1:]:
+            self.of_several[key] = claim
         self._touch(key)
         if owner := special_owner(claim):
             self._special.setdefault(owner, set()).add(key)
@@ -266,6 +270,8 @@ class ClaimBook:
     def _disown(self, claim: ResourceClaim) -> None:
         if self.of_groups:
             self.of_groups.pop(claim.key, None)
+        if self.of_several:
+            self.of_several.pop(claim.key, None)
         self._touch(claim.key)
         if owner := special_owner(claim):
             move_member(self._special, claim.key, owner, None)

@@ -34,6 +34,12 @@ def stop_loss(pods: Iterable[Occupant], now: float) -> int:
     return max([STOP_WORK * (ON_TIME if now <= one.overdue_at else 1) for one in running], default=0)
 
 
+def loss_growth(pods: Iterable[Occupant], now: float) -> int:
+    """Return by how much their `loss_of` grows at least with each full second of the clock from now on."""
+    working = [one for one in pods if one.works_since <= now and not one.works_since % 1]
+    return sum([one.weight // ONE * (ON_TIME if now <= one.overdue_at else 1) for one in working])
+
+
 def fractional_loss(gains: Iterable[tuple[int, int]], amount: int, most: int) -> int:
     """Return the least loss that frees the amount if parts could be cut, given the gain and the loss of each.
 

@@ -1,7 +1,7 @@
 """Why pods stay although their queue and priority would allow an eviction, and the messages for that."""
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from math import inf
 from typing import Any
 
@@ -15,7 +15,7 @@ from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_mess
 from dra_scheduling.victims.eviction_units import FREE, Tier, Unit
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.handover import evicting_nominees
-from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
 
@@ -70,11 +70,17 @@ class Protections:
 
     def staying(self, nodes: Iterable[str]) -> list[str]:
         """Return in words which pods stay in the domain, and which claims they keep from being freed."""
-        verdicts, by_uid = self._rights.verdicts, self._occupants.by_uid
-        on_nodes = (one for node in nodes for one in self._occupants.on[node])
-        pods = {one: self._reasons.get(one, verdicts[one.attributes]) for one in on_nodes}
-        counts = Counter(why for why in pods.values() if isinstance(why, str))
-        allowed = [one for one, verdict in pods.items() if not isinstance(verdict, str)]
+        occupants, within = self._occupants, set(nodes)
+        verdicts, by_uid, present = self._rights.verdicts, occupants.by_uid, occupants.attribute_counts
+        if len(within) < len(occupants.on):
+            present = Counter([one.attributes for node in within for one in occupants.on[node]])
+        protected = [one for one in self._reasons if one.node in within]
+        counts = Counter(self._reasons[one] for one in protected)
+        for attributes, count in (present - Counter(one.attributes for one in protected)).items():
+            if isinstance(why := verdicts[attributes], str):
+                counts[why] += count
+        tiers = {one for one in present if one in self._rights.tiers}
+        allowed = [one for one in self._sharing_claims(within, tiers) if one not in self._reasons]
         claims = [claim for one in allowed for claim in one.claims]
         shared = {
             f"pod {other.pod.key} keeps ResourceClaim {claim.key}"
@@ -90,6 +96,16 @@ class Protections:
             if claim.reserving_group and claim.key not in freed
         )
         return [*(f"{why}: {count}" for why, count in sorted(counts.items())), *sorted(shared)]
+
+    def _sharing_claims(self, nodes: Collection[str], among: Collection[VictimAttributes]) -> list[Occupant]:
+        """Return the pods with these attributes whose claims may be reserved for others."""
+        occupants, claims = self._occupants, self._cluster.claims
+        uids = {user.uid for claim in claims.of_several.values() for user in claim.status.reserved_for}
+        found = [one for uid in uids if (one := occupants.by_uid.get(uid)) and one.node in nodes]
+        # Only a running pod is sure to be among the consumers of its claims, unless its group is in its place.
+        if unlisted := {one for one in among if claims.of_groups or one.state is not OccupantState.RUNNING}:
+            found += [one for node in nodes for one in occupants.on[node] if one.attributes in unlisted]
+        return [one for one in found if one.attributes in among]
 
     def reason(self, unit: Unit) -> str:
         """Return why the unit stays whoever else goes; empty if it may go."""

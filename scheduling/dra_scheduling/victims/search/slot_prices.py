@@ -1,7 +1,7 @@
 """Lower bounds of what room for one more member of a gang costs on each node, kept until the node changes.
 
-They hold whichever pods are protected, so no pod is judged for them. Costs grow with time, so an old bound is still a
-bound, and is renewed only when it is the lowest.
+They hold whichever pods are protected, so no pod is judged for them. Costs grow with time, so an old bound is raised
+by the least that they have grown, and is renewed only when it is then the lowest. Pods of equal age stay in order.
 """
 
 import heapq
@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.gangs.node_counts import NodeCounts, pods_within
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.victims.eviction_units import Tier, Unit, goes_alone, key_of_tiers, units_of
-from dra_scheduling.victims.lost_work import fractional_loss, loss_of
+from dra_scheduling.victims.eviction_units import FREE, Tier, Unit, goes_alone, key_of_tiers, units_of
+from dra_scheduling.victims.lost_work import fractional_loss, loss_growth, loss_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
 from dra_scheduling.victims.search.bounds import DemandRooms, PodDemand
 
@@ -21,6 +21,28 @@ Price = tuple[Any, ...]
 """The highest tier of some units, their loss for each member that they make room for, and the `order` of the last."""
 UNKNOWN: Price = ()
 """Lower than any price. It is that of a node with a held place, whose tier may differ from that of its gang."""
+
+
+class _Rising(NamedTuple):
+    """A loss, and by how much it grows at least in a second."""
+
+    loss: int
+    growth: int
+
+
+class _Trend(NamedTuple):
+    """Bounds for the parts of a `Price` in the future. Its loss is at least that of `all` units, and of the `last`."""
+
+    all: _Rising
+    last: _Rising
+    order: tuple[Any, ...]
+    order_growth: int
+
+    def after(self, seconds: int) -> Price:
+        """Return a bound for the price at that time."""
+        (loss, growth), (of_last, last_growth), order, order_growth = self
+        loss = max(loss + seconds * growth, of_last + seconds * last_growth)
+        return order[0], loss, (order[0], order[1] + seconds * order_growth, *order[2:])
 
 
 class NodePrice(NamedTuple):
@@ -36,6 +58,7 @@ class NodePrice(NamedTuple):
     slots_by_one: int = 0
     """For how many more, if one candidate goes."""
     slots_after_all: int = 0
+    trend: _Trend | None = None
 
 
 class _Part(NamedTuple):
@@ -43,8 +66,9 @@ class _Part(NamedTuple):
 
     order: tuple[Any, ...]
     gain: Mapping[str, int]
-    loss: int
-    price: int | None
+    loss: _Rising
+    price: _Rising | None
+    order_growth: int
 
 
 class SlotPrices:
@@ -69,11 +93,16 @@ class SlotPrices:
 
     def lowest_first(self, nodes: Collection[str]) -> Iterator[tuple[Price, str]]:
         """Yield those of the nodes on which candidates could make room."""
-        heap = [(one.least, node) for one, node in zip(self.of(nodes), nodes, strict=True) if one.least is not None]
+        now = self._occupants.now
+        heap = [
+            (one.trend.after(int(now) - int(one.time)) if one.trend and one.time != now else one.least, node)
+            for one, node in zip(self.of(nodes), nodes, strict=True)
+            if one.least is not None
+        ]
         heapq.heapify(heap)
         while heap:
             least, node = heapq.heappop(heap)
-            if self._known[node].time == self._occupants.now:
+            if self._known[node].time == now:
                 yield least, node
             elif (renewed := self._read(node).least) is not None:
                 heapq.heappush(heap, (renewed, node))
@@ -96,10 +125,13 @@ class SlotPrices:
             # No unit with a member of a group comes before that pod as surplus.
             order = Unit((one,), tier, is_surplus=not is_alone).order(now)
             slots = min(_most_slots(one.gain, lacking, counts), self.count)
-            parts.append(_Part(order, one.gain, order[1], order[1] // slots if slots else None))
+            loss = _Rising(order[1], 0 if tier == FREE else loss_growth((one,), now))
+            parts.append(_Part(order, one.gain, loss, _each(loss, slots), loss.growth))
         is_known = not any(one.hold for one in pods)
-        least = _least_price([*parts, *gangs.values()], lacking, counts, self.count) if is_known else UNKNOWN
-        found = self._known[node] = NodePrice(least, now, len(parts), tuple(groups), *_slots(pods, counts))
+        least, trend = (
+            _least_price([*parts, *gangs.values()], lacking, counts, self.count) if is_known else (UNKNOWN, None)
+        )
+        found = self._known[node] = NodePrice(least, now, len(parts), tuple(groups), *_slots(pods, counts), trend)
         return found
 
     def _gang(self, one: Occupant, tier: Tier) -> Mapping[str, _Part]:
@@ -111,20 +143,28 @@ class SlotPrices:
         return self._gangs[key]
 
     def _parts(self, gang: Unit) -> dict[str, _Part]:
-        now, found = self._occupants.now, dict[str, tuple[Mapping[str, int], int, int]]()
+        now, found = self._occupants.now, dict[str, tuple[Mapping[str, int], _Rising, int]]()
         for node, pods in grouped_by(gang.occupants, attrgetter("node")).items():
             if counts := self._rooms.on(node):
                 gain = _after(dict.fromkeys(counts.need, 0), pods)
-                found[node] = gain, loss_of(pods, now), _most_slots(gain, _lacking(counts), counts)
+                loss = _Rising(loss_of(pods, now), loss_growth(pods, now))
+                found[node] = gain, loss, _most_slots(gain, _lacking(counts), counts)
         order, total = gang.order(now), min(sum([slots for _, _, slots in found.values()]), self.count)
+        whole = _Rising(order[1], loss_growth(gang.occupants, now))
         return {
-            node: _Part(order, gain, loss, order[1] // total if slots else None)
+            node: _Part(order, gain, loss, _each(whole, total) if slots else None, whole.growth)
             for node, (gain, loss, slots) in found.items()
         }
 
 
-def _least_price(parts: list[_Part], lacking: Mapping[str, int], counts: NodeCounts, count: int) -> Price | None:
-    """Return a bound for the units that end with one which makes room on this node."""
+def _each(whole: _Rising, members: int) -> _Rising | None:
+    return _Rising(whole.loss // members, whole.growth // members) if members else None
+
+
+def _least_price(
+    parts: list[_Part], lacking: Mapping[str, int], counts: NodeCounts, count: int
+) -> tuple[Price | None, _Trend | None]:
+    """Return a bound for the units that end with one which makes room on this node, and how it goes on."""
     parts.sort(key=attrgetter("order"))
     left = dict(lacking)
     for part in parts:
@@ -132,16 +172,19 @@ def _least_price(parts: list[_Part], lacking: Mapping[str, int], counts: NodeCou
         if not left:
             break
     else:
-        return None
+        return None, None
     tier, first = part.order[0], part.order
     parts = [one for one in parts if one.order[0] <= tier]
-    loss = 0
+    least = _Rising(0, 0)
     for name, amount in lacking.items():
         # Room for several members costs at least so many times as much.
-        gains, need = [(one.gain.get(name, 0), one.loss) for one in parts], counts.need[name]
-        loss = max(loss, fractional_loss(gains, min(amount, need), count * need))
-    last = (one for one in parts if one.order[0] == tier)
-    return min([(tier, max(loss, one.price), max(first, one.order)) for one in last if one.price is not None])
+        gains, need = [one.gain.get(name, 0) for one in parts], counts.need[name]
+        columns = (zip(gains, column, strict=True) for column in zip(*(one.loss for one in parts), strict=True))
+        least = max(least, _Rising(*(fractional_loss(one, min(amount, need), count * need) for one in columns)))
+    last = [(one.price, max(first, one.order), one.order_growth) for one in parts if one.price and one.order[0] == tier]
+    prices, orders, growths = zip(*last, strict=True)
+    trend = _Trend(least, _Rising(*map(min, zip(*prices, strict=True))), min(orders), min(growths))
+    return min([(tier, max(least.loss, price.loss), order) for price, order, _ in last]), trend
 
 
 def _lacking(counts: NodeCounts) -> dict[str, int]:

@@ -9,9 +9,14 @@ from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_fleets import full
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.allocation.search_budget import never
 from dra_scheduling.victims.lost_work import lost_work
+from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.preemptor import waiting_preemptor
 from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.rights import Preempt
 from dra_scheduling.victims.search import candidates
+from dra_scheduling.victims.search.slot_prices import SlotPrices
 
 RACKS = {"default": {"levels": ["rack"]}}
 
@@ -20,15 +25,19 @@ def gang(name: str, members: Json, **group: object) -> Json:
     return {"groups": {name: {"min": members["count"], **group}}, "pods": {name: {"group": name, **members}}}
 
 
-@pytest.mark.parametrize("required", [{}, {"required": "rack"}], ids=["anywhere", "in one rack"])
+@pytest.mark.parametrize(
+    ("required", "apart"),
+    [({}, 100), ({"required": "rack"}, 100), ({}, 0)],
+    ids=["anywhere", "in one rack", "of one age"],
+)
 @pytest.mark.parametrize("queue", ["own", "other"], ids=["reclaim", "preemption"])
-def test_a_gang_judges_and_prices_no_more_pods_in_a_larger_cluster(queue: str, required: Json) -> None:
+def test_a_gang_judges_and_prices_no_more_pods_in_a_larger_cluster(queue: str, required: Json, apart: int) -> None:
     def calls(nodes: int) -> list[int]:
         said = full(nodes, each=2) | {"topologies": RACKS}
         for number, node in enumerate(said["nodes"].values()):
             node |= {"gpus": 2, "labels": {"rack": f"r{number // 10}"}}
         for pod in said["pods"].values():
-            pod["started"] = 100 * int(pod["runs"][1:])
+            pod["started"] = apart * int(pod["runs"][1:])
         world, members = VictimWorld(objects_of(said)), {"count": 4, "gpus": 1, "priority": 9}
         # The second search is the first to meet leaving pods, and prices all nodes for these rights.
         for name in "ab":
@@ -41,6 +50,22 @@ def test_a_gang_judges_and_prices_no_more_pods_in_a_larger_cluster(queue: str, r
 
     for few, many in zip(calls(40), calls(80), strict=True):
         assert 0 < many <= few
+
+
+def test_a_search_without_victims_reads_no_more_claims_in_a_larger_cluster() -> None:
+    def calls(nodes: int) -> list[int]:
+        said = full(nodes, each=2)
+        for name, node in said["nodes"].items():
+            node["gpus"], said["pods"][f"{name}-0"]["is"] = 2, "non-preemptible"
+        world, members = VictimWorld(objects_of(said)), {"count": 2, "gpus": 2}
+        world.put(*objects(gang("a", members, queue="own")))
+        world.run(1)
+        world.put(*objects(gang("b", members, queue="own")))
+        return calls_to(lambda: world.run(1), Protections.staying, Occupant.claims.fget)
+
+    few, many = calls(40), calls(80)
+    assert few[0] > 0
+    assert many == few
 
 
 def random_cluster(random: Random) -> Json:
@@ -81,3 +106,24 @@ def test_victims_and_places_are_those_of_reading_every_pod(seed: int, monkeypatc
     found = decisions(seed)
     monkeypatch.setattr(candidates, "FEW_NODES", 1_000)
     assert found == decisions(seed)
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_old_prices_give_the_nodes_in_the_order_of_new_ones(seed: int) -> None:
+    random = Random(seed)
+    said = random_cluster(random)
+    for pod in said["pods"].values():
+        pod["started"] = random.randrange(900)
+    world = VictimWorld(objects_of(said))
+    world.put(*objects(gang("a", {"count": 3, "gpus": 1 + seed % 2, "priority": 9})))
+    cluster = world.cluster
+    preemptor = waiting_preemptor(cluster, [pod for pod in cluster.placements.pods.values() if not pod.spec.node_name])
+
+    def order(occupants: Occupants, now: float) -> list:
+        occupants.refresh(now)
+        prices = SlotPrices(occupants, Preempt(occupants, preemptor).tiers, preemptor.demands[0], never)
+        return list(prices.lowest_first(cluster.nodes))
+
+    kept = Occupants(cluster)
+    for seconds in (0.7, 0.9, 1.1, 40.5, 5_000):
+        assert order(kept, world.now + seconds) == order(Occupants(cluster), world.now + seconds) != []
