@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from dra_bench.clock import frozen_heap, milliseconds
 from dra_bench.disruption import fleet_of
+from dra_bench.job_decisions import racks
 from dra_bench.report import Say, Table, is_chosen
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json, merged
@@ -161,6 +162,26 @@ def borrowed(nodes: int) -> Stage:
     return Stage(objects_of(full(nodes)), SETTINGS)
 
 
+def borrowed_racks(nodes: int) -> Stage:
+    """Return the `borrowed` stage with its nodes in racks."""
+    return Stage(objects_of(full(nodes) | {key: racks(nodes)[key] for key in ("nodes", "topologies")}), SETTINGS)
+
+
+def borrowed_at_once(nodes: int) -> Stage:
+    """Return the `borrowed` stage with pods that have all started in the same second."""
+    world = full(nodes)
+    pods = {name: pod | {"started": 0} for name, pod in world["pods"].items()}
+    return Stage(objects_of(world | {"pods": pods}), SETTINGS)
+
+
+def borrowed_for_good(nodes: int) -> Stage:
+    """Return the `borrowed` stage with a pod that may not be evicted on every node but one."""
+    world = full(nodes)
+    for name in list(world["nodes"])[1:]:
+        world["pods"][f"{name}-0"]["is"] = "non-preemptible"
+    return Stage(objects_of(world), SETTINGS)
+
+
 def shared_gpus(nodes: int) -> Stage:
     """Return a stage whose GPUs are shared by their memory. A quarter is taken of every other one."""
     world = full(nodes, each=GPUS // 2)
@@ -191,13 +212,17 @@ def _quarter() -> Json:
     return {"name": "r", "takes": QUARTER}
 
 
-def _gang(stage: Stage, size: int, member: Json) -> Json:
+def _gang(stage: Stage, size: int, member: Json, **terms: str) -> Json:
     pods = {stage.job: {**member, "count": size, "group": stage.job}}
-    return {"groups": {stage.job: {"min": size, "queue": "own"}}, "pods": pods}
+    return {"groups": {stage.job: {"min": size, "queue": "own", **terms}}, "pods": pods}
 
 
 def _placed(found: Sequence[Decisions]) -> str:
     return f"{sum(len(one.assignments) for one in found)} placed"
+
+
+def _victims(found: Sequence[Decisions]) -> str:
+    return f"{sum(len(one.victims) for one in found)} victims"
 
 
 def lone_pod(stage: Stage) -> str:
@@ -212,7 +237,17 @@ def gang(stage: Stage) -> str:
 
 def victims(stage: Stage) -> str:
     """Find victims for that gang."""
-    return f"{sum(len(one.victims) for one in stage.submit(_gang(stage, MEMBERS, {'gpus': 1})))} victims"
+    return _victims(stage.submit(_gang(stage, MEMBERS, {"gpus": 1})))
+
+
+def victims_of_nodes(stage: Stage) -> str:
+    """Find victims for a gang that needs two whole nodes."""
+    return _victims(stage.submit(_gang(stage, 2, {"gpus": GPUS})))
+
+
+def victims_in_rack(stage: Stage) -> str:
+    """Find victims for a gang that needs two whole nodes in one rack."""
+    return _victims(stage.submit(_gang(stage, 2, {"gpus": GPUS}, required="rack")))
 
 
 def reservation(stage: Stage) -> str:
@@ -277,6 +312,10 @@ ROWS = (
     Row(half_full, lone_pod, "1 placed", "lone-pod"),
     Row(half_full, gang, f"{MEMBERS} placed", "gang"),
     Row(borrowed, victims, f"{MEMBERS} victims", "gang-victims"),
+    Row(borrowed, victims_of_nodes, f"{2 * GPUS} victims", "gang-victims-whole-nodes"),
+    Row(borrowed_racks, victims_in_rack, f"{2 * GPUS} victims", "gang-victims-in-rack"),
+    Row(borrowed_at_once, victims, f"{MEMBERS} victims", "gang-victims-equal-starts"),
+    Row(borrowed_for_good, victims_of_nodes, "0 victims", "gang-without-victims"),
     Row(without_eviction, reservation, "2 nodes reserved", "reservation"),
     Row(half_full, repair, "1 placed on a spare", "repair"),
     Row(shared_gpus, fraction, "1 placed", "fraction"),
