@@ -183,7 +183,8 @@ def _least_price(
         least = max(least, _Rising(*(fractional_loss(one, min(amount, need), count * need) for one in columns)))
     last = [(one.price, max(first, one.order), one.order_growth) for one in parts if one.price and one.order[0] == tier]
     prices, orders, growths = zip(*last, strict=True)
-    trend = _Trend(least, _Rising(*map(min, zip(*prices, strict=True))), min(orders), min(growths))
+    lowest = _Rising(min(one.loss for one in prices), min(one.growth for one in prices))
+    trend = _Trend(least, lowest, min(orders), min(growths))
     return min([(tier, max(least.loss, price.loss), order) for price, order, _ in last]), trend
 
 
