@@ -109,7 +109,7 @@ def test_victims_and_places_are_those_of_reading_every_pod(seed: int, monkeypatc
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_old_prices_give_the_nodes_in_the_order_of_new_ones(seed: int) -> None:
+def test_raised_prices_stay_bounds_and_keep_the_order_of_nodes(seed: int) -> None:
     random = Random(seed)
     said = random_cluster(random)
     for pod in said["pods"].values():
@@ -119,11 +119,13 @@ def test_old_prices_give_the_nodes_in_the_order_of_new_ones(seed: int) -> None:
     cluster = world.cluster
     preemptor = waiting_preemptor(cluster, [pod for pod in cluster.placements.pods.values() if not pod.spec.node_name])
 
-    def order(occupants: Occupants, now: float) -> list:
+    def prices(occupants: Occupants, now: float) -> SlotPrices:
         occupants.refresh(now)
-        prices = SlotPrices(occupants, Preempt(occupants, preemptor).tiers, preemptor.demands[0], never)
-        return list(prices.lowest_first(cluster.nodes))
+        return SlotPrices(occupants, Preempt(occupants, preemptor).tiers, preemptor.demands[0], never)
 
     kept = Occupants(cluster)
-    for seconds in (0.7, 0.9, 1.1, 40.5, 5_000):
-        assert order(kept, world.now + seconds) == order(Occupants(cluster), world.now + seconds) != []
+    for now in (world.now + seconds for seconds in (0.7, 0.9, 1.1, 40.5, 5_000)):
+        old, new = prices(kept, now), prices(Occupants(cluster), now)
+        for before, after in zip(old.of(cluster.nodes), new.of(cluster.nodes), strict=True):
+            assert before.trend is None or before.trend.after(int(now) - int(before.time)) <= after.least
+        assert list(old.lowest_first(cluster.nodes)) == list(new.lowest_first(cluster.nodes)) != []
