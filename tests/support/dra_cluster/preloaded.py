@@ -114,6 +114,8 @@ if __name__ == "__main__":
     objects = importlib.import_module("dra_scheduling.wire.objects")
     for kind in objects.API_OF:
         objects.read_list(kind, b"{}")
+    # The first selector makes CEL's parser, which would be a third of all that an operator does in a test.
+    importlib.import_module("kube_cel").compile_selector("true")
     gc.freeze()
     _serve()
     sys.exit(main([]))
