@@ -26,7 +26,8 @@ def test_the_program_is_built_once_into_the_cache(kubernetes: Kubernetes, capsys
 
 
 def test_a_failed_build_says_why(kubernetes: Kubernetes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    # Not by XDG_CACHE_HOME, which moves Go's own cache too: it would compile its runtime anew.
+    monkeypatch.setattr("dra_oracle.build.cache_root", lambda: tmp_path / "cache")
     source = tmp_path / "go"
     source.mkdir()
     (source / "go.mod").write_text((SOURCE / "go.mod").read_text())
