@@ -41,14 +41,8 @@ def multiply(etcd_url: str, mark: str, numbers: Iterable[int], shared: Container
     """
     everything = _ask(etcd_url, "range", {"key": _encoded(b"/registry/"), "range_end": _encoded(b"/registry0")})
     stored = [(base64.b64decode(one["key"]), base64.b64decode(one["value"])) for one in everything["kvs"]]
-    numbered = re.compile(re.escape(mark.encode()) + b"|" + UID.pattern)
-
-    def pieces(text: bytes) -> list[bytes]:
-        ends = [found.end() for found in numbered.finditer(text) if found[0].decode() not in shared]
-        return [text[start : end - DIGITS] for start, end in zip([0, *ends], [*ends, len(text) + DIGITS], strict=True)]
-
     patterns = [
-        (pieces(key), pieces(value))
+        (pieces(key, mark, shared), pieces(value, mark, shared))
         for key, value in stored
         if mark.encode() in key and not key.startswith(b"/registry/events/")
     ]
@@ -57,6 +51,13 @@ def multiply(etcd_url: str, mark: str, numbers: Iterable[int], shared: Container
         puts = [{"key": _encoded(digits.join(key)), "value": _encoded(digits.join(value))} for key, value in patterns]
         for start in range(0, len(puts), PUTS):
             _ask(etcd_url, "txn", {"success": [{"request_put": put} for put in puts[start : start + PUTS]]})
+
+
+def pieces(text: bytes, mark: str, shared: Container[str]) -> list[bytes]:
+    """The parts of a text between the digits that `multiply` replaces."""
+    numbered = re.compile(re.escape(mark.encode()) + b"|" + UID.pattern)
+    ends = [found.end() for found in numbered.finditer(text) if found[0].decode() not in shared]
+    return [text[start : end - DIGITS] for start, end in zip([0, *ends], [*ends, len(text) + DIGITS], strict=True)]
 
 
 def _ask(etcd_url: str, method: str, body: Json) -> Json:

@@ -36,6 +36,7 @@ from dra_bench import (
     searches,
     shard_costs,
     small_pods,
+    speedups,
     startup,
     sweeps,
     web_pages,
@@ -65,6 +66,7 @@ BINDS_WITHOUT_DEVICES = {
 }
 SECTIONS: Mapping[str, Section] = {
     "decisions": Section(decisions.measure, decisions.table),
+    "speedups": Section(speedups.measure, speedups.table, ("size", "traces")),
     "close-devices": Section(closeness.measure, closeness.table, ("size",)),
     "pod-rules": Section(pod_rules.measure, pod_rules.table, SELECTABLE),
     "binds": Section(binds.measure, binds.table),
@@ -143,7 +145,7 @@ def _arguments() -> argparse.Namespace:
         "--nodes", dest="size", type=int, help="scale to this many nodes (or queues), in the sections that can"
     )
     parser.add_argument("--minutes", type=int, help="how long the churn lasts; 60 by default")
-    parser.add_argument("--traces", type=Path, metavar="FOLDER", help="the public traces, for quality")
+    parser.add_argument("--traces", type=Path, metavar="FOLDER", help="the public traces, for quality and speedups")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
     parser.add_argument(

@@ -8,7 +8,7 @@ from dra_bench import world
 from dra_bench.clock import frozen_heap, timed
 from dra_bench.deciding import Deciding
 from dra_bench.report import Say, Table
-from dra_scheduling.wire import read
+from dra_scheduling.wire import KubernetesObject, read
 
 SIZES = (100, 500, 1_000, 5_000)
 PODS = 4_000
@@ -37,11 +37,15 @@ def _measure(nodes: int, say: Say) -> Decisions:
     return median
 
 
+def equal_pods(nodes: int, pods: int) -> list[KubernetesObject]:
+    """Return empty nodes, and pods that each ask for a device."""
+    pending = (_with_identity(world.pod(number, "dra-scheduler", "extended")) for number in range(pods))
+    return [read(item) for item in (*world.cluster(nodes), *pending)]
+
+
 def _run(nodes: int) -> Decisions:
-    objects = [read(item) for item in world.cluster(nodes)]
-    pods = [read(_with_identity(world.pod(number, "dra-scheduler", "extended"))) for number in range(PODS)]
-    deciding = Deciding()
-    taken_in = timed(lambda: deciding.put(*objects, *pods))
+    objects, deciding = equal_pods(nodes, PODS), Deciding()
+    taken_in = timed(lambda: deciding.put(*objects))
     with frozen_heap():
         took = deciding.decide_all()
     return Decisions(

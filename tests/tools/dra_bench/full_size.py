@@ -19,6 +19,7 @@ from dra_cluster.operators import RunningOperator
 from dra_controlplane.client import ApiClient, ApiError, path_of
 from dra_controlplane.installation import DEVELOPMENT, SCHEDULER_ACCOUNT, install
 from dra_controlplane.server import ControlPlane
+from dra_operator.api_resources import BY_KIND
 
 NODES = 5_000
 WITHIN_SECONDS = 600.0
@@ -52,7 +53,7 @@ def measure(say: Say, size: int = NODES) -> list[FullSize]:
     teams = max(size // len(team.NODES), 1)
     with cluster(teams, say) as plane, replica(plane, "leader") as leader, replica(plane, "standby") as standby:
         api = plane.client()
-        _submit(api, "first")
+        api.create(team.newcomer("first"))
         started = time.monotonic()
         ready = _started(leader) - started
         first_bound = _bound(api, "first", leader) - started
@@ -63,7 +64,7 @@ def measure(say: Say, size: int = NODES) -> list[FullSize]:
         peak = cost(leader.pid).peak_mib
         leader.kill()
         killed = time.monotonic()
-        _submit(api, "second")
+        api.create(team.newcomer("second"))
         takeover = _bound(api, "second", standby) - killed
         return [
             FullSize(
@@ -102,6 +103,21 @@ def cluster(teams: int, say: Say) -> Iterator[ControlPlane]:
         yield plane
 
 
+def recorded_team() -> team.Recording:
+    """Return what an API server lists of the watched kinds, once one team runs."""
+    with ControlPlane() as plane:
+        install(plane.client(), DEVELOPMENT)
+        shared, api, lists = _run_team(plane), plane.client(), {}
+        for resource in BY_KIND.values():
+            try:
+                lists[resource.path] = api.items(f"{resource.api_version}/{resource.plural}")
+            except ApiError as error:
+                if error.code != HTTPStatus.NOT_FOUND:
+                    raise
+    # As in `cluster`, whose copies have no Events either.
+    return team.Recording({path: items for path, items in lists.items() if items and "/events" not in path}, shared)
+
+
 def _run_team(plane: ControlPlane) -> set[str]:
     """Return the UIDs of what all teams share, once the pods of the first run."""
     api = plane.client()
@@ -131,11 +147,6 @@ def _is_cached(api: ApiClient, resource: str) -> bool:
             raise
         return False
     return True
-
-
-def _submit(api: ApiClient, name: str) -> None:
-    pod = world.pod(0, team.OURS, "extended")
-    api.create({**pod, "metadata": {"name": name, "namespace": team.NAME, "labels": {team.QUEUE_LABEL: team.NAME}}})
 
 
 def _started(running: RunningOperator) -> float:

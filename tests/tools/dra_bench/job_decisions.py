@@ -157,10 +157,15 @@ def measure(known: Sequence[Row], say: Say, rows: Sequence[str] = (), size: int 
     return found
 
 
+def timed_cluster(world: Json, *timers: LonePodTimer) -> TimedCluster:
+    """Return the world before its first decision."""
+    objects = [read(raw) for raw in (*gpu_classes(), *gpu_manifests(world))]
+    return TimedCluster(objects, DEFAULT_SETTINGS, timers, time_of(NOW))
+
+
 def _run(row: Row, nodes: int) -> Decided:
-    objects = [read(raw) for raw in (*gpu_classes(), *gpu_manifests(row.world(nodes)))]
     timer = LonePodTimer()
-    played = TimedCluster(objects, DEFAULT_SETTINGS, (timer,), time_of(NOW))
+    played = timed_cluster(row.world(nodes), timer)
     pods = played.cluster.pending()
     arrivals: list[KubernetesObject] = [*(claim for pod in pods for claim in played.api.claims_of(pod)), *pods]
     with frozen_heap():

@@ -5,6 +5,8 @@ Of the pods, 30 belong to DaemonSets, 198 to services that kube-scheduler places
 
 from collections.abc import Iterator, Sequence
 
+import msgspec
+
 from dra_bench import world
 from dra_bench.pod_workloads import ZONE
 from dra_bench.world import Json
@@ -26,6 +28,13 @@ IMAGES = 30
 VARIABLES = 10
 
 
+class Recording(msgspec.Struct, frozen=True):
+    """The objects of a cluster in which the team runs, by the path of their list, and the UIDs that teams share."""
+
+    lists: dict[str, Sequence[Json]]
+    shared: set[str]
+
+
 def supply() -> Iterator[Json]:
     """Yield what is there before the team's first workload."""
     yield manifests.namespace(NAME)
@@ -41,6 +50,12 @@ def queue(name: str, quota: int) -> Json:
     gpus = {"quota": quota, "limit": -1, "overQuotaWeight": 1}
     spec = {"resources": {"gpu": gpus, "cpu": {**gpus, "quota": -1}, "memory": {**gpus, "quota": -1}}}
     return {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": spec}
+
+
+def newcomer(name: str) -> Json:
+    """Return a pod that asks for one of the devices that are left."""
+    metadata = {"name": name, "namespace": NAME, "labels": {QUEUE_LABEL: NAME}}
+    return {**world.pod(0, OURS, "extended"), "metadata": metadata}
 
 
 def daemon_sets() -> Iterator[Json]:
