@@ -68,8 +68,7 @@ def share_id(claim_uid: str, result: DeviceRequestAllocationResult) -> str:
 
 
 def _result(alternative: Alternative, pool: PoolOnNode, number: int) -> DeviceRequestAllocationResult:
-    slice_view, inner = pool.place_of(number)
-    device = slice_view.indexed_slice.devices[inner]
+    device = pool.device(number)
     is_share = bool(pool.shareable >> number & 1)
     return DeviceRequestAllocationResult(
         request=alternative.name,
@@ -82,7 +81,7 @@ def _result(alternative: Alternative, pool: PoolOnNode, number: int) -> DeviceRe
         binding_failure_conditions=device.binding_failure_conditions,
         share_id="" if is_share else None,
         consumed_capacity=dict(_consumed(alternative, pool, number)) if is_share else {},
-        skip_node_operations=slice_view.indexed_slice.content.spec.skip_node_operations,
+        skip_node_operations=pool.skipped_operations(number),
     )
 
 

@@ -192,7 +192,7 @@ class Ledger(OldLedger):
     def is_taken(self, device: DeviceID) -> bool:
         """Whether any source says that somebody has the device or a share of it."""
         taken = self._pools.get(device[:2])
-        return taken is not None and (device.device in taken.dedicated or device.device in taken.shared)
+        return taken is not None and taken.has(device.device)
 
     def has_share(self, holder: Holder, share: Share) -> bool:
         """Whether any source says that the holder has this share."""
@@ -289,10 +289,9 @@ class Ledger(OldLedger):
         taken = self._pools.get(key)
         if taken is None:
             taken = self._pools[key] = TakenDevices()
-        name = device.device
-        if name not in taken.dedicated and name not in taken.shared:
+        if not taken.has(device.device):
             self.taken_count += 1
-            taken.uncharged.add(name)
+            taken.uncharged.add(device.device)
         taken.stamp = object()
         return taken
 

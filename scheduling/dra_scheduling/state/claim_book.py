@@ -306,4 +306,4 @@ def _is_coming(intent: Intent, claim: ResourceClaim | None) -> bool:
 
 
 def _intent_source(pod_uid: str, intent: Intent) -> Source:
-    return tuple.__new__(Source, ("intent", f"{pod_uid}/{intent.entry}/{intent.claim or ''}"))
+    return Source("intent", f"{pod_uid}/{intent.entry}/{intent.claim or ''}")

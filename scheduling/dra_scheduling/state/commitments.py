@@ -440,11 +440,10 @@ def _mappings(extended: ExtendedResourceClaimAllocation | None) -> tuple[Contain
 def _intents(
     pod: Pod, claims: tuple[ResourceClaimAllocation, ...], extended: ExtendedResourceClaimAllocation | None
 ) -> tuple[Intent, ...]:
-    # Without the constructor of a named tuple, which takes twice as long.
     intents: tuple[Intent, ...] = ()
     for entry in claims:
         if (key := claim_key(pod, entry.name)) is not None:
-            intents += (tuple.__new__(Intent, (entry.name, key, entry.allocation, entry.claim_uid, False, None)),)
+            intents += (Intent(entry.name, key, entry.allocation, entry.claim_uid),)
     if extended is not None:
-        intents += (tuple.__new__(Intent, (SPECIAL_ENTRY, None, extended.allocation, "", False, extended)),)
+        intents += (Intent(SPECIAL_ENTRY, None, extended.allocation, special=extended),)
     return intents

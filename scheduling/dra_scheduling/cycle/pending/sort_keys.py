@@ -99,8 +99,7 @@ class JobPositions:
                 age = (job.created, arrived if task == LAST_TASK else 0.0)
             if self._repairs(job, pod):
                 queue, priority = NO_QUEUE, priority + REPAIR_PRIORITY
-        # Without the constructor of a named tuple, which takes twice as long.
-        return tuple.__new__(JobSortKey, (queue, -priority, place is None, place or 0, fullness, age, rank, task, own))
+        return JobSortKey(queue, -priority, place is None, place or 0, fullness, age, rank, task, own)
 
     def next_pods(self, pod: Pod) -> list[Pod]:
         """Return about the pods that are placed in this pod's attempt."""
