@@ -6,6 +6,8 @@ from operator import attrgetter
 from types import UnionType
 from typing import NamedTuple, TypeVar
 
+import msgspec
+
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event, LeadershipChanged
@@ -14,7 +16,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 
-class ObservedChange(NamedTuple):
+class ObservedChange(msgspec.Struct, frozen=True):
     """An object that is new, different or removed. `before` is the pod or claim that had its name."""
 
     value: KubernetesObject
@@ -118,6 +120,8 @@ class LoopParts:
         self.before_change = self._with("before_change")
         self.after_change = self._with("after_change")
         self.observing = self._with("observe_event", "set_leading")
+        self.observing_all = self._with("observe_event")
+        """Those of the `observing` that hear of more than the lead."""
         self.advancing = self._with("advance")
         self.timed = self._with("next_time")
         self.for_change = cache(self._for_change)

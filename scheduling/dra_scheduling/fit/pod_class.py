@@ -336,6 +336,8 @@ class PodClassCache:
         if self._unweighed * UNWEIGHED_PART < len(self._pod_classes) - KEPT_CLASSES:
             return
         self._unweighed = 0
+        if len(self._pod_classes) <= KEPT_CLASSES:
+            return
         held = sum(pod_class.weight for pod_class in self._pod_classes.values())
         while held > self._kept_verdicts and len(self._pod_classes) > KEPT_CLASSES:
             _, oldest = self._pod_classes.popitem(last=False)

@@ -550,6 +550,9 @@ class JobIndex:
                     self._notify(key)
 
     def _without_leftover(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
+        if membership is None:
+            self._leftovers.remove_pod(pod.key)
+            return None
         if others := self._leftovers.set_pod(pod, lineage, membership):
             self._regroup(self._pods(others))
         return self._leftovers.resolved(pod, lineage, membership, self._grouping)

@@ -196,12 +196,11 @@ class Commitments:
         """Take over a BindRequest's state; it takes the place of the plan that it was written from."""
         if is_withdrawn(request):
             return self.remove_bind_request(request.key)
-        key = request.pod_key
-        former = self._pod_of.get(request.key, key)
-        change = self.remove_bind_request(request.key) if former != key else ClusterEvent.NOTHING
-        before = self._requests.setdefault(key, {}).get(request.key)
-        self._requests[key][request.key] = request
-        self._pod_of[request.key] = key
+        key, name = request.pod_key, request.key
+        change = self.remove_bind_request(name) if self._pod_of.get(name, key) != key else ClusterEvent.NOTHING
+        before = self._requests.setdefault(key, {}).get(name)
+        self._requests[key][name] = request
+        self._pod_of[name] = key
         if (pod := self._owner_of(request)) is not None:
             self.plans.follow(pod, before, request)
         return change | self._settle(key)
@@ -373,7 +372,7 @@ class Commitments:
         """
         requests = self._requests.get(pod.key, {}).values()
         living = [one for one in requests if _is_for(one, pod) and one.phase != FAILED and one.spec.promise is None]
-        return sorted(living, key=lambda request: (request.key != pod.key, request.key))
+        return sorted(living, key=lambda request: (request.key != pod.key, request.key)) if living[1:] else living
 
 
 def _room(commitment: Commitment) -> tuple[str, str, PodCharge]:

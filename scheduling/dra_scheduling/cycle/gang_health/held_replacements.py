@@ -136,7 +136,7 @@ class HeldReplacements(LoopPart):
         elif isinstance(change.before, Pod) and NODE_ELSEWHERE in change.before.metadata.annotations:
             # A shard learns only after a node has left its watch that it was deleted.
             self._give_up(filter(None, (self._cluster.pod(change.before.key),)))
-        if wake & (ClusterEvent.SLICES | ClusterEvent.NODE) and self._book.count_of(REPLACEMENT):
+        if wake and self._book.count_of(REPLACEMENT) and wake & (ClusterEvent.SLICES | ClusterEvent.NODE):
             self._changed.update(JobKey(*one.beneficiary) for one in self._book.of_kind(REPLACEMENT))
 
     def _give_up(self, pods: Iterable[Pod]) -> None:

@@ -128,7 +128,8 @@ class StaleGangs(GangTimers):
 
     def touch(self, pods: Sequence[Pod], *, is_regrouped: bool = False) -> None:
         """Note that these pods or their jobs have changed, or that the pods are about to be removed."""
-        jobs, noted = self._cluster.jobs, set[JobKey]()
+        jobs = self._cluster.jobs
+        noted: set[JobKey] = set()
         for pod in pods:
             job = jobs.group_of(pod) if pod.spec.node_name or self._held_back or self._since else None
             if job is None or self._grace_of(job) == math.inf:

@@ -229,6 +229,8 @@ class SchedulingQueue:
             watcher(change)
         if change & FREES_ROOM:
             self.rate_limiter.hurry()
+        if not self._entries:
+            return
         if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
