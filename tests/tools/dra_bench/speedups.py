@@ -15,8 +15,6 @@ from dra_bench.speedup_worlds import EQUAL, MIXED, QUEUES, START, Run
 
 COMMIT = "69e5b066"
 NODES = {EQUAL: 250, QUEUES: 125, MIXED: 120, START: full_size.NODES}
-RUNS = 7
-"""Pairs of a world. The start is long enough for one."""
 
 
 class Speedup(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -46,7 +44,9 @@ def measure(say: Say, size: int = 0, traces: Path | None = None) -> list[Speedup
         for name, nodes in NODES.items():
             pair = partial(pair_of, other, name, size or nodes, *inputs.get(name, ()))
             label = f"{name}, {'Alibaba' if traces else 'generated'}" if name == MIXED else name
-            found.append(speedup_of(label, size or nodes, against.each_on_one_core(pair, 1 if name == START else RUNS)))
+            # The start is long enough for one pair.
+            pairs = against.each_on_one_core(pair, 1 if name == START else against.RUNS)
+            found.append(speedup_of(label, size or nodes, pairs))
             say(f"{label}: {', '.join(f'{ratio:.2f}' for ratio in found[-1].ratios)} times as fast")
     return found
 
