@@ -47,6 +47,7 @@ def measured(scheduler: str, pods_per_second: float) -> Binds:
         pods_per_second=pods_per_second,
         cpu_ms_per_pod=4.0,
         cpu_ms_until_bound=3.0,
+        server_cpu_ms_until_bound=2.0,
         writes_per_pod=2.0,
         writes={},
         costs={"etcd": Cost(1.0, 50.0)},
@@ -190,6 +191,13 @@ def test_rates_are_compared_with_that_of_kube_scheduler() -> None:
 
     ratio = table.columns.index("ratio")
     assert [row[ratio] for row in table.rows] == ["1.00", "1.50"]
+
+
+def test_the_ceiling_is_the_ratio_if_only_the_servers_took_cpu_time_before_the_last_binding() -> None:
+    table = binds.table([measured("kube-scheduler", 200.0), measured("dra-scheduler", 300.0)])
+
+    ceiling = table.columns.index("at most")
+    assert [row[ceiling] for row in table.rows] == ["", "2.25"]
 
 
 def test_a_group_stands_for_its_sections_and_none_is_measured_twice() -> None:

@@ -54,6 +54,8 @@ class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     cpu_ms_per_pod: float
     cpu_ms_until_bound: float
     """The part that is spent before the last Binding."""
+    server_cpu_ms_until_bound: float
+    """Of that part, what the `SERVERS` spend."""
     writes_per_pod: float
     writes: dict[str, float]
     costs: dict[str, Cost]
@@ -171,6 +173,7 @@ async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Map
         pods_per_second=workload.pods / (ended - started),
         cpu_ms_per_pod=sum(cost.cpu for cost in own.values()) / workload.pods * 1_000,
         cpu_ms_until_bound=sum(cost.cpu for cost in until_bound.values()) / workload.pods * 1_000,
+        server_cpu_ms_until_bound=sum(until_bound[server].cpu for server in SERVERS) / workload.pods * 1_000,
         writes_per_pod=writes.total() / workload.pods,
         writes={name: count / workload.pods for name, count in sorted(writes.items()) if count > 0},
         costs=own,
@@ -200,6 +203,7 @@ def table(results: Sequence[Binds]) -> Table:
         "scheduler",
         "pods/s",
         "ratio",
+        "at most",
         "writes a pod",
         "CPU ms a pod",
         "of these before the last Binding",
@@ -215,8 +219,14 @@ def _row(one: Binds, peer: float | None) -> tuple[str, ...]:
         one.scheduler,
         f"{one.pods_per_second:.0f}",
         f"{one.pods_per_second / peer:.2f}" if peer else "",
+        f"{_ceiling(one) / peer:.2f}" if peer and one.scheduler != PEER else "",
         f"{one.writes_per_pod:.2f}",
         f"{one.cpu_ms_per_pod:.1f}",
         f"{one.cpu_ms_until_bound:.1f}",
         processes,
     )
+
+
+def _ceiling(one: Binds) -> float:
+    """Return the rate if the scheduler took no CPU time. With all cores busy, a rate is inverse to the CPU time."""
+    return one.pods_per_second * one.cpu_ms_until_bound / one.server_cpu_ms_until_bound
