@@ -54,7 +54,7 @@ class Seen:
         self._session = session
         self._path = path
         self._judge = judge
-        self._query = {"watch": "true", **query}
+        self._query = dict(query)
         self._headers = {"Accept": accept}
         self._following: asyncio.Task[None] | None = None
 
@@ -64,6 +64,7 @@ class Seen:
         return len(self.times)
 
     async def __aenter__(self) -> Self:
+        await self._list()
         self._following = asyncio.create_task(self._follow())
         return self
 
@@ -80,6 +81,16 @@ class Seen:
                     self._following.result()
                 await asyncio.sleep(COUNT_SECONDS)
         return max(self.times.values())
+
+    async def _list(self) -> None:
+        # A watch without a version begins with the objects by name: if it ended among those, it could not go on.
+        headers = {"Accept": self._headers["Accept"].replace("PartialObjectMetadata", "PartialObjectMetadataList")}
+        async with self._session.get(self._path, params=self._query, headers=headers) as response:
+            response.raise_for_status()
+            listed = orjson.loads(await response.read())
+        for item in listed["items"] or ():
+            self._note(orjson.dumps({"type": "ADDED", "object": item}))
+        self._query |= {"watch": "true", "resourceVersion": listed["metadata"]["resourceVersion"]}
 
     async def _follow(self) -> None:
         # A busy server ends the watches of whoever reads slowly; they go on where they were.
