@@ -291,9 +291,8 @@ class Cluster:
             self.placements,
             self.inventory,
             self.volumes,
-            self.offers,
         )
-        found = Statement(parts)
+        found = Statement(parts, self.offers)
         if not self.journal.is_open:
             self._statement = found
             # The capacity is not to be read while a trial has closed nodes.

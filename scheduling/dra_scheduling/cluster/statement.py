@@ -74,7 +74,6 @@ class StatementParts(NamedTuple):
     placements: Commitments
     inventory: Inventory
     volumes: VolumeBook
-    offers: dict[frozenset[str], int]
 
 
 class Checkpoint(NamedTuple):
@@ -123,7 +122,8 @@ class Statement:
     There is one at a time: a second one raises `ValueError` while the first is open.
     """
 
-    def __init__(self, parts: StatementParts) -> None:
+    def __init__(self, parts: StatementParts, offers: dict[frozenset[str], int] | None = None) -> None:
+        self._offers = {} if offers is None else offers
         self._parts = parts
         self._journal, self._changes = parts.journal, parts.changes
         self._claims, self._placements, self._inventory = parts.claims, parts.placements, parts.inventory
@@ -201,7 +201,7 @@ class Statement:
         state = self._parts.nodes.pop(node, None)
         if state is None:
             raise ValueError(f"Node {node} is not in the cluster, or is closed already")
-        add_count(self._parts.offers, state.offered, -1)
+        add_count(self._offers, state.offered, -1)
         self._journal.note(lambda: self._reopen(state))
         self._changes.changed(node)
         self._parts.topology.set_node(node, None)
@@ -350,7 +350,7 @@ class Statement:
         # While it was closed nobody kept what its pods take, and that is as it was by now.
         state.charges = self._placements.charges_on(state.node.name)
         self._parts.nodes[state.node.name] = state
-        add_count(self._parts.offers, state.offered, 1)
+        add_count(self._offers, state.offered, 1)
 
     def _note(self, notes: dict[_Key, _Value], key: _Key, value: _Value | None) -> None:
         """Keep a note of the statement's own, or drop it; the journal keeps the one before."""

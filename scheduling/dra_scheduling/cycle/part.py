@@ -6,8 +6,6 @@ from operator import attrgetter
 from types import UnionType
 from typing import NamedTuple, TypeVar
 
-import msgspec
-
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event, LeadershipChanged
@@ -16,7 +14,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 
-class ObservedChange(msgspec.Struct, frozen=True):
+class ObservedChange(NamedTuple):
     """An object that is new, different or removed. `before` is the pod or claim that had its name."""
 
     value: KubernetesObject

@@ -475,7 +475,7 @@ class NewNodes(LoopPart):
     @hears(Pod, Node, NodeClaim, NodePool, InstanceType, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Wake the pods whose NodeClaims nobody need wait for any more."""
-        value, before, is_removed, now = change.value, change.before, change.is_removed, change.now
+        value, before, is_removed, now = change
         if isinstance(value, Pod) and not is_removed and isinstance(before, Pod) and begins_to_terminate(before, value):
             self._provisioner.terminates(value)
         for name in self._provisioner.changed(value, wake, now):
