@@ -22,7 +22,7 @@ class Place(NamedTuple):
     columns: tuple[str, ...] = ()
 
 
-BINDS = ("pods", "scheduler", "pods/s", "ratio", "writes a pod", "CPU ms a pod")
+BINDS = ("pods", "scheduler", "pods/s", "ratio", "at most", "writes a pod", "CPU ms a pod")
 WAITS = ("week", "policy", "use, %", "1 to 4 GPUs", "8 GPUs", "32 and more")
 PLACES: Mapping[str, Place] = {
     "binds": Place("binds", BINDS),
