@@ -327,11 +327,11 @@ def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
 
 def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     """Return a reason without and with the claim, class and selector that it is about."""
-    if reason.reason in NOT_WANTED and rank is Keep.ESSENTIAL:
-        # The pod's own terms give way to why it gets no new node.
+    if reason.reason in NOT_WANTED:
+        # The pod's own terms give way, as to why it gets no new node.
         return [
             Form(rank, reason.message.replace(reason.facts.optional, "", 1)),
-            Form(Keep.FIGURES, reason.message, may_cut=True),
+            Form(max(rank, Keep.FIGURES), reason.message, may_cut=rank is Keep.ESSENTIAL),
         ]
     bare, without_selector = refusals.shorter_texts(reason.message, reason.asides)
     return [*_in_part(bare, rank), Form(max(rank, Keep.WORDING), without_selector), Form(Keep.REST, reason.message)]

@@ -193,6 +193,16 @@ def test_a_lasting_reason_comes_first_and_unwanted_nodes_last(tmp_path):
     assert condition.index("needs 4 matching free") < condition.index("no device matches")
 
 
+def test_unwanted_nodes_are_counted_even_if_the_pods_terms_are_too_long_to_repeat(tmp_path):
+    stuck = sound_job(3, 1, 4, is_gang=False)
+    terms = {f"example.com/{letter * 50}": "mine" for letter in "abc"}
+    stuck.spec["nodeSelector"] = terms
+    stuck.nodes[0]["metadata"]["labels"] |= terms
+    stuck.nodes[0]["spec"]["unschedulable"] = True
+
+    assert "on 2: node(s) didn't match Pod's node affinity/selector;" in condition_of(stuck, tmp_path)
+
+
 def test_a_pod_that_waits_for_its_victims_says_one_time_throughout():
     low = {"gpus": 4, "runs": {"n": 1}}
     world = VictimWorld(
