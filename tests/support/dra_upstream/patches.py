@@ -72,6 +72,8 @@ PATCHES = (
     Patch(r"((?:asyncAPICallsEnabled|cpgEnabled|NameAfterBinding) := range) \[\]bool\{.*?\}", r"\1 []bool{false}", 12),
     # These would emulate Kubernetes 1.32, which has no resource.k8s.io/v1. They expect today's default policies.
     Patch(r"if !tt\.enableNodeInclusionPolicy \{", "if false {", 1),
+    # It watches for three seconds that nothing changes, and fails if its own request meets the end of that time.
+    Patch(r'(?=_, err := cs\.CoreV1\(\)\.Pods\(ns\)\.Get\(ctx, "pod2",)', "ctx = testCtx.Ctx; ", 1),
     # Messages about devices are our own. The status and the reason of the condition are still checked.
     Patch(r'gomega\.Equal\(((?:fmt\.Sprintf\()?"0/8 nodes .*)\),', r'gomega.HavePrefix(\1[:len("0/8 nodes")]),', 4),
     Patch(r'("Message": )gomega\.ContainSubstring\(reason\)', r"\1gomega.Not(gomega.BeEmpty())", 1),
