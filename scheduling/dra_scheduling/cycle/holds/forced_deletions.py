@@ -8,8 +8,9 @@ the pod's own events show which kind of deletion it was. Even its Binding and it
 
 A deletion that a broken watch missed counts as forced. The cool-down does not cover a container that outlives it or
 that kubelet had not reported, a deletion that no replica saw, or new consumers of a claim that is still allocated. Nor
-does it cover a pod whose start and deletion both fell into the gap of a watch, or one that was bound, started and
-deleted while the watch of pods was behind, if its BindRequest goes before it shows success.
+does it cover a pod whose start and deletion both fell into the gap of a watch, unless its claim is first seen to drop
+it; or one that was bound, started and deleted while the watch of pods was behind, if its BindRequest goes before it
+shows success.
 """
 
 from collections.abc import Mapping
@@ -126,9 +127,12 @@ class CooldownHolds(LoopPart):
         return first, dict.fromkeys(first, ClusterEvent.DEVICES)
 
     def _pod_removed(self, pod: Pod, now: float) -> ClusterEvent:
+        known = self._get(pod.metadata.uid)
+        # The API server marks every pod before it removes it. Without the mark, this is only the last state seen.
+        if known and not (pod.metadata.is_deleting or pod.is_finished):
+            return self._hold(replace(known, is_gone=True, until=now + self._seconds))
         if not pod.has_claims or not pod.has_running_containers:
             return self._release(pod.metadata.uid)
-        known = self._get(pod.metadata.uid)
         allocations = {} if known is None else known.allocations
         return self._hold(replace(self._started(pod, pod.spec.node_name, now), is_gone=True, allocations=allocations))
 

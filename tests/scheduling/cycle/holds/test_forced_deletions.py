@@ -33,6 +33,10 @@ def old(**status: object) -> Pod:
     return replace(pod("old", claims={"gpu": "held"}, node_name="n1"), status=read_as(PodStatus, status))
 
 
+def marked(one: Pod) -> Pod:
+    return replace(one, metadata=replace(one.metadata, deletion_timestamp="2026-01-01T00:00:00Z"))
+
+
 RUNNING = old(phase="Running", containerStatuses=RUNS)
 INITIALIZING = old(initContainerStatuses=RUNS)
 STOPPED = old(phase="Running", containerStatuses=[{"state": {"terminated": {"exitCode": 0}}}])
@@ -55,12 +59,14 @@ FORCED: dict[str, tuple[Event, ...]] = {
         *(ObjectChanged(one) for one in (old(), FREE, INITIALIZING, old(), RUNNING)),
         ObjectRemoved(RUNNING),
     ),
+    "start and deletion missed": (ObjectChanged(old()), ObjectChanged(FREE), ObjectRemoved(old())),
+    "restart and deletion missed": (ObjectChanged(STOPPED), ObjectChanged(FREE), ObjectRemoved(STOPPED)),
     "init container": (ObjectChanged(INITIALIZING), ObjectRemoved(INITIALIZING), ObjectChanged(FREE)),
 }
 ORDINARY: dict[str, tuple[Event, ...]] = {
     "pod first": (ObjectChanged(STOPPED), ObjectRemoved(STOPPED), ObjectChanged(FREE)),
-    "claim first": (ObjectChanged(FREE), ObjectChanged(STOPPED), ObjectRemoved(STOPPED)),
-    "never started": (ObjectChanged(old()), ObjectChanged(FREE), ObjectRemoved(old())),
+    "claim first": (ObjectChanged(FREE), ObjectChanged(STOPPED), ObjectRemoved(marked(STOPPED))),
+    "never started": (ObjectChanged(old()), ObjectChanged(FREE), ObjectRemoved(marked(old()))),
     "finished": (ObjectChanged(FREE), ObjectChanged(old(phase="Failed", containerStatuses=RUNS))),
     "no kubelet": (ObjectChanged(old(phase="Running")), ObjectRemoved(old(phase="Running")), ObjectChanged(FREE)),
 }
