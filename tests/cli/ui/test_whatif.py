@@ -450,10 +450,19 @@ def test_a_user_of_one_namespace_is_told_what_the_answer_needs():
     assert ('id="answer"' in page.html, typed(page)) == (False, "kind: Pod")
 
 
-def stuck(folder, first=""):
-    """A child that notes its process ID, prints a line and never ends."""
+AWAITS_QUESTION = """
+import os
+read = b""
+while b"Ask" not in read:
+    read += os.read(0, 4096) or os._exit(1)
+"""
+"""A child answers only once it is asked, as the worker does. An earlier line would belong to no question."""
+
+
+def stuck(folder):
+    """A child that notes its process ID and never ends."""
     noted = f"import os, signal; open({str(folder)!r} + f'/{{os.getpid()}}', 'w').close()"
-    return [sys.executable, "-S", "-c", f"{noted}; print({first!r}, end='', flush=True); signal.pause()"]
+    return [sys.executable, "-S", "-c", f"{noted}; signal.pause()"]
 
 
 def assert_all_ended(folder):
@@ -471,7 +480,7 @@ def test_a_child_is_stopped_at_its_budget_even_if_it_reads_nothing(tmp_path, exa
 
 def test_the_last_whole_answer_of_a_child_that_dies_is_kept():
     lines = '{"depth": "ahead"}\n{"depth": "in-line"}\n{"dep'
-    command = [sys.executable, "-S", "-c", f"print({lines!r}, end=''); raise SystemExit(7)"]
+    command = [sys.executable, "-S", "-c", f"{AWAITS_QUESTION}print({lines!r}, end=''); raise SystemExit(7)"]
 
     found = WhatIfRunner(command).answer(question(cluster(), ""), [], NEVER)
 
@@ -494,7 +503,7 @@ def test_a_newer_question_stops_one_that_takes_long(tmp_path):
 
 def test_only_a_few_questions_wait(tmp_path):
     gate = tmp_path / "gate"
-    waits = f"import os, time\nwhile not os.path.exists({str(gate)!r}): time.sleep(0.01)\nprint('{{}}')"
+    waits = f"{AWAITS_QUESTION}import time\nwhile not os.path.exists({str(gate)!r}): time.sleep(0.01)\nprint('{{}}')"
     runner, asked = WhatIfRunner([sys.executable, "-S", "-c", waits], wait_seconds=NEVER), question(cluster(), "")
 
     with ThreadPoolExecutor(MOST_ASKERS + 1) as threads:
