@@ -22,6 +22,7 @@ from dra_cli.emulation.pod_disruption_budgets import status_of
 from dra_cli.reports.eviction_history import Eviction, recent_evictions
 from dra_cluster import admission
 from dra_cluster.apart import group_api
+from dra_cluster.binds import DECISION
 from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Decisive, Hold, Match, answer, passing
 from dra_cluster.kai_schemas import kai_schema
@@ -44,7 +45,6 @@ BEST_EFFORT_ACCESS = Path(__file__).parents[3] / "manifests/overlays/best-effort
 BINDING = Match(method="POST", path="/binding$")
 EVICTION = Match(method="POST", path="/eviction$")
 RECORDS = "dra-scheduler.dev/v1alpha1/evictionrecords"
-DECISION = Match(method="POST", path="/bindrequests$")
 
 
 @pytest.fixture

@@ -14,7 +14,8 @@ POD = "worker"
 OF_SPECIAL = rf"/resourceclaims/{POD}-extended-resources-[^/]+"
 OF_TEMPLATE = rf"/resourceclaims/{POD}-made-[^/]+"
 
-DECISION = Match(method="POST", path=r"/bindrequests$")
+DECISION = Match(method="POST", path=r"/bindrequests$", body='"ownerReferences"')
+"""A pod's BindRequest, and not the one without an owner by which a new leader announces its term."""
 WRITES: Mapping[str, Match] = MappingProxyType(
     {
         "create special claim": Match(method="POST", path=r"/resourceclaims$"),
