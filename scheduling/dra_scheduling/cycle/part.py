@@ -118,8 +118,6 @@ class LoopParts:
         self.before_change = self._with("before_change")
         self.after_change = self._with("after_change")
         self.observing = self._with("observe_event", "set_leading")
-        self.observing_all = self._with("observe_event")
-        """Those of the `observing` that hear of more than the lead."""
         self.advancing = self._with("advance")
         self.timed = self._with("next_time")
         self.for_change = cache(self._for_change)

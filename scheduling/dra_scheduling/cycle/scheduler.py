@@ -215,10 +215,9 @@ class Scheduler(OldScheduler):
         if isinstance(event, (ObjectChanged, ObjectRemoved)):
             self._changed(event.value, now, is_removed=isinstance(event, ObjectRemoved))
             return
-        parts = self._hooks.observing_all
         if isinstance(event, LeadershipChanged):
-            self._is_leading, parts = event.is_leading, self._hooks.observing
-        for part in parts:
+            self._is_leading = event.is_leading
+        for part in self._hooks.observing:
             part.observe_event(event, now)
 
     def _changed(self, value: KubernetesObject, now: float, *, is_removed: bool) -> None:
