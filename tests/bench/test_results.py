@@ -13,10 +13,11 @@ from dra_bench.binds import Binds
 from dra_bench.clock import Took, milliseconds
 from dra_bench.gate import requests_in
 from dra_bench.load import writes_in
-from dra_bench.machine import ROOT, this_machine, wait_until_quiet
+from dra_bench.machine import this_machine, wait_until_quiet
 from dra_bench.processes import Cost
 from dra_bench.report import Table
 from dra_bench.upstream import Theirs
+from dra_checkout import ROOT
 from dra_tools import image_python
 
 PAGE = "# Page\n\n<!-- binds -->\nold\n<!-- /binds -->\n\n<!-- start-up -->\n<!-- /start-up -->\n"

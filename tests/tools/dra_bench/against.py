@@ -19,8 +19,8 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from dra_bench.machine import ROOT
 from dra_bench.report import Say, Table
+from dra_checkout import ROOT
 from dra_checkout.other_commits import environment, unpacked
 
 RUNS = 5

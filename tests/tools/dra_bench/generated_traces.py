@@ -7,8 +7,8 @@ import random
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 
-from dra_bench.machine import ROOT
 from dra_bench.packing_trace import WHOLE, Arrivals, TraceNode, TracePod, drawn
+from dra_checkout import ROOT
 from dra_cli.simulation.job_tables.rows import JobRow
 
 EXAMPLE = ROOT / "docs/examples/replay-jobs.csv"

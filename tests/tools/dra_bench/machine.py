@@ -11,11 +11,10 @@ from pathlib import Path
 import msgspec
 
 from dra_bench.report import Say
-from dra_checkout import git
+from dra_checkout import ROOT, git
 from dra_controlplane.build import chosen_module
 from dra_tools.image_python import build_of
 
-ROOT = Path(__file__).parents[3]
 LIBRARIES = ("kopf", "aiohttp", "msgspec", "orjson")
 QUIET_LOAD = 0.5
 QUIET_WITHIN_SECONDS = 180.0

@@ -5,9 +5,9 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from dra_bench.machine import ROOT, Machine
+from dra_bench.machine import Machine
 from dra_bench.report import Table
-from dra_checkout import git
+from dra_checkout import ROOT, git
 
 PAGE = ROOT / "docs/reference/benchmarks.md"
 MACHINE = "machine"

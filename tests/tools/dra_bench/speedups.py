@@ -9,9 +9,9 @@ from pathlib import Path
 import msgspec
 
 from dra_bench import against, full_size, speedup_worlds
-from dra_bench.machine import ROOT
 from dra_bench.report import Say, Table
 from dra_bench.speedup_worlds import EQUAL, MIXED, QUEUES, START, Run
+from dra_checkout import ROOT
 
 COMMIT = "69e5b066"
 NODES = {EQUAL: 250, QUEUES: 125, MIXED: 120, START: full_size.NODES}
