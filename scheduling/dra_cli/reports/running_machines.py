@@ -103,8 +103,14 @@ def is_near(one: Quantity, other: Quantity) -> bool:
 
 
 def attribute_text(value: DeviceAttribute) -> str:
-    """Return the value of an attribute for a sentence."""
-    return next(repr(one) for name in value.__struct_fields__ if (one := getattr(value, name)) is not None)
+    """Return the value of an attribute for a sentence, spelt as in a selector."""
+    return next(_literal(one) for name in value.__struct_fields__ if (one := getattr(value, name)) is not None)
+
+
+def _literal(value: object) -> str:
+    if isinstance(value, tuple):
+        return f"[{', '.join(map(_literal, value))}]"
+    return str(value).lower() if isinstance(value, bool) else repr(value)
 
 
 def field_differences(expected: Device, there: Device) -> Iterator[str]:

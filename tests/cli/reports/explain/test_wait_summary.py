@@ -12,6 +12,9 @@ from dra_cases.web_sites import site_of_files
 from dra_cli.reports.explain.explain_pod import explain_briefly
 from dra_cli.reports.explain.shared_cache import explain_cache
 from dra_cli.reports.explain.wait_summary import NOT_ALL_TRIED, summary_in
+from dra_cli.reports.running_machines import attribute_text
+from dra_scheduling.model.slices import DeviceAttribute
+from dra_scheduling.wire import read_as
 
 SHARD = "kai.scheduler/node-pool"
 POLICY = {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}
@@ -199,6 +202,14 @@ def test_the_list_of_models_is_short_and_has_no_control_characters():
     why = said(with_models("\x1b[2J\n[b]", *"abcdefghij"))[1]
 
     assert why.endswith(r"productName 'H100', '\x1b[2J\n[b]', 'a', 'b', 'c', 'd', 'e', 'f' and 4 more")
+
+
+@pytest.mark.parametrize(
+    ("value", "text"),
+    [({"bool": False}, "false"), ({"strings": ["a"]}, "['a']"), ({"bools": [True, False]}, "[true, false]")],
+)
+def test_values_are_spelt_as_in_a_selector(value, text):
+    assert attribute_text(read_as(DeviceAttribute, value)) == text
 
 
 def test_no_values_are_listed_for_a_selector_that_some_device_meets():
