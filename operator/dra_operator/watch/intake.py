@@ -4,7 +4,7 @@ An object that cannot be used counts as absent, with one exception: what it hold
 say what is wrong with it.
 """
 
-from collections import Counter, OrderedDict
+from collections import OrderedDict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -154,12 +154,14 @@ class Intake:
 
     def take_values(self, kind: Kind, values: Iterable[KubernetesObject]) -> None:
         """Take in a page of a list, all of which could be read."""
-        watch, counts = self._watches[kind], Counter[Novelty]()
-        for value in values:
-            is_admitted = watch.admit(None, value.metadata.uid, version(value))
-            counts[self._keep(value, None) if is_admitted else Novelty.NOTHING] += 1
-        for novelty, count in counts.items():
-            counted(WATCH_EVENTS, watch.resource.name, novelty.name.lower()).inc(count)
+        watch = self._watches[kind]
+        found = [
+            self._keep(value, None) if watch.admit(None, value.metadata.uid, version(value)) else Novelty.NOTHING
+            for value in values
+        ]
+        for novelty in Novelty:
+            if count := found.count(novelty):
+                counted(WATCH_EVENTS, watch.resource.name, novelty.name.lower()).inc(count)
 
     def _observe_safely(self, kind: Kind, event: str | None, raw: Raw) -> None:
         try:

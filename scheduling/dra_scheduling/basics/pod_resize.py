@@ -41,6 +41,7 @@ class HeldResources(NamedTuple):
 _known: dict[bytes, HeldResources] = {}
 on_expiry(_known.clear)
 _encode = msgspec.json.Encoder(enc_hook=attrgetter("nano")).encode
+_type_and_reason = attrgetter("type", "reason")
 
 
 def held_resources(pod: Pod, of_claims: Claims = ()) -> HeldResources:
@@ -102,8 +103,7 @@ def _surplus(scored: Resources, requests: Resources) -> tuple[int, int]:
 
 
 def _is_infeasible(pod: Pod) -> bool:
-    conditions = pod.status.conditions
-    return bool(conditions) and any(one.type == "PodResizePending" and one.reason == "Infeasible" for one in conditions)
+    return ("PodResizePending", "Infeasible") in map(_type_and_reason, pod.status.conditions)
 
 
 def _reported(pod: Pod, of_claims: Claims, defaults: Amounts) -> Sequence[dict[str, int]]:

@@ -102,16 +102,16 @@ class DaemonSetPods:
 
     def apply(self, pod: Pod) -> tuple[ObjectKey, ...]:
         """Take over a pod's state."""
-        owner = pod.metadata.controller
+        key, owner = pod.key, pod.metadata.controller
         is_living = not (pod.is_finished or pod.metadata.is_deleting)
         if owner is None or owner.kind != DAEMON_SET or not is_living:
-            return self.remove(pod.key)
+            return self.remove(key)
         daemon = ObjectKey(pod.metadata.namespace, owner.name)
-        before = () if self._daemon_of.get(pod.key) == daemon else self.remove(pod.key)
-        self._daemon_of[pod.key] = daemon
-        self._living.setdefault(daemon, {})[pod.key] = pod
+        before = () if self._daemon_of.get(key) == daemon else self.remove(key)
+        self._daemon_of[key] = daemon
+        self._living.setdefault(daemon, {})[key] = pod
         newest = self._newest.get(daemon)
-        if newest is None or newest.key == pod.key or _age(newest) <= _age(pod):
+        if newest is None or newest.key == key or _age(newest) <= _age(pod):
             self._newest[daemon] = pod
             return (*before, daemon)
         return before
