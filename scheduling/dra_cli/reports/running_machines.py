@@ -104,12 +104,12 @@ def is_near(one: Quantity, other: Quantity) -> bool:
 
 def attribute_text(value: DeviceAttribute) -> str:
     """Return the value of an attribute for a sentence, spelt as in a selector."""
-    return next(_literal(one) for name in value.__struct_fields__ if (one := getattr(value, name)) is not None)
+    found = next(one for name in value.__struct_fields__ if (one := getattr(value, name)) is not None)
+    spelt = "semver({!r})".format if value.version or value.versions else _literal
+    return f"[{', '.join(map(spelt, found))}]" if isinstance(found, tuple) else spelt(found)
 
 
 def _literal(value: object) -> str:
-    if isinstance(value, tuple):
-        return f"[{', '.join(map(_literal, value))}]"
     return str(value).lower() if isinstance(value, bool) else repr(value)
 
 

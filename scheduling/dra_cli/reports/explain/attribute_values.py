@@ -12,12 +12,14 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.device_criteria import SelectorText, device_criteria, selection
+from dra_scheduling.model.slices import DeviceAttribute, DeviceCapacity
 
 MOST_ATTRIBUTES, MOST_VALUES, LONGEST_VALUE = 3, 8, 80
+_FIELDS = ("attributes", "capacity")
 
 
 def existing_values(cluster: Cluster, groups: Sequence[NodeGroup]) -> str:
-    """Return a sentence on the attributes that the first selector without any device reads, else nothing."""
+    """Return a sentence on the values that the first selector without any device reads, else nothing."""
     counts = [one for group in groups for one in group.view.requests]
     matched = {(count.device_class, one.expression) for count in counts for one in count.selectors if one.left}
     for asked in dict.fromkeys((count.device_class, one.expression) for count in counts for one in count.selectors):
@@ -27,19 +29,26 @@ def existing_values(cluster: Cluster, groups: Sequence[NodeGroup]) -> str:
 
 
 def _values_read(cluster: Cluster, device_class: str, expression: str) -> Iterator[str]:
-    """Yield each attribute with its values, the most common first; nothing if the selector alone finds a device."""
+    """Yield each name with its values, the most common first; nothing if the selector alone finds a device."""
     of_class = class_selector_texts(cluster.classes.classes[device_class])
     every, own = (device_criteria(selection(one)) for one in (of_class, (*of_class, SelectorText("", expression))))
     pools = {pool for node in cluster.nodes.values() for pool in cluster.pools.on_node(node.place)}
     if any(pool.verdict(own).matching for pool in pools):
         return
     devices = [(pool.key.driver, pool.device(one)) for pool in pools for one in members(pool.verdict(every).matching)]
-    for _, domain, name in sorted(one for one in own.selection.programs[-1].reads or () if one[0] == "attributes"):
+    for field, domain, name in sorted(one for one in own.selection.programs[-1].reads or () if one[0] in _FIELDS):
         values = Counter(
-            value
+            _listed(value)
             for driver, device in devices
-            for key, value in device.attributes.items()
+            for key, value in getattr(device, field).items()
             if key.endswith(name) and full_name(key, driver) == f"{domain}/{name}"
         )
-        if ranked := sorted((-count, attribute_text(value)) for value, count in values.items()):
+        if ranked := sorted(values, key=lambda one: (-values[one], one)):
             yield f"{name} {in_short([shortened(text, LONGEST_VALUE) for _, text in ranked], MOST_VALUES)}"
+
+
+def _listed(value: DeviceAttribute | DeviceCapacity) -> tuple[int, str]:
+    """Return the number to sort by, and the text."""
+    if isinstance(value, DeviceCapacity):
+        return value.value.nano, f"quantity('{value.value}')"
+    return value.int_ or 0, attribute_text(value)

@@ -1,5 +1,7 @@
 """The changes outside of a job that could let it start. They are only proposed here; `advice` tries them."""
 
+import math
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -20,6 +22,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_template
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
@@ -142,6 +145,15 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
             room = smaller if smaller.jobs and smaller != room and trial.fits(smaller.change) else room
             return _without_needless(trial, room, list(reversed(room.jobs)), kept_effort)
     return None
+
+
+def awaited_cooldowns(trial: JobTrial) -> list[Hold]:
+    """Return the cool-downs that end first and with that make room for the job, in this order; else nothing."""
+    cooling = sorted(trial.cluster.holds.of_kind(COOLDOWN), key=lambda one: (one.until or math.inf, one.key))
+    if not cooling or not trial.fits(TrialChange(holds=cooling)):
+        return []
+    last = bisect_left(range(len(cooling) - 1), 1, key=lambda end: trial.fits(TrialChange(holds=cooling[: end + 1])))
+    return cooling[: last + 1]
 
 
 def refusal_when_idle(cluster: Cluster, pod: Pod, effort: int) -> Unschedulable | None:

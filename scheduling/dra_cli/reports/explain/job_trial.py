@@ -15,6 +15,7 @@ from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
 from dra_scheduling.cycle.status.waiting_jobs import jobs_in_queue_order, ordering_queue
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -34,10 +35,11 @@ class Edit(NamedTuple):
 
 
 class TrialChange(NamedTuple):
-    """Edits of objects, and running pods that would have ended."""
+    """Edits of objects, and running pods and holds that would have ended."""
 
     edits: Sequence[Edit] = ()
     ended: Sequence[Pod] = ()
+    holds: Sequence[Hold] = ()
 
 
 NO_CHANGE = TrialChange()
@@ -64,6 +66,7 @@ class JobTrial:
         self.effort -= len(change.edits) + len(change.ended) // 4 + len(self.cluster.nodes) // NODES_PER_EFFORT
         rivals = self._rivals if after_rivals else []
         with self._edited(change.edits), lent_by_trial(self.cluster, self.pods), self.cluster.statement() as trial:
+            self.cluster.holds.lift(change.holds)
             for pod in change.ended:
                 trial.evict(pod, EvictedAs.GONE)
             for key in rivals:

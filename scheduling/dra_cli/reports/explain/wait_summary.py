@@ -10,10 +10,17 @@ from msgspec.structs import replace
 from dra_cli.reports.eviction_rows import SHOWN
 from dra_cli.reports.explain.advice import Remedy, tried_remedies
 from dra_cli.reports.explain.attribute_values import existing_values
-from dra_cli.reports.explain.cluster_changes import missing_queue, missing_template, nearest_room, refusal_when_idle
+from dra_cli.reports.explain.cluster_changes import (
+    awaited_cooldowns,
+    missing_queue,
+    missing_template,
+    nearest_room,
+    refusal_when_idle,
+)
 from dra_cli.reports.explain.explain_pod import Explanation, as_the_loop_has_it, class_of
+from dra_cli.reports.explain.hold_rows import why_it_is_held
 from dra_cli.reports.explain.job_rows import promise_text
-from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial
+from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
 from dra_cli.reports.explain.own_changes import flavor_cause, near_queue, with_new_claims
 from dra_cli.reports.explain.plain_causes import (
@@ -30,7 +37,7 @@ from dra_cli.reports.instance_type_tables import reasons_text
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.basics.refusals import Refusal, in_short
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.wait_messages import in_other_shard
@@ -41,6 +48,7 @@ from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, UnservedResource, job_at_risk
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.state.assignments import Refused
@@ -179,6 +187,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     cluster, effort, placement = trial.cluster, trial.effort, trial.placement()
     if placement.assignments:
         return _with_room(trial, found, placement)
+    if cooling := awaited_cooldowns(trial):
+        return _in_cooldown(trial, cooling)
     if mistake := _mistake(cluster, found.pod, groups):
         near = near_queue(cluster, mistake.queue) if isinstance(mistake, MissingQueue) else ""
         cause = f"{mistake.cause}, but {near} does" if near else mistake.cause
@@ -239,6 +249,14 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
     written = written_reason([found.pod])
     last = f"the scheduler last wrote: {written.message}" if written and written.message else UNDECIDED
     return WaitSummary(subject="", cause=f"it fits on {nodes} now; {last}", start="at the scheduler's next attempt")
+
+
+def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:
+    last = cooling[-1]
+    cause = f"devices on node {last.node} are in cool-down, {why_it_is_held(last)}"
+    start = "when the cool-down ends" + ("" if last.until is None else f", at {time_of(last.until)}")
+    is_first = trial.starts(TrialChange(holds=cooling)) or trial.is_spent
+    return WaitSummary(subject="", cause=cause, start=start if is_first else f"{start}, but {RIVALS}")
 
 
 def _mistake(

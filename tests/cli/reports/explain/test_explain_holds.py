@@ -8,6 +8,8 @@ from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import as_list, dra
 from dra_cases.gpu_clusters import cluster_of
 from dra_cli.reports.explain.explain_pod import explain_with_supply
+from dra_cli.reports.explain.shared_cache import ExplainCache
+from dra_cli.reports.explain.wait_summary import wait_summary
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
@@ -50,6 +52,36 @@ def test_a_stored_hold_keeps_its_device_until_its_end(at, pending):
 
 def test_an_explanation_has_a_row_for_the_hold():
     assert f"n g0 {HOLD['reason']} {time_of(NOW + 20)}" in " ".join(run("--explain", "next", "-o", "table").out.split())
+
+
+def summary(pods, seconds, gpus=3):
+    """Return why `next` waits where each of the first devices is in a cool-down of so many seconds."""
+    cluster = cluster_of({"nodes": {"n": {"gpus": gpus}}, "pods": pods})
+    for number, left in enumerate(seconds):
+        held = {f"default/old-{number}": {"devices": {"results": [{**DEVICE, "device": f"g{number}"}]}}}
+        cluster.holds.put(read_as(Hold, {**HOLD, "id": str(number), "until": NOW + left, "allocations": held}))
+    found = explain_with_supply(cluster, cluster.pod(ObjectKey("default", "next")), time_of(NOW))
+    rows = [dict(wait_summary(ExplainCache(cluster), found, time_of(NOW)).rows) for _ in range(2)]
+    assert rows[0] == rows[1], "the trials have left a trace"
+    return rows[0]
+
+
+@pytest.mark.parametrize(("gpus", "left"), [(1, 10), (2, 20), (3, 30)])
+def test_a_job_that_only_cooldowns_keep_out_starts_when_enough_of_them_have_ended(gpus, left):
+    assert summary({"next": {"gpus": gpus}}, (30, 10, 20)) == {
+        "Why": f"devices on node n are in cool-down, {HOLD['reason']}",
+        "Start": f"when the cool-down ends, at {time_of(NOW + left)}",
+    }
+
+
+def test_the_end_of_a_cooldown_is_not_promised_to_a_job_behind_another():
+    start = summary({"ahead": {"gpus": 1, "priority": 9}, "next": {"gpus": 1}}, (10,), gpus=1)["Start"]
+
+    assert start.endswith(f"{time_of(NOW + 10)}, but other waiting jobs may come first")
+
+
+def test_a_cooldown_whose_end_would_not_be_enough_is_not_blamed():
+    assert "cool-down" not in str(summary({"next": {"gpus": 4}}, (10,)))
 
 
 def test_a_faulty_hold_is_named_by_its_path():

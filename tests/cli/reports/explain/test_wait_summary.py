@@ -206,10 +206,27 @@ def test_the_list_of_models_is_short_and_has_no_control_characters():
 
 @pytest.mark.parametrize(
     ("value", "text"),
-    [({"bool": False}, "false"), ({"strings": ["a"]}, "['a']"), ({"bools": [True, False]}, "[true, false]")],
+    [
+        ({"bool": False}, "false"),
+        ({"version": "1.2.3"}, "semver('1.2.3')"),
+        ({"versions": ["1.2.3"]}, "[semver('1.2.3')]"),
+        ({"strings": ["a"]}, "['a']"),
+        ({"bools": [True, False]}, "[true, false]"),
+    ],
 )
 def test_values_are_spelt_as_in_a_selector(value, text):
     assert attribute_text(read_as(DeviceAttribute, value)) == text
+
+
+def test_numbers_and_capacities_are_listed_by_their_size():
+    world = gang()
+    for number, device in enumerate(one for each in world.slices for one in each["spec"]["devices"]):
+        device["attributes"] = {"gpu.nvidia.com/cores": {"int": (16, 8)[number % 2]}}
+        device["capacity"] = {"gpu.nvidia.com/memory": {"value": ("24Gi", "8Gi")[number % 2]}}
+    cores, memory = 'device.attributes["gpu.nvidia.com"].cores', 'device.capacity["gpu.nvidia.com"].memory'
+    world.request["selectors"] = [{"cel": {"expression": f'{cores} > 99 || {memory} == quantity("99Gi")'}}]
+
+    assert said(world)[1].endswith("have cores 8, 16; memory quantity('8Gi'), quantity('24Gi')")
 
 
 def test_no_values_are_listed_for_a_selector_that_some_device_meets():
