@@ -68,6 +68,10 @@ class HoldBook:
         """Return the cool-downs for abandoned binds."""
         return [one for one in self.of_kind(COOLDOWN) if one.abandoned_bind]
 
+    def awaited(self, *, is_repair: bool) -> list[Hold]:
+        """Return the cool-downs that a job waits for rather than evict. A repair awaits only abandoned binds."""
+        return self.of_binds() if is_repair else self.of_kind(COOLDOWN)
+
     def has_cooldown(self, pod_uid: str) -> bool:
         """Whether the devices of this pod are in the cool-down of a forced deletion."""
         return COOLDOWN in self._by_kind and hold_key(COOLDOWN, pod_uid) in self._holds

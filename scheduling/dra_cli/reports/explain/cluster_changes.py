@@ -22,7 +22,7 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, absent_template
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.holds import COOLDOWN, Hold
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import CORDON_TAINT, NODE_POOL_LABEL, Node, Pod
@@ -147,9 +147,14 @@ def nearest_room(trial: JobTrial, groups: Sequence[NodeGroup]) -> Room | None:
     return None
 
 
-def awaited_cooldowns(trial: JobTrial) -> list[Hold]:
-    """Return the cool-downs that end first and with that make room for the job, in this order; else nothing."""
-    cooling = sorted(trial.cluster.holds.of_kind(COOLDOWN), key=lambda one: (one.until or math.inf, one.key))
+def awaited_cooldowns(trial: JobTrial, *, has_victims: bool) -> list[Hold]:
+    """Return the cool-downs that end first and with that make room for the job, in this order; else nothing.
+
+    They may be more than it needs if the trial is spent afterwards.
+    """
+    cluster = trial.cluster
+    is_repair = has_victims and cluster.repairs.is_under_repair(cluster.jobs.job_of(trial.lead))
+    cooling = sorted(cluster.holds.awaited(is_repair=is_repair), key=lambda one: (one.until or math.inf, one.key))
     if not cooling or not trial.fits(TrialChange(holds=cooling)):
         return []
     last = bisect_left(range(len(cooling) - 1), 1, key=lambda end: trial.fits(TrialChange(holds=cooling[: end + 1])))

@@ -187,7 +187,8 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     cluster, effort, placement = trial.cluster, trial.effort, trial.placement()
     if placement.assignments:
         return _with_room(trial, found, placement)
-    if cooling := awaited_cooldowns(trial):
+    will_evict = bool(found.job and found.job.victims) and eviction.mode is EvictionMode.ON
+    if cooling := awaited_cooldowns(trial, has_victims=will_evict):
         return _in_cooldown(trial, cooling)
     if mistake := _mistake(cluster, found.pod, groups):
         near = near_queue(cluster, mistake.queue) if isinstance(mistake, MissingQueue) else ""
@@ -206,7 +207,6 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
             found, eviction, lambda: NOT_ON_THESE_NODES if is_hopeless else _never(cluster, found, effort)
         )
         summary = WaitSummary(subject="", cause=cause, start=start, first_step=step)
-    will_evict = found.job and found.job.victims and eviction.mode is EvictionMode.ON
     return summary if will_evict or effort <= 0 else _with_remedies(summary, trial, groups, effort)
 
 
@@ -253,9 +253,12 @@ def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> 
 
 def _in_cooldown(trial: JobTrial, cooling: Sequence[Hold]) -> WaitSummary:
     last = cooling[-1]
+    end = "" if last.until is None else f", at {time_of(last.until)}"
+    if trial.is_spent:
+        start = f"there is room when the cool-downs end{end}, or sooner"
+        return WaitSummary(subject="", cause="devices are in cool-down", start=start)
     cause = f"devices on node {last.node} are in cool-down, {why_it_is_held(last)}"
-    start = "when the cool-down ends" + ("" if last.until is None else f", at {time_of(last.until)}")
-    is_first = trial.starts(TrialChange(holds=cooling)) or trial.is_spent
+    start, is_first = f"when the cool-down ends{end}", trial.starts(TrialChange(holds=cooling))
     return WaitSummary(subject="", cause=cause, start=start if is_first else f"{start}, but {RIVALS}")
 
 

@@ -41,7 +41,6 @@ from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import CALL_PART, attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
-from dra_scheduling.model.crds.holds import COOLDOWN
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim, plan_in_steps
 from dra_scheduling.provisioning.pending_changes import ExpectedDevices
@@ -291,11 +290,9 @@ class JobAttempts:
         return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
 
     def _fits_soon(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> bool:
-        """Whether the job fits once the devices in cool-down are free. A repair awaits only abandoned binds."""
+        """Whether the job fits once the devices in cool-down are free."""
         cluster = self.cluster
-        holds = cluster.holds.of_kind(COOLDOWN)
-        if holds and self._pods.queue.is_repair(refused[0].pod):
-            holds = cluster.holds.of_binds()
+        holds = cluster.holds.awaited(is_repair=self._pods.queue.is_repair(refused[0].pod))
         if not holds:
             return False
         with cluster.statement() as trial:

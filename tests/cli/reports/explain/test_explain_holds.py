@@ -8,6 +8,7 @@ from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import as_list, dra
 from dra_cases.gpu_clusters import cluster_of
 from dra_cli.reports.explain.explain_pod import explain_with_supply
+from dra_cli.reports.explain.job_trial import COMMAND_EFFORT
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.reports.explain.wait_summary import wait_summary
 from dra_scheduling.basics.times import time_of
@@ -54,14 +55,14 @@ def test_an_explanation_has_a_row_for_the_hold():
     assert f"n g0 {HOLD['reason']} {time_of(NOW + 20)}" in " ".join(run("--explain", "next", "-o", "table").out.split())
 
 
-def summary(pods, seconds, gpus=3):
+def summary(pods, seconds, gpus=3, effort=COMMAND_EFFORT, **world):
     """Return why `next` waits where each of the first devices is in a cool-down of so many seconds."""
-    cluster = cluster_of({"nodes": {"n": {"gpus": gpus}}, "pods": pods})
+    cluster = cluster_of({"nodes": {"n": {"gpus": gpus}}, "pods": pods, **world})
     for number, left in enumerate(seconds):
         held = {f"default/old-{number}": {"devices": {"results": [{**DEVICE, "device": f"g{number}"}]}}}
         cluster.holds.put(read_as(Hold, {**HOLD, "id": str(number), "until": NOW + left, "allocations": held}))
     found = explain_with_supply(cluster, cluster.pod(ObjectKey("default", "next")), time_of(NOW))
-    rows = [dict(wait_summary(ExplainCache(cluster), found, time_of(NOW)).rows) for _ in range(2)]
+    rows = [dict(wait_summary(ExplainCache(cluster), found, time_of(NOW), effort=effort).rows) for _ in range(2)]
     assert rows[0] == rows[1], "the trials have left a trace"
     return rows[0]
 
@@ -78,6 +79,28 @@ def test_the_end_of_a_cooldown_is_not_promised_to_a_job_behind_another():
     start = summary({"ahead": {"gpus": 1, "priority": 9}, "next": {"gpus": 1}}, (10,), gpus=1)["Start"]
 
     assert start.endswith(f"{time_of(NOW + 10)}, but other waiting jobs may come first")
+
+
+def test_no_cooldown_is_named_if_the_effort_ends_before_the_one_that_is_enough_is_found():
+    assert summary({"next": {"gpus": 1}}, (30, 10, 20), effort=2) == {
+        "Why": "devices are in cool-down",
+        "Start": f"there is room when the cool-downs end, at {time_of(NOW + 30)}, or sooner",
+    }
+
+
+@pytest.mark.parametrize(
+    ("is_repair", "priority", "start"),
+    [(True, 9, "after the eviction of"), (False, 9, "when the cool-down"), (True, 0, "when the cool-down")],
+)
+def test_only_a_repair_with_victims_does_not_wait_for_a_cooldown(is_repair, priority, start):
+    member = {"gpus": 1, "group": "gang", "priority": priority}
+    pods = {"low": {"gpus": 1, "runs": "n", "holds": ["g1"]}, "next": member}
+    if is_repair:
+        pods["first"] = {**member, "runs": "n", "holds": ["g2"]}
+
+    found = summary(pods, (10,), gpus=2 + is_repair, groups={"gang": {"min": 1 + is_repair}})
+
+    assert found["Start"].startswith(start)
 
 
 def test_a_cooldown_whose_end_would_not_be_enough_is_not_blamed():
