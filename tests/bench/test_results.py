@@ -194,6 +194,15 @@ def test_rates_are_compared_with_that_of_kube_scheduler() -> None:
     assert [row[ratio] for row in table.rows] == ["1.00", "1.50"]
 
 
+def test_of_several_rounds_the_one_with_the_median_ratio_is_shown_with_the_range() -> None:
+    rates = [(100.0, 200.0), (400.0, 440.0), (50.0, 75.0)]
+    rounds = [[measured("kube-scheduler", peer), measured("dra-scheduler", own)] for peer, own in rates]
+
+    table = binds.table(binds.median_round(rounds)).only(("pods/s", "ratio", "range"))
+
+    assert table.rows == (("50", "1.00", ""), ("75", "1.50", "1.10 to 2.00"))
+
+
 def test_the_ceiling_is_the_ratio_if_only_the_servers_took_cpu_time_before_the_last_binding() -> None:
     table = binds.table([measured("kube-scheduler", 200.0), measured("dra-scheduler", 300.0)])
 

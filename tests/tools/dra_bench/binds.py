@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_bench import world
 from dra_bench.load import LOOK_SECONDS, Load, Seen
@@ -18,6 +19,7 @@ from dra_controlplane.installation import BASE, DEVELOPMENT, OPERATOR_NAMESPACE,
 from dra_controlplane.server import ControlPlane
 
 NODES = 500
+ROUNDS = 3
 WITHIN_SECONDS = 600.0
 SETTLE_SECONDS = 3.0
 IDLE_WRITES = 10
@@ -33,8 +35,6 @@ class Workload(msgspec.Struct, frozen=True):
     pods: int
     nodes: int = NODES
     gang: int = 0
-    runs: int = 1
-    """A short workload is measured several times, the schedulers in turn; each is given its median run."""
 
     def manifests(self, scheduler: str) -> list[world.Json]:
         """The objects whose creation starts the clock."""
@@ -59,11 +59,13 @@ class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     writes_per_pod: float
     writes: dict[str, float]
     costs: dict[str, Cost]
+    ratios: tuple[float, ...] = ()
+    """Its rate over the first scheduler's in every round, in rising order."""
 
 
 WORKLOADS = (Workload("extended", 2_000), Workload("template", 2_000))
 WITHOUT_DEVICES = (
-    Workload("plain", 2_000, runs=3),
+    Workload("plain", 2_000),
     Workload("spread", 2_000),
     Workload("anti-affinity", 2_000, nodes=2_000),
 )
@@ -126,13 +128,25 @@ USUAL = (PEER, "dra-scheduler")
 
 
 def measure(say: Say, workloads: Sequence[Workload] = WORKLOADS, names: Iterable[str] = USUAL) -> list[Binds]:
-    """Measure every workload with each of the schedulers, one after the other."""
-    medians: list[Binds] = []
+    """Measure every workload in several rounds, each with one scheduler after the other."""
+    found: list[Binds] = []
     for workload in workloads:
-        rounds = [[measure_one(workload, name, say) for name in names] for _ in range(workload.runs)]
-        by_scheduler = zip(*rounds, strict=True)
-        medians += [sorted(runs, key=lambda one: one.pods_per_second)[len(runs) // 2] for runs in by_scheduler]
-    return medians
+        found += median_round([[measure_one(workload, name, say) for name in names] for _ in range(ROUNDS)])
+    return found
+
+
+def median_round(rounds: Sequence[Sequence[Binds]]) -> list[Binds]:
+    """Return the round in which the second scheduler has its median ratio to the first.
+
+    A machine's speed drifts, so rates of different rounds are not compared.
+    """
+
+    def ratio(runs: Sequence[Binds], place: int = 1) -> float:
+        return runs[place].pods_per_second / runs[0].pods_per_second
+
+    first, *others = sorted(rounds, key=ratio)[len(rounds) // 2]
+    ratios = (tuple(sorted(ratio(runs, place) for runs in rounds)) for place in range(1, len(others) + 1))
+    return [first, *(replace(one, ratios=own) for one, own in zip(others, ratios, strict=True))]
 
 
 def measure_one(workload: Workload, name: str, say: Say) -> Binds:
@@ -203,6 +217,7 @@ def table(results: Sequence[Binds]) -> Table:
         "scheduler",
         "pods/s",
         "ratio",
+        "range",
         "at most",
         "writes a pod",
         "CPU ms a pod",
@@ -219,6 +234,7 @@ def _row(one: Binds, peer: float | None) -> tuple[str, ...]:
         one.scheduler,
         f"{one.pods_per_second:.0f}",
         f"{one.pods_per_second / peer:.2f}" if peer else "",
+        f"{one.ratios[0]:.2f} to {one.ratios[-1]:.2f}" if one.ratios else "",
         f"{_ceiling(one) / peer:.2f}" if peer and one.scheduler != PEER else "",
         f"{one.writes_per_pod:.2f}",
         f"{one.cpu_ms_per_pod:.1f}",

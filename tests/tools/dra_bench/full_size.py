@@ -177,7 +177,7 @@ def table(results: Sequence[FullSize]) -> Table:
         "pods",
         "seconds to /readyz",
         "seconds to the first bind",
-        "CPU seconds",
+        "CPU seconds until then",
         "peak MiB",
         "seconds from a kill to the standby's first bind",
     )

@@ -22,8 +22,9 @@ class Place(NamedTuple):
     columns: tuple[str, ...] = ()
 
 
-BINDS = ("pods", "scheduler", "pods/s", "ratio", "at most", "writes a pod", "CPU ms a pod")
+BINDS = ("pods", "scheduler", "pods/s", "ratio", "range", "at most", "writes a pod", "CPU ms a pod")
 WAITS = ("week", "policy", "use, %", "1 to 4 GPUs", "8 GPUs", "32 and more")
+STARTS = ("week from row", "run times", "wait, h p50/p90", "error, h p50/p90", "no later than told, %")
 PLACES: Mapping[str, Place] = {
     "binds": Place("binds", BINDS),
     "gang-binds": Place("gang-binds", BINDS),
@@ -36,8 +37,8 @@ PLACES: Mapping[str, Place] = {
     "quality-packing": Place("quality"),
     "quality-waits": Place("quality", WAITS),
     "quality-queues": Place("quality", (*WAITS, "evictions (in vain)", "interrupted, %")),
-    "quality-starts": Place("quality", ("week from row", "run times", "error, h p50/p90", "no later than told, %")),
-    "quality-failures": Place("quality", ("jobs", "settings", "idle (saved)")),
+    "quality-starts": Place("quality", STARTS),
+    "quality-failures": Place("quality", ("jobs", "settings", "stops (GPUs)", "idle (saved)")),
 }
 
 
