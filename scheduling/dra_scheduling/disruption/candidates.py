@@ -14,6 +14,7 @@ from dra_scheduling.disruption.do_not_disrupt import gang_protection, is_protect
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
+from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
@@ -26,7 +27,10 @@ COST_SCALE = 2.0**27
 MOST_COST = 10.0
 SPOT = "spot"
 WHEN_EMPTY = "WhenEmpty"
-INCOMPLETE_GANG_SECONDS = 600.0
+INCOMPLETE_GANG_SECONDS = 180.0
+"""So long a new node is kept for a gang that lacks other room, such as a place that an older job has taken."""
+FAILED_LAUNCH_SECONDS = 600.0
+"""The same after a failed launch. It outlasts the first back-off, since the cloud may not have this machine again."""
 OVER_LIMIT_SECONDS = 120.0
 """So long a new node is kept for a pod that its queue refuses: victims for that are chosen once the node is there."""
 SETTLING_SECONDS = 15.0
@@ -205,7 +209,14 @@ def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool
     age = now - seconds_of(initialized.last_transition_time)
     if gang is None:
         return age < OVER_LIMIT_SECONDS or not isinstance(cluster.limits.verdict(pod), Refusal)
-    return age < INCOMPLETE_GANG_SECONDS or awaits_nodes(cluster, gang)
+    kept = FAILED_LAUNCH_SECONDS if _has_backed_off_since(cluster, claim) else INCOMPLETE_GANG_SECONDS
+    return age < kept or awaits_nodes(cluster, gang)
+
+
+def _has_backed_off_since(cluster: Cluster, claim: NodeClaim) -> bool:
+    """Whether any instance type was avoided at some time since the NodeClaim was made."""
+    ends = (one.status.row(failure)[1] for one in cluster.inventory.instance_types.values() for failure in Failure)
+    return max(map(seconds_of, ends), default=0.0) > seconds_of(claim.metadata.creation_timestamp)
 
 
 def _cost_of(pod: Pod) -> float:

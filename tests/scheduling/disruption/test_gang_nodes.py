@@ -1,20 +1,21 @@
 """The nodes of running gangs stay, and those of a job that cannot start do not stay for ever."""
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import queue
 from dra_builders.groups import pod_group
 from dra_cases.fleet import BORN, NOW, Fleet
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.disruption import DisruptionView, Ineligible
 from dra_scheduling.disruption.candidates import (
-    INCOMPLETE_GANG_SECONDS,
     OVER_LIMIT_SECONDS,
     Candidate,
     NodeActivity,
     survey,
 )
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
+from dra_scheduling.model.crds.instancetypes import InstanceTypeStatus
 
 MEMBER = {"pod-group-name": "g"}
 
@@ -35,11 +36,21 @@ def test_only_a_gang_protects_its_nodes(minimum: int, protection: str) -> None:
     assert found.protection == protection
 
 
+@pytest.mark.parametrize(("early", "kind"), [(1, Ineligible), (0, Candidate)])
 @pytest.mark.parametrize(
-    ("age", "kind"), [(INCOMPLETE_GANG_SECONDS - 1, Ineligible), (INCOMPLETE_GANG_SECONDS, Candidate)]
+    ("backoff_ends", "kept"),
+    [
+        ({}, 180),
+        ({"launch_retry_after": -1}, 180),
+        ({"launch_retry_after": 300}, 600),
+        ({"registration_retry_after": 300}, 600),
+        ({"retry_after": 300}, 600),
+    ],
 )
-def test_a_gang_without_its_other_nodes_keeps_an_empty_one_for_a_while(age: float, kind: type) -> None:
-    fleet = Fleet()
+def test_a_gang_without_its_other_nodes_keeps_an_empty_one_for_a_while(backoff_ends, kept, early, kind) -> None:
+    fleet, age = Fleet(), kept - early
+    status = InstanceTypeStatus(**{name: time_of(seconds_of(BORN) + end) for name, end in backoff_ends.items()})
+    fleet.cluster.apply(replace(fleet.cluster.inventory.instance_types["gpu-1"], status=status))
     fleet.show(pod_group("g", {"min": 2}))
     fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
     fleet.pod("one", notes=MEMBER)
