@@ -16,6 +16,7 @@ from dra_scheduling.allocation.claims.pod_claims import awaited_templates
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, Ceiling
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import JobKey
@@ -153,7 +154,7 @@ def awaited_cooldowns(trial: JobTrial, *, has_victims: bool) -> list[Hold]:
     They may be more than it needs if the trial is spent afterwards.
     """
     cluster = trial.cluster
-    is_repair = has_victims and cluster.repairs.is_under_repair(cluster.jobs.job_of(trial.lead))
+    is_repair = has_victims and JobPositions(cluster).sort_key(trial.lead, 0.0).is_repair
     cooling = sorted(cluster.holds.awaited(is_repair=is_repair), key=lambda one: (one.until or math.inf, one.key))
     if not cooling or not trial.fits(TrialChange(holds=cooling)):
         return []

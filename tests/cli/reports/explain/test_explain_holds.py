@@ -103,6 +103,19 @@ def test_only_a_repair_with_victims_does_not_wait_for_a_cooldown(is_repair, prio
     assert found["Start"].startswith(start)
 
 
+def test_a_member_that_asks_for_more_than_the_others_is_no_repair_and_waits_for_a_cooldown():
+    member = {"group": "gang", "priority": 9, "queue": "team"}
+    pods = {
+        "low": {"gpus": 2, "runs": "n", "holds": ["g2", "g3"], "queue": "team"},
+        "first": {**member, "gpus": 1, "runs": "n", "holds": ["g4"]},
+        "next": {**member, "gpus": 2},
+    }
+
+    found = summary(pods, (10, 10), gpus=5, groups={"gang": {"min": 2, "queue": "team"}}, quotas={"team": 5})
+
+    assert found["Start"].startswith("when the cool-down")
+
+
 def test_a_cooldown_whose_end_would_not_be_enough_is_not_blamed():
     assert "cool-down" not in str(summary({"next": {"gpus": 4}}, (10,)))
 
