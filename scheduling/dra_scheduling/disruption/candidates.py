@@ -14,7 +14,6 @@ from dra_scheduling.disruption.do_not_disrupt import gang_protection, is_protect
 from dra_scheduling.disruption.view import DisruptionView
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
-from dra_scheduling.model.crds.instancetypes import Failure
 from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
@@ -215,8 +214,8 @@ def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool
 
 def _has_backed_off_since(cluster: Cluster, claim: NodeClaim) -> bool:
     """Whether any instance type was avoided at some time since the NodeClaim was made."""
-    ends = (one.status.row(failure)[1] for one in cluster.inventory.instance_types.values() for failure in Failure)
-    return max(map(seconds_of, ends), default=0.0) > seconds_of(claim.metadata.creation_timestamp)
+    ends = (end for one in cluster.inventory.instance_types.values() for end in one.status.backoff_ends())
+    return max(ends, default=0.0) > seconds_of(claim.metadata.creation_timestamp)
 
 
 def _cost_of(pod: Pod) -> float:

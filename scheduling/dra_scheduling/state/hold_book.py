@@ -64,13 +64,9 @@ class HoldBook:
         """Return the holds of one kind that have an allocation under this name."""
         return [one for one in self._by_holder.get(holder, {}).values() if one.kind == kind]
 
-    def of_binds(self) -> list[Hold]:
-        """Return the cool-downs for abandoned binds."""
-        return [one for one in self.of_kind(COOLDOWN) if one.abandoned_bind]
-
     def awaited(self, *, is_repair: bool) -> list[Hold]:
         """Return the cool-downs that a job waits for rather than evict. A repair awaits only abandoned binds."""
-        return self.of_binds() if is_repair else self.of_kind(COOLDOWN)
+        return [one for one in self.of_kind(COOLDOWN) if one.abandoned_bind or not is_repair]
 
     def has_cooldown(self, pod_uid: str) -> bool:
         """Whether the devices of this pod are in the cool-down of a forced deletion."""

@@ -130,12 +130,17 @@ def each_on_one_core(pair: Callable[[], T], runs: int) -> list[T]:
         return list(pool.map(pinned, range(runs)))
 
 
+def median_run(runs: Sequence[T], ratio: Callable[[T], float]) -> T:
+    """Return the run with the median ratio. A machine's speed drifts, so times of different runs are not compared."""
+    return sorted(runs, key=ratio)[len(runs) // 2]
+
+
 def changes(before: Sequence[Figures], after: Sequence[Figures]) -> Iterator[Change]:
     """Yield what all runs of both have, in the order of the runs."""
     for place in after[0]:
         if all(place in run for run in (*before, *after)):
             pairs = [Change(place, old[place], new[place]) for old, new in zip(before, after, strict=True)]
-            yield sorted(pairs, key=lambda one: one.dearer)[len(pairs) // 2]
+            yield median_run(pairs, lambda one: one.dearer)
 
 
 def figures(section: str, rows: Sequence[Mapping[str, Any]]) -> Figures:

@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_bench import world
+from dra_bench.against import median_run
 from dra_bench.load import LOOK_SECONDS, Load, Seen
 from dra_bench.processes import Cost, costs, spent
 from dra_bench.report import Say, Table
@@ -136,15 +137,12 @@ def measure(say: Say, workloads: Sequence[Workload] = WORKLOADS, names: Iterable
 
 
 def median_round(rounds: Sequence[Sequence[Binds]]) -> list[Binds]:
-    """Return the round in which the second scheduler has its median ratio to the first.
-
-    A machine's speed drifts, so rates of different rounds are not compared.
-    """
+    """Return the round in which the second scheduler has its median ratio to the first."""
 
     def ratio(runs: Sequence[Binds], place: int = 1) -> float:
         return runs[place].pods_per_second / runs[0].pods_per_second
 
-    first, *others = sorted(rounds, key=ratio)[len(rounds) // 2]
+    first, *others = median_run(rounds, ratio)
     ratios = (tuple(sorted(ratio(runs, place) for runs in rounds)) for place in range(1, len(others) + 1))
     return [first, *(replace(one, ratios=own) for one, own in zip(others, ratios, strict=True))]
 

@@ -76,8 +76,7 @@ def speedup_of(name: str, nodes: int, pairs: Sequence[Sequence[Run]]) -> Speedup
                 f"{name}: {COMMIT} placed {before.placed:,} pods and this tree {now.placed:,}, so their times are of "
                 f"different work; `make answers AGAINST={COMMIT}` shows decisions that differ"
             )
-    ranked = sorted(pairs, key=lambda pair: pair[0].seconds / pair[1].seconds)
-    before, now = ranked[len(ranked) // 2]
+    before, now = against.median_run(pairs, lambda pair: pair[0].seconds / pair[1].seconds)
     return Speedup(
         world=name,
         nodes=nodes,
@@ -85,7 +84,7 @@ def speedup_of(name: str, nodes: int, pairs: Sequence[Sequence[Run]]) -> Speedup
         placed=now.placed,
         seconds=now.seconds,
         seconds_before=before.seconds,
-        ratios=tuple(old.seconds / new.seconds for old, new in ranked),
+        ratios=tuple(sorted(old.seconds / new.seconds for old, new in pairs)),
     )
 
 

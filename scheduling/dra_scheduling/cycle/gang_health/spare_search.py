@@ -196,7 +196,7 @@ class SpareSearch:
     ) -> Victims | None:
         """Return the victims, and note whether the gang is known to have no way left."""
         cluster, preemption = self._cluster, self.preemption
-        if (ending := cluster.holds.of_binds()) and trial.among_free(budget, ending)[0]:
+        if (ending := cluster.holds.awaited(is_repair=True)) and trial.among_free(budget, ending)[0]:
             return None
         is_final = isinstance(refused[0], Unschedulable) and not (self._makes_nodes and cluster.inventory.pools)
         with trial.members_leaving():

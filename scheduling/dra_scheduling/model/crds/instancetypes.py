@@ -5,6 +5,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model import slices
 from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
@@ -169,6 +170,10 @@ class InstanceTypeStatus(Value, frozen=True):
         if failure is Failure.REGISTRATION:
             return self.registration_failures, self.registration_retry_after
         return self.device_failures, self.retry_after
+
+    def backoff_ends(self) -> tuple[float, ...]:
+        """Return when the last back-off of each kind ends, in seconds since 1970; 0 where there was none."""
+        return tuple(seconds_of(self.row(failure)[1]) for failure in Failure)
 
 
 class InstanceType(ClusterScopedObject, frozen=True):
