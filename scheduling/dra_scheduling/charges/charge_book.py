@@ -72,6 +72,12 @@ class ChargeBook:
         """Note that a group or the slices of a pool have changed."""
         self.touched_claims.update(self._by_input.get(key, ()))
 
+    def follow_tree(self) -> None:
+        """Sum up along the tree as it is now, and forget the queues that have left it empty."""
+        self.sums.set_paths(self.reader.sources.tree.attached)
+        for queue in filter(self._is_unused, self.touched_queues.names()):
+            self.touched_queues.discard(queue)
+
     def touch_estimates(self) -> None:
         """Note that published devices have changed, from which some demands are estimated."""
         self.reader.estimator.forget()

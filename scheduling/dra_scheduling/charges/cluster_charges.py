@@ -251,7 +251,7 @@ class ClusterCharges:
             last, self._restored = book.last.values() if book else self._restored, ()
             book = self._book = ChargeBook(self._new_reader(DeviceMeasure(resources)), self._journal, last)
         self._followed = book
-        book.sums.set_paths(tree.attached)
+        book.follow_tree()
 
     def _may_use_devices(self, key: ObjectKey) -> bool:
         """Whether the pod is placed and has claims or extended resources. This is much cheaper than its entry."""

@@ -86,6 +86,10 @@ class TouchedQueues:
         self._marks[queue] = self._mark = self._mark + 1
         self._marks.move_to_end(queue)
 
+    def names(self) -> list[str]:
+        """Return all that are kept."""
+        return list(self._marks)
+
     def discard(self, queue: str) -> None:
         """Forget a name that nobody will ask about."""
         self._marks.pop(queue, None)

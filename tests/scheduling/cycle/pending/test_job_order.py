@@ -17,7 +17,7 @@ from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteRe
 from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
-from dra_scheduling.model.crds.queues import QueueStatus
+from dra_scheduling.model.crds.queues import Queue, QueueStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.queue_status import figures_of, queue_status
@@ -174,6 +174,19 @@ def test_the_name_of_an_unknown_queue_is_forgotten_with_its_pods() -> None:
 
     assert not loop.scheduler.cluster.charges.touched_since(0)[1]
     assert len(loop.scheduler._loop.pods.queue.touched_queues) < 5  # noqa: SLF001  memory shows nowhere else
+
+
+def test_a_queue_that_is_deleted_after_its_pods_is_forgotten() -> None:
+    loop = OneNode(1)
+    charges = loop.scheduler.cluster.charges
+    loop.add(queue("a"), queue("gone"), pods={"p": pod("gone")})
+    assert loop.placed() == ["p"]
+    loop.drop(Pod, "p")
+    assert charges.touched_since(0)[1] == ["gone"]
+
+    loop.drop(Queue, "gone")
+
+    assert not charges.touched_since(0)[1]
 
 
 def test_an_absurd_request_gains_no_more_than_a_backlog_and_leaves_the_status_readable() -> None:
