@@ -5,6 +5,7 @@ each with clocks of its own, which is how they are tested on a virtual clock.
 """
 
 import asyncio
+import ctypes
 import gc
 import queue
 import threading
@@ -93,7 +94,14 @@ class OperatorHost:
             started = self.cpu_seconds()
             expire_caches()
             gc.collect()
+            return_free_pages()
             seconds = self.cpu_seconds() - started
+
+
+def return_free_pages() -> None:
+    """Give the holes in glibc's heaps back to the system. By itself it returns only their ends, so they would grow."""
+    if trim := getattr(ctypes.CDLL(None), "malloc_trim", None):
+        trim(0)
 
 
 HOST: ContextVar[OperatorHost] = ContextVar("host", default=OperatorHost())  # noqa: B039  it has no state

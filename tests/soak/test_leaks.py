@@ -1,10 +1,16 @@
 """What the operator holds after tenants have come and gone."""
 
 import asyncio
+import ctypes
+import os
+import platform
 from collections import Counter
 from random import Random
 
+import pytest
+
 from dra_bench.churn import VirtualSite
+from dra_bench.processes import anonymous_mib
 from dra_operator.host import COLLECTION_SECONDS, OperatorHost
 from dra_scheduling.model.ids import shared_key
 from dra_soak.census import census
@@ -65,15 +71,33 @@ def test_nothing_grows_with_the_tenants_that_have_gone() -> None:
         assert {name: more for name, more in growth.items() if name not in BOUNDED and more >= TENANTS / 2} == {}
 
 
+async def one_collection() -> None:
+    collecting = asyncio.create_task(OperatorHost().collect_garbage())
+    await asyncio.sleep(COLLECTION_SECONDS + 1)
+    collecting.cancel()
+
+
 def test_the_caches_of_the_process_forget_names_at_a_collection() -> None:
     known = shared_key("gone", "pod")
     assert shared_key("gone", "pod") is known
 
-    async def story() -> None:
-        collecting = asyncio.create_task(OperatorHost().collect_garbage())
-        await asyncio.sleep(COLLECTION_SECONDS + 1)
-        collecting.cancel()
-
-    VirtualLoop().run(story())
+    VirtualLoop().run(one_collection())
 
     assert shared_key("gone", "pod") is not known
+
+
+@pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="only glibc has malloc_trim")
+def test_holes_in_the_heap_go_back_to_the_system_at_a_collection() -> None:
+    libc, size = ctypes.CDLL(None), 2**16
+    libc.malloc.restype, libc.free.argtypes = ctypes.c_void_p, [ctypes.c_void_p]
+    blocks = [ctypes.memset(libc.malloc(size), 1, size) for _ in range(2_048)]
+    for block in blocks[::2]:
+        libc.free(block)
+    before = anonymous_mib(os.getpid())
+
+    VirtualLoop().run(one_collection())
+
+    returned = before - anonymous_mib(os.getpid())
+    for block in blocks[1::2]:
+        libc.free(block)
+    assert returned > 50, "of 64 MiB"

@@ -15,7 +15,7 @@ from dra_apiserver.server import MemoryServer
 from dra_bench import visitors, world
 from dra_bench.full_size import replica
 from dra_bench.load import PLURALS, Load
-from dra_bench.processes import resident_mib
+from dra_bench.processes import anonymous_mib
 from dra_bench.report import Say, Table
 from dra_bench.visitors import Visitors
 from dra_controlplane.client import path_of
@@ -38,7 +38,7 @@ PARTS = 6
 
 
 class Churn(msgspec.Struct, frozen=True, kw_only=True):
-    """Resident MiB at the end of each sixth of the time."""
+    """The most anonymous memory in each sixth of the time, in MiB."""
 
     server: str
     nodes: int
@@ -83,7 +83,7 @@ def measure_real(say: Say, size: int = NODES, minutes: int = MINUTES) -> list[Ch
             running.run()
             guests, mib = Visitors(api.create, delete), list[float]()
             started = time.monotonic()
-            for due in _steps(guests, minutes, partial(resident_mib, running.pid), mib, say):
+            for due in _steps(guests, minutes, partial(anonymous_mib, running.pid), mib, say):
                 time.sleep(max(started + due - time.monotonic(), 0.0))
     return [Churn(server="real", nodes=size, minutes=minutes, pods=guests.count * visitors.PODS, mib=mib)]
 
@@ -103,7 +103,7 @@ def _play(nodes: int, minutes: int) -> Churn:
         await asyncio.sleep(1)
         OperatorHost().settle_memory()
         collecting = asyncio.create_task(OperatorHost().collect_garbage())
-        for due in _steps(site.visitors, minutes, partial(resident_mib, os.getpid()), mib, lambda _: None):
+        for due in _steps(site.visitors, minutes, partial(anonymous_mib, os.getpid()), mib, lambda _: None):
             await asyncio.sleep(due - site.loop.time())
         collecting.cancel()
 
@@ -117,10 +117,12 @@ def _play(nodes: int, minutes: int) -> Churn:
 def _steps(guests: Visitors, minutes: int, look: Callable[[], float], mib: list[float], say: Say) -> Iterator[float]:
     """Admit one tenant after the other, and yield the second at which the next one is due."""
     for _ in range(PARTS):
+        most = 0.0
         for _ in range(round(minutes * 60 / PARTS / PAUSE_SECONDS)):
             guests.admit()
             yield guests.count * PAUSE_SECONDS
-        mib.append(look())
+            most = max(most, look())
+        mib.append(most)
         say(f"{mib[-1]:.1f} MiB after {guests.count} tenants")
 
 
@@ -131,7 +133,7 @@ async def _create_nodes(plane: ControlPlane, nodes: int) -> None:
 
 def table(results: Sequence[Churn]) -> Table:
     """Return the one row."""
-    columns = ("server", "nodes", "minutes", "pods", "MiB after each sixth", "growth after the first")
+    columns = ("server", "nodes", "minutes", "pods", "most MiB in each sixth", "growth after the first")
     return Table(columns, tuple(map(_row, results)))
 
 

@@ -44,9 +44,10 @@ def family_cpu(pid: int) -> float:
     return sum(map(int, fields[USER_TICKS - 2 : USER_TICKS + 2])) / TICKS
 
 
-def resident_mib(pid: int) -> float:
-    """Return the memory that a process has at this moment."""
-    return int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
+def anonymous_mib(pid: int) -> float:
+    """Return the memory that a process has now, without the pages of files, which the system takes when it likes."""
+    resident, of_files = map(int, Path(f"/proc/{pid}/statm").read_text().split()[1:3])
+    return (resident - of_files) * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
 def costs(pids: Mapping[str, int]) -> dict[str, Cost]:
