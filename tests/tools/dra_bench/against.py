@@ -19,6 +19,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
+from dra_bench.clock import median_run
 from dra_bench.report import Say, Table
 from dra_checkout import ROOT
 from dra_checkout.other_commits import environment, unpacked
@@ -128,11 +129,6 @@ def each_on_one_core(pair: Callable[[], T], runs: int) -> list[T]:
 
     with ThreadPoolExecutor(len(cores)) as pool:
         return list(pool.map(pinned, range(runs)))
-
-
-def median_run(runs: Sequence[T], ratio: Callable[[T], float]) -> T:
-    """Return the run with the median ratio. A machine's speed drifts, so times of different runs are not compared."""
-    return sorted(runs, key=ratio)[len(runs) // 2]
 
 
 def changes(before: Sequence[Figures], after: Sequence[Figures]) -> Iterator[Change]:

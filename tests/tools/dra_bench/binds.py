@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_bench import world
-from dra_bench.against import median_run
+from dra_bench.clock import median_run
 from dra_bench.load import LOOK_SECONDS, Load, Seen
 from dra_bench.processes import Cost, costs, spent
 from dra_bench.report import Say, Table

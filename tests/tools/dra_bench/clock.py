@@ -5,8 +5,11 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from statistics import median
+from typing import TypeVar
 
 import msgspec
+
+T = TypeVar("T")
 
 GC_THRESHOLDS = (50_000, 20, 100)
 """Those of the operator. They are repeated here, since this benchmark also measures other commits."""
@@ -56,6 +59,12 @@ def middle(several: Iterable[Took]) -> Took:
     """Return the medians of several runs."""
     runs = tuple(several)
     return Took(median(run.wall for run in runs), median(run.cpu for run in runs))
+
+
+def median_run(runs: Iterable[T], figure: Callable[[T], float]) -> T:
+    """Return the run with the median figure, whole: a machine's speed drifts, so parts of several do not compare."""
+    ranked = sorted(runs, key=figure)
+    return ranked[len(ranked) // 2]
 
 
 def milliseconds(value: float) -> str:

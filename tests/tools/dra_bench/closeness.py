@@ -9,7 +9,7 @@ from random import Random
 import msgspec
 
 from dra_bench import world
-from dra_bench.clock import frozen_heap
+from dra_bench.clock import frozen_heap, median_run
 from dra_bench.deciding import Deciding
 from dra_bench.report import Say, Table
 from dra_builders import manifests
@@ -51,7 +51,7 @@ def measure(say: Say, size: int = NODES, runs: int = RUNS) -> list[ClosenessCost
     for name, sizes in WORKLOADS.items():
         objects = [*_cluster(size), *_pods(sizes, size * world.DEVICES * 9 // 10)]
         _run(name, [*_cluster(WARM_UP), *_pods(sizes, WARM_UP * world.DEVICES)])
-        median = sorted((_run(name, objects) for _ in range(runs)), key=lambda one: one.ratio)[runs // 2]
+        median = median_run((_run(name, objects) for _ in range(runs)), lambda one: one.ratio)
         say(f"{name}: {median.ratio:.2f}")
         found.append(median)
     return found

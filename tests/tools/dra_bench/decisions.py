@@ -5,7 +5,7 @@ from collections.abc import Sequence
 import msgspec
 
 from dra_bench import world
-from dra_bench.clock import frozen_heap, timed
+from dra_bench.clock import frozen_heap, median_run, timed
 from dra_bench.deciding import Deciding
 from dra_bench.report import Say, Table
 from dra_scheduling.wire import KubernetesObject, read
@@ -31,8 +31,7 @@ def measure(say: Say) -> list[Decisions]:
 
 
 def _measure(nodes: int, say: Say) -> Decisions:
-    runs = sorted((_run(nodes) for _ in range(RUNS)), key=lambda run: run.pods_per_second)
-    median = runs[len(runs) // 2]
+    median = median_run((_run(nodes) for _ in range(RUNS)), lambda run: run.pods_per_second)
     say(f"{nodes} nodes: {median.pods_per_second:,.0f} pods/s")
     return median
 

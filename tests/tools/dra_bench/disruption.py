@@ -11,6 +11,7 @@ from collections.abc import Sequence
 
 import msgspec
 
+from dra_bench.clock import median_run
 from dra_bench.report import Say, Table
 from dra_cases.fleet import DRIVER, NOW, Fleet, claim, pod
 from dra_scheduling.cluster import Cluster
@@ -53,8 +54,7 @@ def _measure(world: str, say: Say) -> Asked:
     outputs = (
         subprocess.run(command, stdout=subprocess.PIPE, timeout=LIMIT_SECONDS, check=True).stdout for _ in range(RUNS)
     )
-    runs = sorted((msgspec.json.decode(text, type=Asked) for text in outputs), key=lambda run: run.seconds)
-    median = runs[RUNS // 2]
+    median = median_run((msgspec.json.decode(text, type=Asked) for text in outputs), lambda run: run.seconds)
     say(f"{world}: {CANDIDATES} nodes in {median.seconds:.2f} CPU seconds")
     return median
 

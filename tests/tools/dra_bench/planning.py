@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
+from dra_bench.clock import median_run
 from dra_bench.report import Say, Table
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.provisioning import provision
@@ -48,10 +49,8 @@ def _measure(pods: int, say: Say) -> Planned:
     outputs = (
         subprocess.run(command, stdout=subprocess.PIPE, timeout=LIMIT_SECONDS, check=True).stdout for _ in range(RUNS)
     )
-    runs = sorted(
-        (msgspec.json.decode(text, type=Planned) for text in outputs), key=lambda run: run.pods_per_cpu_second
-    )
-    median = runs[RUNS // 2]
+    runs = (msgspec.json.decode(text, type=Planned) for text in outputs)
+    median = median_run(runs, lambda run: run.pods_per_cpu_second)
     say(f"plan for {pods:,} pods: {median.pods_per_cpu_second:,.0f} pods a CPU second")
     return median
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from dra_bench import against, full_size, speedup_worlds
+from dra_bench.clock import median_run
 from dra_bench.report import Say, Table
 from dra_bench.speedup_worlds import EQUAL, MIXED, QUEUES, START, Run
 from dra_checkout import ROOT
@@ -76,7 +77,7 @@ def speedup_of(name: str, nodes: int, pairs: Sequence[Sequence[Run]]) -> Speedup
                 f"{name}: {COMMIT} placed {before.placed:,} pods and this tree {now.placed:,}, so their times are of "
                 f"different work; `make answers AGAINST={COMMIT}` shows decisions that differ"
             )
-    before, now = against.median_run(pairs, lambda pair: pair[0].seconds / pair[1].seconds)
+    before, now = median_run(pairs, lambda pair: pair[0].seconds / pair[1].seconds)
     return Speedup(
         world=name,
         nodes=nodes,
