@@ -5,13 +5,13 @@ each with clocks of its own, which is how they are tested on a virtual clock.
 """
 
 import asyncio
-import ctypes
 import gc
 import queue
 import threading
 import time
 import uuid
 from collections.abc import Callable
+from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
@@ -100,8 +100,11 @@ class OperatorHost:
 
 def return_free_pages() -> None:
     """Give the holes in glibc's heaps back to the system. By itself it returns only their ends, so they would grow."""
-    if trim := getattr(ctypes.CDLL(None), "malloc_trim", None):
-        trim(0)
+    # Other C libraries lack the function, and static builds of Python the module or the library.
+    with suppress(AttributeError, ImportError, OSError, TypeError):
+        import ctypes  # noqa: PLC0415
+
+        ctypes.CDLL(None).malloc_trim(0)
 
 
 HOST: ContextVar[OperatorHost] = ContextVar("host", default=OperatorHost())  # noqa: B039  it has no state

@@ -6,6 +6,7 @@ import os
 import platform
 from collections import Counter
 from random import Random
+from unittest.mock import Mock
 
 import pytest
 
@@ -74,6 +75,7 @@ def test_nothing_grows_with_the_tenants_that_have_gone() -> None:
 async def one_collection() -> None:
     collecting = asyncio.create_task(OperatorHost().collect_garbage())
     await asyncio.sleep(COLLECTION_SECONDS + 1)
+    assert not collecting.done()
     collecting.cancel()
 
 
@@ -86,7 +88,17 @@ def test_the_caches_of_the_process_forget_names_at_a_collection() -> None:
     assert shared_key("gone", "pod") is not known
 
 
+@pytest.mark.parametrize("library", [Mock(return_value=object()), Mock(side_effect=OSError)], ids=["musl", "static"])
+def test_a_collection_does_not_need_glibc(monkeypatch, library) -> None:
+    monkeypatch.setattr(ctypes, "CDLL", library)
+
+    VirtualLoop().run(one_collection())
+
+    library.assert_called_once()
+
+
 @pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="only glibc has malloc_trim")
+@pytest.mark.skipif(os.sysconf("SC_PAGE_SIZE") > 4_096, reason="the holes are too small for larger pages")
 def test_holes_in_the_heap_go_back_to_the_system_at_a_collection() -> None:
     libc, size = ctypes.CDLL(None), 2**16
     libc.malloc.restype, libc.free.argtypes = ctypes.c_void_p, [ctypes.c_void_p]
