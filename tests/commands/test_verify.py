@@ -12,6 +12,7 @@ import pytest
 
 from dra_checkout import ROOT
 from dra_controlplane.waiting import wait_until
+from dra_histories.campaign import with_mixed
 from dra_verify.catalogue import SUITES
 from dra_verify.run import judge
 from dra_verify.suites import suite_environment
@@ -123,6 +124,14 @@ def test_an_unknown_name_is_refused_before_anything_runs(checkout: Checkout) -> 
     assert not (checkout.root / "ran").exists()
 
 
+def test_the_parts_of_a_suite_are_chosen_by_the_first_word_of_their_names(checkout: Checkout) -> None:
+    checkout.suites = {"long-1": "true", "long-2": "true", "longer": "false"}
+
+    assert [checkout.verify("--only=long-2"), checkout.verify("--table", "--only=long")] == [0, 1]
+    assert checkout.verify("--only=long") == 0
+    assert (checkout.root / "ran").read_text().split() == ["long-2", "long-1"]
+
+
 def test_a_failure_gets_no_second_try_unless_asked_for_and_is_then_remembered(checkout: Checkout) -> None:
     checkout.suites = {"racy": "! mkdir once"}
 
@@ -217,3 +226,10 @@ def test_each_suite_is_a_target_of_make() -> None:
     targets = re.findall(r"^([a-z0-9-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
 
     assert [suite.name for suite in SUITES if suite.command[1] not in targets] == []
+
+
+def test_the_parts_of_the_histories_play_the_seeds_of_one_long_run() -> None:
+    parts = [dict(word.split("=") for word in one.command[2:]) for one in SUITES if one.command[1] == "histories"]
+    seeds = [range(int(one["FIRST"]), int(one["FIRST"]) + int(one["HISTORIES"])) for one in parts]
+
+    assert [seed for some in seeds for seed in with_mixed(some)] == list(with_mixed(range(20_000)))

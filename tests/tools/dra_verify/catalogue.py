@@ -11,6 +11,10 @@ from dra_tools.programs import MissingProgramError, find
 from dra_verify.suites import Suite
 from dra_workloads.isolation import check_allowed
 
+HISTORIES = 20_000
+HISTORIES_A_PART = 2_500
+"""Half an hour of CPU time, so that a run that is stopped loses no more."""
+
 
 def _check_machines() -> None:
     check_allowed()
@@ -37,7 +41,10 @@ SUITES = (
     Suite("e2e", ("make", "e2e"), machine.check),
     Suite("oracle", ("make", "oracle")),
     Suite("brute-force", ("make", "brute-force")),
-    Suite("histories", ("make", "histories", "HISTORIES=20000")),
+    *(
+        Suite(f"histories-{part}", ("make", "histories", f"FIRST={first}", f"HISTORIES={HISTORIES_A_PART}"))
+        for part, first in enumerate(range(0, HISTORIES, HISTORIES_A_PART), start=1)
+    ),
     Suite("upstream", ("make", "upstream-tests")),
     *(
         Suite(

@@ -23,9 +23,11 @@ def main(words: Sequence[str], suites: Sequence[Suite], root: Path) -> int:
     parser.add_argument("--again", action="store_true", help="also run those that have a result")
     parser.add_argument("--table", action="store_true", help="run nothing")
     options = parser.parse_args(words)
-    chosen = options.only.replace(",", " ").split() or names
-    if unknown := [name for name in chosen if name not in names]:
+    asked = options.only.replace(",", " ").split() or names
+    meant = {word: [name for name in names if word in {name, name.partition("-")[0]}] for word in asked}
+    if unknown := [word for word, some in meant.items() if not some]:
         parser.error(f"there is no suite {', '.join(unknown)}, only {', '.join(names)}")
+    chosen = [name for some in meant.values() for name in some]
 
     folder, signals = root / "build/verify", []
     if not options.table:
