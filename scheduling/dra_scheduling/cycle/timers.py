@@ -5,6 +5,7 @@ from typing import Protocol
 
 from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import DeviceID
 
@@ -24,7 +25,7 @@ class BackoffTimers:
 
     def changed(self, name: str, value: InstanceType | None, now: float) -> None:
         """Take note of a type as it is from now on, None where it is gone."""
-        ends = () if value is None else value.status.backoff_ends()
+        ends = () if value is None else map(seconds_of, value.status.backoff_ends())
         exchange(self._ends, name, tuple(end for end in ends if end > now) or None)
 
     def next_time(self) -> float | None:

@@ -215,7 +215,7 @@ def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool
 def _has_backed_off_since(cluster: Cluster, claim: NodeClaim) -> bool:
     """Whether any instance type was avoided at some time since the NodeClaim was made."""
     ends = (end for one in cluster.inventory.instance_types.values() for end in one.status.backoff_ends())
-    return max(ends, default=0.0) > seconds_of(claim.metadata.creation_timestamp)
+    return max(map(seconds_of, ends), default=0.0) > seconds_of(claim.metadata.creation_timestamp)
 
 
 def _cost_of(pod: Pod) -> float:

@@ -5,7 +5,6 @@ from typing import Annotated
 
 from msgspec import Meta
 
-from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model import slices
 from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.conditions import Condition
@@ -171,9 +170,9 @@ class InstanceTypeStatus(Value, frozen=True):
             return self.registration_failures, self.registration_retry_after
         return self.device_failures, self.retry_after
 
-    def backoff_ends(self) -> tuple[float, ...]:
-        """Return when the last back-off of each kind ends, in seconds since 1970; 0 where there was none."""
-        return tuple(seconds_of(self.row(failure)[1]) for failure in Failure)
+    def backoff_ends(self) -> tuple[str, ...]:
+        """Return when the last back-off of each kind ends; empty where there was none."""
+        return tuple(self.row(failure)[1] for failure in Failure)
 
 
 class InstanceType(ClusterScopedObject, frozen=True):
