@@ -7,7 +7,7 @@ metadata:
 spec:
   selectors:
     - cel:
-        expression: device.driver == "gpu.nvidia.com"
+        expression: device.driver == 'gpu.nvidia.com' && device.attributes['gpu.nvidia.com'].type == 'gpu'
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
