@@ -5,7 +5,9 @@
 X1 below the minimum: {group: {min: 3}, pods: &abc {a: "", b: "", c: ""}, then: &fails {10: {a: Failed}}, evicted: {70: b c}}
 X1 the minimum is met again: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 69: {a: Running}}, evicted: {}}
 a second loss gets a new grace period: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 30: {a: Running}, 50: {b: gone}}, evicted: {110: a c}}
+even if the gang was whole only for a moment: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 65: {a: Running, b: gone}}, evicted: {125: a c}}
 a further loss does not: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 50: {b: gone}}, evicted: {70: c}}
+nor does a member that is not enough: {group: {min: 3}, pods: *abc, then: {10: {a: gone, b: gone}, 65: {a: Running}}, evicted: {70: a c}}
 the loss of surplus: {group: {min: 2}, pods: *abc, then: *fails, evicted: {}}
 X2 a grace period of its own: {group: {min: 3, spec: {stalenessGracePeriod: 2m}}, pods: *abc, then: *fails, evicted: {130: b c}}
 X2 never: {group: {min: 3, spec: {stalenessGracePeriod: -1s}}, pods: *abc, then: *fails, evicted: {}}
@@ -49,6 +51,13 @@ a subgroup takes the place of another:
 a completion excuses only its own subgroup: {group: {subgroups: *xy}, pods: *tree, then: {5: {c: Succeeded}, 10: {a: Failed}}, evicted: {70: b}}
 also when its pod is deleted: {group: {subgroups: *xy}, pods: *tree, then: {5: {c: Succeeded}, 10: {c: gone}}, evicted: {}}
 a replacement is gated: {group: {min: 3}, pods: *abcd, later: d, then: {10: {a: gone, d: gated}, 100: {d: waiting}}, evicted: {160: b c}}
+the next one has its own time, however soon it is needed:
+  group: {min: 3}
+  pods: {a: "", b: "", c: "", d: "", e: ""}
+  later: d e
+  then: {10: {a: gone, d: gated}, 100: {d: Running, b: gone, e: gated}}
+  until: 1400
+  evicted: {1360: c d}
 but not for ever:
   {group: {min: 3}, pods: *abcd, later: d, then: {10: {a: gone, d: gated}}, until: 1400, evicted: {1270: b c}, after a restart: {1300: b c}}
 an update waits for the last old pod:
