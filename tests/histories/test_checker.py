@@ -38,6 +38,13 @@ def reclaimed(*pods):
     return [*pending("p", queue="b"), *evicted(*pods, reason="Reclaim")]
 
 
+def displacing(gpus, node, *pause):
+    """Queue a runs two pods and is promised so many GPUs on n. That ends, and both are reclaimed for the node."""
+    promised = [*running("v", 2, minimum=1, queue="a"), *pending("w", gpus=gpus, queue="a"), ev.Nominated("w0", "n")]
+    taken = [ev.Nominated("w0", ""), *pause, ev.Nominated("p0", node), *evicted("v0", "v1", reason="Reclaim")]
+    return [A, B, OTHER_RACK, *promised, *pending("p", queue="b"), 1, *taken]
+
+
 def preempted(*pods, priority=1, **terms):
     return [*pending("p", priority=priority, **terms), *evicted(*pods)]
 
@@ -158,6 +165,10 @@ CASES = {
         "",
         [A, B, *GANG, *pending("w", queue="a"), ev.Nominated("w0", "n"), *reclaimed("v0", "v1")],
     ),
+    "the job takes that promise too": ("", displacing(3, "n")),
+    "the promise was too small to be the last victim": ("quota", displacing(2, "n")),
+    "the promise has ended before": ("quota", displacing(3, "n", 2)),
+    "the job takes another node": ("quota", displacing(3, "m")),
     "a second victim is within the quota": (
         "quota",
         [A, B, *GANG, *running("w", queue="a"), *running("x", queue="a"), *reclaimed("w0", "x0", "v0", "v1")],

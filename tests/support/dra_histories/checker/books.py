@@ -21,6 +21,8 @@ class Member:
     devices: tuple[str, ...] = ()
     bound_at: float = inf
     is_nominated: bool = False
+    nomination: tuple[float, str] = (-inf, "")
+    """When it was last nominated or that was withdrawn, and to which node."""
     is_leaving: bool = False
 
     @property
@@ -140,7 +142,8 @@ class Books:
             case ev.Bound():
                 self._bind(self.pods[event.pod], event)
             case ev.Nominated():
-                self.pods[event.pod].is_nominated = bool(event.node)
+                pod = self.pods[event.pod]
+                pod.is_nominated, pod.nomination = bool(event.node), (self.now, event.node or pod.nomination[1])
             case ev.Evicted() | ev.Deleted():
                 self._leave(self.pods[event.pod])
             case ev.Gone():
@@ -185,6 +188,14 @@ class Books:
     @property
     def promised(self) -> list[Member]:
         return [one for one in self.pods.values() if one.is_nominated and not one.node]
+
+    def displaced_by(self, gang: Gang) -> list[Member]:
+        """Return the pods of the jobs whose promised nodes have gone to the gang at this very moment."""
+        taken = {one.nomination for one in gang.members if one.is_nominated}
+        waiting = (one for one in self.pods.values() if not (one.node or one.is_nominated) and one.gang is not gang)
+        withdrawn = [one for one in waiting if one.nomination[0] == self.now]
+        losers = {one.gang for one in withdrawn if one.nomination in taken}
+        return [one for one in withdrawn if one.gang in losers]
 
     def is_spared(self, workload: str) -> bool:
         """Whether the eviction back-off protects it now."""

@@ -98,6 +98,10 @@ class Evictions:
             for one in books.below(queue, self._victims):
                 lost[one.gang] += one.made.gpus * self._is_reclaimed(one)
             charged = books.charged(queue) + books.held_for_later(queue) + books.held_for_lost(queue)
+            # A promised job is a victim like any other, but its withdrawal is told before the evictions.
+            for one in books.below(queue, books.displaced_by(preemptor.gang)):
+                charged += one.made.gpus
+                lost[one.gang] += one.made.gpus
             if charged - lost.total() + max(lost.values()) <= queue.quota:
                 yield "quota", f"for {preemptor.made.pod}, though queue {queue.name} is within its quota"
         for queue in books.path(preemptor.gang.workload.queue):
