@@ -23,6 +23,20 @@ CASES = {
     "a reservation lets the executors of a driver pass": plan(
         Wish("spark", "Spark", head_gpus=1, warm_up=100, run_time=300), LARGE
     ),
+    "a new driver does not wait for the workers of a head that was replaced": plan(
+        Wish("ray", "Ray", "a", size=2, copies=2, head_gpus=1, linger=1),
+        Wish("mig", "Stream", "a", has_claims=True, is_mig=True, run_time=300, every=200),
+        Wish("spark", "Spark", "a", size=2),
+        nodes=(ev.NodeSet("n0", 4, has_dra=True, has_mig=True), ev.NodeSet("n1", 4, has_dra=True)),
+        queues=(ev.QueueSet("a", 0),),
+    )._replace(
+        steps=(
+            Step(0, "submit", "ray"),
+            Step(20, "submit", "mig"),
+            Step(40, "taint", "ray", 5),
+            Step(500, "submit", "spark"),
+        )
+    ),
     "it does not await a notebook": plan(Wish("notebook", "Notebook"), LARGE, SMALL._replace(size=3)),
     "its room is lent to a lower priority": plan(
         Wish("long", "Pod", run_time=900), LARGE, SMALL._replace(size=3, priority="low")

@@ -80,8 +80,9 @@ class DriverAdmission:
         reserved, driver_of = self._reserved, self._jobs.drivers.driver_of
         closed = reserved.closed_to(pod) if reserved.terms else ()
         for key in sorted(JobKey(*key) for key, terms in reserved.terms.items() if terms.number in closed):
-            drivers = ((driver_of(one), since) for one, since in self._awaited.by(key))
-            if any(one and one.metadata.creation_timestamp > since for one, since in drivers):
+            # A head that was replaced is younger than its workers, which have taken nothing from anybody.
+            later = ((driver_of(one), since) for one, since in self._awaited.by(key) if _is_after(one, since))
+            if any(driver and _is_after(driver, since) for driver, since in later):
                 message = f"waiting until {key} has started, whose reserved room the executors of later jobs have taken"
                 return Refusal(reason=BEHIND_RESERVATION, message=message, wake=_MAY_START | ClusterEvent.SHARES)
         return None
@@ -194,6 +195,10 @@ class DriverAdmission:
         if self.to_come and self.to_come.cover(pod, own, lacking, measure):
             return None
         return f"the {short[0]} that services leave on its nodes"
+
+
+def _is_after(pod: Pod, time: str) -> bool:
+    return pod.metadata.creation_timestamp > time
 
 
 def _room_needed(own: Amounts, idle: Amounts, weight: int) -> Amounts:
