@@ -65,6 +65,7 @@ def crashed_with_tainted(*gpus):
 
 
 GANG = running("v", 2, queue="a")
+RAISED = [*running("v", 2, minimum=1), 10, ev.Needs("v", {"": 2})]
 BROKEN = [*GANG, 10, ev.Acted("lose", "m"), ev.Gone("v1")]
 CRASHED = [*GANG, 10, ev.Acted("crash", "v1"), ev.Gone("v1")]
 MOVED = [*running("v", queue="a"), *pending("p", gpus=4, queue="b"), *evicted("v0", reason=ev.MOVED), ev.Gone("v0")]
@@ -205,6 +206,9 @@ CASES = {
     "a whole gang goes as stale": ("right", [*GANG, 100, *stale("v0", "v1")]),
     "a gang whose minimum was raised stays": ("", [*GANG, ev.Needs("v", {"": 3}), 1000, ev.Stopped()]),
     "it goes as stale": ("right", [*GANG, ev.Needs("v", {"": 3}), 100, *stale("v0", "v1")]),
+    "it loses a member in the second of the edit, and stays": ("", [*RAISED, ev.Gone("v1"), 1000, ev.Stopped()]),
+    "or goes": ("", [*RAISED, ev.Gone("v1"), 100, *stale("v0")]),
+    "it loses one later, and stays": ("part", [*RAISED, 11, ev.Gone("v1"), 1000, ev.Stopped()]),
     "it returns by its old minimum": (
         "part",
         [*GANG, ev.Needs("v", {"": 3}), ev.Gone("v0"), ev.Gone("v1"), *pending("v", 3)[2:], *bound("v", 0, 1)],

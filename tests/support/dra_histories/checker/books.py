@@ -51,6 +51,7 @@ class Gang:
     """A node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
     edit: tuple[float, ev.Needs, list[Member]] | None = None
     """When its needs last changed, with the needs and the members before that."""
+    reached_before_edit: dict[str, int] | None = None
 
     @property
     def running(self) -> list[Member]:
@@ -132,8 +133,7 @@ class Books:
             case ev.Submitted():
                 self.workloads[event.workload] = event
             case ev.Needs():
-                gang = self._gang(event.gang)
-                gang.edit, gang.needs = (self.now, gang.needs, list(gang.members)), event
+                self._edit(self._gang(event.gang), event)
             case ev.Created():
                 gang = self._gang(event.gang)
                 gang.workload = self.workloads[event.workload]
@@ -164,6 +164,10 @@ class Books:
                 self.pool = event
         if isinstance(event, ev.Bound | ev.Needs):
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
+
+    def _edit(self, gang: Gang, needs: ev.Needs) -> None:
+        gang.edit, gang.needs = (self.now, gang.needs, list(gang.members)), needs
+        gang.reached_before_edit = gang.reached
 
     def _hold(self, event: ev.Held) -> None:
         self.held = event
@@ -291,5 +295,8 @@ class Books:
         elif ran and (halves(pods) or not has(pods, gang.needs.minimum)):
             gang.lost_gpus = pod.made.gpus + (gang.lost_gpus if gang.lost_at < inf else 0)
             gang.lost_at = min(gang.lost_at, self.now)
+            if gang.edit and gang.reached_before_edit and self.now < gang.edit[0] + EDIT_SECONDS:
+                # The scheduler may hear of the loss first, and then never sees the new minimum met.
+                gang.reached = gang.reached_before_edit
         elif ran:
             gang.lost_at = inf
