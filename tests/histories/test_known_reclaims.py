@@ -102,3 +102,22 @@ def test_gpus_that_nobody_can_reclaim_are_in_no_other_fair_share(played):
 
     assert found == []
     assert [one for time, one in history if time >= 1500 and isinstance(one, ev.Evicted)] == []
+
+
+def test_the_place_of_a_moved_pod_is_no_reason_to_reclaim_a_running_one():
+    nodes = tuple(ev.NodeSet(f"n{index}", 4, has_dra=index % 2 == 1, rack=index // 3) for index in range(4))
+    wishes = (
+        Wish("jobset0", "JobSet", "a", "low", size=2, linger=1),
+        Wish("filler", "Deployment", "a", "low", gpus=2, size=8, linger=1),
+        Wish("large", "Gang", "b", gpus=3, size=2, retries=0, linger=1),
+        Wish("mpi1", "MPI", "b", size=3, in_one_rack=True, linger=1),
+    )
+    submits = (Step(time, "submit", one.name) for time, one in zip((0, 5, 700, 705), wishes, strict=True))
+    steps = sorted([*submits, Step(701, "taint", "filler", 3), Step(706, "lose", "n2")], key=lambda one: one.time)
+    queues = ev.QueueSet("a", 8, 9), ev.QueueSet("b", 8)
+
+    history, found = judged(Plan(nodes, queues, wishes, tuple(steps), slow_seed=9_002_035))
+
+    reasons = {one.reason for _, one in history if isinstance(one, ev.Evicted)}
+    assert (found, reasons) == ([], {ev.FAULTY, ev.MOVED})
+    assert "mpi1-worker-0" in {one.pod for _, one in history if isinstance(one, ev.Bound)}

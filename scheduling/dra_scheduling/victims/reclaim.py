@@ -114,7 +114,7 @@ class Reclaim(Rights):
         return tally.take(charge)
 
     def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
-        """Judge each victim without the places that are held for other gangs' replacements, which may never come."""
+        """Judge each victim without the places that are held for other jobs' replacements, which may never come."""
         tally, held = rights.tally(), self._held_places(units)
         tally.write_off(one for places in held.values() for one in places.values())
         refused: dict[Unit, str] = {}
@@ -130,9 +130,10 @@ class Reclaim(Rights):
         return refused
 
     def _held_places(self, units: Sequence[Unit]) -> dict[JobKey, dict[ObjectKey, VictimCharge]]:
-        """Return the charges of all places held for replacements, by gang; nothing if the units evict no pod."""
+        """Return the charges of the places held for lost and moved pods, by job; nothing if the units evict no pod."""
         found: dict[JobKey, dict[ObjectKey, VictimCharge]] = {}
-        holds = self._cluster.holds.of_kind(REPLACEMENT)
+        book, takes_room = self._cluster.holds, self._cluster.placements.takes_room
+        holds = [*book.of_kind(REPLACEMENT), *(one for one in book.of_kind(MOVE) if not takes_room(one.id))]
         for hold in holds if holds and any(one.hold is None for one in occupants_of(units)) else ():
             if hold.charge is not None:
                 charge = VictimCharge(queue=hold.charge.queue, amounts=whole_amounts(hold.charge.amounts))
