@@ -408,10 +408,13 @@ def _as_pod(hold: Hold, pod: Pod) -> Pod:
     return replace(pod, metadata=replace(pod.metadata, namespace=namespace, name=name, uid=name))
 
 
-def _job_of(cluster: Cluster, hold: Hold) -> Job:
+def job_key_of(hold: Hold) -> JobKey:
     """Return the job for which a place is held; the next pod of a controller is a job by itself."""
-    key = JobKey(*hold.key, LONE_POD) if hold.beneficiary.kind == CONTROLLER else JobKey(*hold.beneficiary)
-    charge = hold.charge or HoldCharge(queue="")
+    return JobKey(*hold.key, LONE_POD) if hold.beneficiary.kind == CONTROLLER else JobKey(*hold.beneficiary)
+
+
+def _job_of(cluster: Cluster, hold: Hold) -> Job:
+    key, charge = job_key_of(hold), hold.charge or HoldCharge(queue="")
     job = cluster.jobs.get(key) or Job(key=key, preemptibility=charge.preemptibility, priority=charge.priority)
     # A group without pods has forgotten the queue, the priority and the manager that it had from them.
     priority = max(job.priority, charge.priority)

@@ -18,7 +18,7 @@ from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
 from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
-from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 
@@ -137,7 +137,7 @@ class Reclaim(Rights):
         for hold in holds if holds and any(one.hold is None for one in occupants_of(units)) else ():
             if hold.charge is not None:
                 charge = VictimCharge(queue=hold.charge.queue, amounts=whole_amounts(hold.charge.amounts))
-                found.setdefault(JobKey(*hold.beneficiary), {})[hold.key] = charge
+                found.setdefault(job_key_of(hold), {})[hold.key] = charge
         return found
 
     def _charges(self, units: Sequence[Unit]) -> list[tuple[VictimCharge, list[Unit]]]:

@@ -108,6 +108,9 @@ class StaleGangs(GangTimers):
         """Note a pod that is new or different."""
         if not change.is_removed and isinstance(change.value, Pod):
             self.touch((change.value,))
+            was_bound = isinstance(change.before, Pod) and change.before.spec.node_name
+            if (self._since or self._held_back) and change.value.spec.node_name and not was_bound:
+                self._stop_clocks_of_whole_parts(change.value)
         self.after_other_change(change, wake)
 
     def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
@@ -129,18 +132,14 @@ class StaleGangs(GangTimers):
     def touch(self, pods: Sequence[Pod], *, is_regrouped: bool = False) -> None:
         """Note that these pods or their jobs have changed, or that the pods are about to be removed."""
         jobs = self._cluster.jobs
-        noted, mended = set[JobKey](), set[JobKey]()
+        noted: set[JobKey] = set()
         for pod in pods:
             job = jobs.group_of(pod) if pod.spec.node_name or self._held_back or self._since else None
             if job is None or self._grace_of(job) == math.inf:
                 continue
-            has_clock = job.key in self._held_back or job.key in self._since
-            if pod.spec.node_name or has_clock:
+            if pod.spec.node_name or job.key in self._held_back or job.key in self._since:
                 self._changed[job.key] = self.now
                 self._check_by(job.key, self.now + CHECK_SECONDS)
-            if pod.spec.node_name and has_clock and job.key not in mended:
-                mended.add(job.key)
-                self._stop_clocks_of_whole_parts(job)
             # A start, a growth or a completion may be over before the next check.
             if self._is_leading and pod.spec.node_name and job.key not in noted and self._is_news(job, pod):
                 noted.add(job.key)
@@ -178,18 +177,19 @@ class StaleGangs(GangTimers):
             return True
         return has_completed(pod) and not jobs.is_left_over(pod) and jobs.leaf_of(job, pod) not in known.completed
 
-    def _stop_clocks_of_whole_parts(self, job: Job) -> None:
+    def _stop_clocks_of_whole_parts(self, bound: Pod) -> None:
         """A part may lose another member before the next check, and has a whole grace period for that."""
-        jobs, reached = self._cluster.jobs, self._reached.get(job.key)
-        if reached is None:
+        jobs = self._cluster.jobs
+        job = jobs.group_of(bound)
+        if job is None or (job.key not in self._since and job.key not in self._held_back):
             return
-        # The tally is cheap, but counts pods of an earlier run too.
-        bound = jobs.tally(job).bound_by_leaf
-        full = {one.name for one in reached.applied_to(job.root, job.replicated).walk() if one.is_satisfied(bound)}
+        # Of members that are placed together only the last one has the gang counted.
+        if jobs.tally(job).being_bound or (reached := self._reached.get(job.key)) is None:
+            return
+        short = Losses(jobs, job, reached).parts
         for clocks in (self._since, self._held_back):
-            if not full.isdisjoint(starts := clocks.get(job.key, {})):
-                short = Losses(jobs, job, reached).parts
-                exchange(clocks, job.key, {part: start for part, start in starts.items() if part in short} or None)
+            starts = clocks.get(job.key, {})
+            exchange(clocks, job.key, {part: start for part, start in starts.items() if part in short} or None)
 
     def _note_reached(self, job: Job) -> ReachedMinimums | None:
         reached = reached_minimums(self._cluster.jobs, job, self._reached.get(job.key))
