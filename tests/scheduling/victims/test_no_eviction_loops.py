@@ -9,6 +9,7 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.evictions.wasted_evictions import SHORT_RUN_SECONDS
+from dra_scheduling.model.crds.holds import CONTROLLER
 
 WORLDS = int(os.environ.get("DRA_LOOP_WORLDS", "25"))
 
@@ -87,3 +88,22 @@ def test_freeing_a_quota_starts_no_loop_although_the_victim_returns_at_once(prio
     world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 4, "q": 0}, "pods": pods}))
 
     assert [name for _ in range(8) for name in cycle(world, waiting)] == victims
+
+
+@pytest.mark.parametrize(("quota", "victims"), [(2, 1), (3, 0)])
+def test_the_place_of_a_moved_pod_is_reclaimed_before_running_pods_and_counts_once(quota, victims):
+    staying = {f"a{number}": {"gpus": 1, "queue": "a", "runs": "n1"} for number in range(3)}
+    moved = {"gpus": 1, "queue": "a", "runs": "n2", "moves": True, "replaces": "web"}
+    pods = {**staying, "moved": moved, "large": {"gpus": 4, "queue": "c"}}
+    nodes = {"n1": {"gpus": 4}, "n2": {"gpus": 4}}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"a": quota, "b": 2, "c": 4}, "pods": pods}))
+    world.run(20)
+    world.finish_evictions()
+    world.run(20)
+    bind(world)
+    assert (world.victims, [one.beneficiary.kind for one in world.cluster.holds]) == (["moved"], [CONTROLLER])
+
+    world.put(*objects_of({"pods": {"owner": {"gpus": 2, "queue": "b"}}}))
+    world.run(20)
+
+    assert len(world.victims[1:]) == victims
