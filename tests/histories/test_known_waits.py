@@ -19,11 +19,9 @@ def plan(*wishes, steps=(), **terms):
     return Plan(NODES, (), wishes, (*submits, *steps), reservation_seconds=30)._replace(**terms)
 
 
-CASES = {
-    "a reservation lets the executors of a driver pass": plan(
-        Wish("spark", "Spark", head_gpus=1, warm_up=100, run_time=300), LARGE
-    ),
-    "a new driver does not wait for the workers of a head that was replaced": plan(
+def replaced_head(*steps):
+    """A Ray cluster loses its head after a job has begun to wait behind it. Then a Spark driver comes."""
+    return plan(
         Wish("ray", "Ray", "a", size=2, copies=2, head_gpus=1, linger=1),
         Wish("mig", "Stream", "a", has_claims=True, is_mig=True, run_time=300, every=200),
         Wish("spark", "Spark", "a", size=2),
@@ -34,9 +32,18 @@ CASES = {
             Step(0, "submit", "ray"),
             Step(20, "submit", "mig"),
             Step(40, "taint", "ray", 5),
+            *steps,
             Step(500, "submit", "spark"),
         )
+    )
+
+
+CASES = {
+    "a reservation lets the executors of a driver pass": plan(
+        Wish("spark", "Spark", head_gpus=1, warm_up=100, run_time=300), LARGE
     ),
+    "a new driver does not wait for the workers of a head that was replaced": replaced_head(),
+    "even if all of them were replaced, too": replaced_head(Step(200, "crash", "ray"), Step(300, "crash", "ray")),
     "it does not await a notebook": plan(Wish("notebook", "Notebook"), LARGE, SMALL._replace(size=3)),
     "its room is lent to a lower priority": plan(
         Wish("long", "Pod", run_time=900), LARGE, SMALL._replace(size=3, priority="low")

@@ -77,15 +77,18 @@ class DriverAdmission:
 
     def _behind_reservation(self, pod: Pod) -> Refusal | None:
         """Executors pass reservations, so a stream of new drivers could starve the reserving job."""
-        reserved, driver_of = self._reserved, self._jobs.drivers.driver_of
+        reserved = self._reserved
         closed = reserved.closed_to(pod) if reserved.terms else ()
         for key in sorted(JobKey(*key) for key, terms in reserved.terms.items() if terms.number in closed):
-            # A head that was replaced is younger than its workers, which have taken nothing from anybody.
-            later = ((driver_of(one), since) for one, since in self._awaited.by(key) if _is_after(one, since))
-            if any(driver and _is_after(driver, since) for driver, since in later):
+            if any(self._is_later_executor(one, since) for one, since in self._awaited.by(key)):
                 message = f"waiting until {key} has started, whose reserved room the executors of later jobs have taken"
                 return Refusal(reason=BEHIND_RESERVATION, message=message, wake=_MAY_START | ClusterEvent.SHARES)
         return None
+
+    def _is_later_executor(self, pod: Pod, time: str) -> bool:
+        """Whether it is the executor of a job created after that time. Replacing its pods makes no job later."""
+        driver = self._jobs.drivers.driver_of(pod)
+        return driver is not None and all(self._jobs.job_of(one).created > time for one in (driver, pod))
 
     def _crowded(self, pod: Pod, job: Job) -> Refusal | None:
         if self._changes.journal.is_open:
@@ -195,10 +198,6 @@ class DriverAdmission:
         if self.to_come and self.to_come.cover(pod, own, lacking, measure):
             return None
         return f"the {short[0]} that services leave on its nodes"
-
-
-def _is_after(pod: Pod, time: str) -> bool:
-    return pod.metadata.creation_timestamp > time
 
 
 def _room_needed(own: Amounts, idle: Amounts, weight: int) -> Amounts:
