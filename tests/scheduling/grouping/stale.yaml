@@ -1,6 +1,7 @@
 # The group g, and its running pods by name with their subgroups. `then` is what happens to pods at each second: a phase,
-# `gone`, `terminating` (until second 120), `stopped` (deleted, and exited with 0), `waiting` (for no node there is) or
-# `gated`. For `g` it is an edit of the group. Pods in `later` do not exist at first. The scheduler is interrupted at second 40.
+# `gone`, `terminating` (until second 120), `stopped` (deleted, and exited with 0), `waiting` (for no node there is),
+# `placed` (but not bound) or `gated`. For `g` it is an edit of the group. Pods in `later` do not exist at first.
+# The scheduler is interrupted at second 40.
 # `evicted` are the evictions by second; these pods go unless `stay`.
 X1 below the minimum: {group: {min: 3}, pods: &abc {a: "", b: "", c: ""}, then: &fails {10: {a: Failed}}, evicted: {70: b c}}
 X1 the minimum is met again: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 69: {a: Running}}, evicted: {}}
@@ -23,6 +24,12 @@ or should have gone: {group: {min: 3}, pods: *abc, then: {10: {a: terminating}},
 a terminating member hides no other loss: {group: {min: 3}, pods: *abc, then: {10: {a: terminating, b: gone}}, evicted: {70: c}}
 X3 a required subgroup: {group: {subgroups: &xy {x: {min: 2}, y: {min: 1}}}, pods: &tree {a: x, b: x, c: y}, then: *fails, evicted: {70: b c}}
 X3 an optional subgroup: {group: {minGroups: 1, subgroups: *xy}, pods: *tree, then: *fails, evicted: {70: b}}
+it is whole for a moment while another is being bound:
+  group: {minGroups: 1, subgroups: {x: {min: 2}, y: {min: 1}, z: {min: 1}}}
+  pods: {a: x, b: x, c: y, d: z}
+  later: d
+  then: {10: {a: gone}, 62: {d: placed}, 65: {a: Running, b: gone}, 68: {d: Running}}
+  evicted: {125: a}
 a refused eviction is repeated: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 85: {a: Running}}, stay: true, evicted: {70: b c, 80: b c}}
 evictions are only reported: {group: {min: 3}, pods: *abc, then: *fails, mode: report, evicted: {}}
 pods of another scheduler: {group: {min: 4}, pods: *abc, scheduler: other, evicted: {}}

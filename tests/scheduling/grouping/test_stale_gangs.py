@@ -33,8 +33,9 @@ def event(case: Json, name: str, what: str) -> ObjectChanged | ObjectRemoved:
         said["status"] = {"phase": "Succeeded", "conditions": [{"type": "DisruptionTarget", "status": "True"}]}
     if what == "terminating":
         said["metadata"]["deletionTimestamp"] = "1970-01-01T00:02:00Z"
-    if what in {"waiting", "gated"}:
+    if what in {"waiting", "gated", "placed"}:
         del said["runs"], said["status"]
+    if what in {"waiting", "gated"}:
         said["spec"] |= {"nodeSelector": {"no": "node"}, "schedulingGates": [{"name": "g"}] if what == "gated" else []}
     (pod,) = (one for one in objects({"pods": {name: said}}) if isinstance(one, Pod))
     return ObjectRemoved(pod) if what == "gone" else ObjectChanged(pod)

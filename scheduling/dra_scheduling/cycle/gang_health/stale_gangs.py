@@ -183,10 +183,12 @@ class StaleGangs(GangTimers):
         job = jobs.group_of(bound)
         if job is None or (job.key not in self._since and job.key not in self._held_back):
             return
-        # Of members that are placed together only the last one has the gang counted.
-        if jobs.tally(job).being_bound or (reached := self._reached.get(job.key)) is None:
+        tally, leaf, reached = jobs.tally(job), jobs.leaf_of(job, bound), self._reached.get(job.key)
+        # Of a leaf's members that are placed together only the last one has the parts counted.
+        if reached is None or tally.counts[leaf] - tally.followers[leaf] > tally.bound_by_leaf.get(leaf, 0):
             return
-        short = Losses(jobs, job, reached).parts
+        parts = reached.applied_to(job.root, job.replicated).walk()
+        short = {part.name for part in parts if not part.is_satisfied(tally.bound_by_leaf)}
         for clocks in (self._since, self._held_back):
             starts = clocks.get(job.key, {})
             exchange(clocks, job.key, {part: start for part, start in starts.items() if part in short} or None)
