@@ -38,11 +38,11 @@ def reclaimed(*pods):
     return [*pending("p", queue="b"), *evicted(*pods, reason="Reclaim")]
 
 
-def displacing(gpus, node, *pause):
+def displacing(gpus, node, *pause, **terms):
     """Queue a runs two pods and is promised so many GPUs on n. That ends, and both are reclaimed for the node."""
-    promised = [*running("v", 2, minimum=1, queue="a"), *pending("w", gpus=gpus, queue="a"), ev.Nominated("w0", "n")]
+    promised = [*pending("w", gpus=gpus, queue="a", **terms), ev.Nominated("w0", "n")]
     taken = [ev.Nominated("w0", ""), *pause, ev.Nominated("p0", node), *evicted("v0", "v1", reason="Reclaim")]
-    return [A, B, OTHER_RACK, *promised, *pending("p", queue="b"), 1, *taken]
+    return [A, B, OTHER_RACK, *running("v", 2, minimum=1, queue="a"), *promised, *pending("p", queue="b"), 1, *taken]
 
 
 def preempted(*pods, priority=1, **terms):
@@ -168,6 +168,7 @@ CASES = {
     ),
     "the job takes that promise too": ("", displacing(3, "n")),
     "the promise was too small to be the last victim": ("quota", displacing(2, "n")),
+    "the promise could not be reclaimed": ("quota", displacing(3, "n", priority=100)),
     "the promise has ended before": ("quota", displacing(3, "n", 2)),
     "the job takes another node": ("quota", displacing(3, "m")),
     "a second victim is within the quota": (

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Container
 from dataclasses import dataclass, field
 from math import inf
+from typing import NamedTuple
 
 from dra_histories.checker import events as ev
 
@@ -30,6 +31,15 @@ class Member:
         return bool(self.node) and not self.is_leaving
 
 
+class Edit(NamedTuple):
+    """When a gang's needs last changed, and how it was before that."""
+
+    time: float
+    needs: ev.Needs
+    members: list[Member]
+    reached: dict[str, int] | None
+
+
 @dataclass(eq=False)
 class Gang:
     name: str
@@ -49,9 +59,7 @@ class Gang:
     """Whether a pod of its queue was bound while it waited."""
     lost_room: bool = False
     """A node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
-    edit: tuple[float, ev.Needs, list[Member]] | None = None
-    """When its needs last changed, with the needs and the members before that."""
-    reached_before_edit: dict[str, int] | None = None
+    edit: Edit | None = None
 
     @property
     def running(self) -> list[Member]:
@@ -166,8 +174,7 @@ class Books:
             self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
 
     def _edit(self, gang: Gang, needs: ev.Needs) -> None:
-        gang.edit, gang.needs = (self.now, gang.needs, list(gang.members)), needs
-        gang.reached_before_edit = gang.reached
+        gang.edit, gang.needs = Edit(self.now, gang.needs, list(gang.members), gang.reached), needs
 
     def _hold(self, event: ev.Held) -> None:
         self.held = event
@@ -279,7 +286,7 @@ class Books:
             if not halves(pods):
                 gang.lost_at = inf
         elif pods and gang.reached is None and gang.edit is not None:
-            time, needs, members = gang.edit
+            time, needs, members, _ = gang.edit
             if (
                 self.now <= max(time, self.down_until) + EDIT_SECONDS
                 and time >= self.oldest_view(self.now)
@@ -295,8 +302,8 @@ class Books:
         elif ran and (halves(pods) or not has(pods, gang.needs.minimum)):
             gang.lost_gpus = pod.made.gpus + (gang.lost_gpus if gang.lost_at < inf else 0)
             gang.lost_at = min(gang.lost_at, self.now)
-            if gang.edit and gang.reached_before_edit and self.now < gang.edit[0] + EDIT_SECONDS:
+            if gang.edit and gang.edit.reached and self.now < gang.edit.time + EDIT_SECONDS:
                 # The scheduler may hear of the loss first, and then never sees the new minimum met.
-                gang.reached = gang.reached_before_edit
+                gang.reached = gang.edit.reached
         elif ran:
             gang.lost_at = inf

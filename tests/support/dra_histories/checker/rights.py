@@ -92,6 +92,7 @@ class Evictions:
         books = self._books
         path = books.path(pod.gang.workload.queue)
         side = _side(books, pod.gang.workload, preemptor.gang.workload)
+        displaced = [one for one in books.displaced_by(preemptor.gang) if books.is_preemptible(one.gang.workload)]
         for queue in dict.fromkeys([side[0], path[0]]):
             # Only the last victim may take its queue below the quota.
             lost = Counter[Gang]()
@@ -99,7 +100,7 @@ class Evictions:
                 lost[one.gang] += one.made.gpus * self._is_reclaimed(one)
             charged = books.charged(queue) + books.held_for_later(queue) + books.held_for_lost(queue)
             # A promised job is a victim like any other, but its withdrawal is told before the evictions.
-            for one in books.below(queue, books.displaced_by(preemptor.gang)):
+            for one in books.below(queue, displaced):
                 charged += one.made.gpus
                 lost[one.gang] += one.made.gpus
             if charged - lost.total() + max(lost.values()) <= queue.quota:
