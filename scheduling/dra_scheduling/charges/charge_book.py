@@ -73,10 +73,9 @@ class ChargeBook:
         self.touched_claims.update(self._by_input.get(key, ()))
 
     def follow_tree(self) -> None:
-        """Sum up along the tree as it is now, and forget the queues that have left it empty."""
+        """Sum up along the tree as it is now. Under a new tree, every reader of the touched queues starts over."""
         self.sums.set_paths(self.reader.sources.tree.attached)
-        for queue in filter(self._is_unused, self.touched_queues.names()):
-            self.touched_queues.discard(queue)
+        self.touched_queues.clear()
 
     def touch_estimates(self) -> None:
         """Note that published devices have changed, from which some demands are estimated."""

@@ -86,9 +86,9 @@ class TouchedQueues:
         self._marks[queue] = self._mark = self._mark + 1
         self._marks.move_to_end(queue)
 
-    def names(self) -> list[str]:
-        """Return all that are kept."""
-        return list(self._marks)
+    def clear(self) -> None:
+        """Forget all names. The readers' marks stay valid."""
+        self._marks.clear()
 
     def discard(self, queue: str) -> None:
         """Forget a name that nobody will ask about."""

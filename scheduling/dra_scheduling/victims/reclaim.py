@@ -133,10 +133,10 @@ class Reclaim(Rights):
         """Return the charges of the places held for lost and moved pods, by job; nothing if the units evict no pod."""
         found: dict[JobKey, dict[ObjectKey, VictimCharge]] = {}
         book, takes_room = self._cluster.holds, self._cluster.placements.takes_room
-        holds = [*book.of_kind(REPLACEMENT), *(one for one in book.of_kind(MOVE) if not takes_room(one.id))]
+        holds = [*book.of_kind(REPLACEMENT), *book.of_kind(MOVE)]
         for hold in holds if holds and any(one.hold is None for one in occupants_of(units)) else ():
-            if hold.charge is not None:
-                charge = VictimCharge(queue=hold.charge.queue, amounts=whole_amounts(hold.charge.amounts))
+            if (paid := hold.charge_beside(takes_room)) is not None:
+                charge = VictimCharge(queue=paid.queue, amounts=whole_amounts(paid.amounts))
                 found.setdefault(job_key_of(hold), {})[hold.key] = charge
         return found
 

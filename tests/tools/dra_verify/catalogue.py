@@ -12,7 +12,7 @@ from dra_verify.suites import Suite
 from dra_workloads.isolation import check_allowed
 
 HISTORIES = 20_000
-HISTORIES_A_PART = 2_500
+HISTORIES_PER_PART = 2_500
 """Half an hour of CPU time, so that a run that is stopped loses no more."""
 
 
@@ -42,8 +42,8 @@ SUITES = (
     Suite("oracle", ("make", "oracle")),
     Suite("brute-force", ("make", "brute-force")),
     *(
-        Suite(f"histories-{part}", ("make", "histories", f"FIRST={first}", f"HISTORIES={HISTORIES_A_PART}"))
-        for part, first in enumerate(range(0, HISTORIES, HISTORIES_A_PART), start=1)
+        Suite(f"histories-{part}", ("make", "histories", f"FIRST={first}", f"HISTORIES={HISTORIES_PER_PART}"))
+        for part, first in enumerate(range(0, HISTORIES, HISTORIES_PER_PART), start=1)
     ),
     Suite("upstream", ("make", "upstream-tests")),
     *(
