@@ -44,7 +44,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.12.2
+          image: dra-scheduler:0.12.3
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
