@@ -86,9 +86,14 @@ class DriverAdmission:
         return None
 
     def _is_later_executor(self, pod: Pod, time: str) -> bool:
-        """Whether it is the executor of a job created after that time. Replacing its pods makes no job later."""
+        """Whether it is the executor of a job created after that time."""
         driver = self._jobs.drivers.driver_of(pod)
-        return driver is not None and all(self._jobs.job_of(one).created > time for one in (driver, pod))
+        return driver is not None and min(self._created(driver), self._created(pod)) > time
+
+    def _created(self, pod: Pod) -> str:
+        """A gang outlives its pods, which are replaced. Any other group may be shared by a stream of applications."""
+        job = self._jobs.job_of(pod)
+        return job.created if job.is_gang else pod.metadata.creation_timestamp
 
     def _crowded(self, pod: Pod, job: Job) -> Refusal | None:
         if self._changes.journal.is_open:

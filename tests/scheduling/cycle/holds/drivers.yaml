@@ -55,6 +55,16 @@ a stream of drivers does not starve a reserving job:
     - {end: [x], reserved: {a: big}}
     - {end: [e1], wait: 1, started: {big: a, d2: "*"}}
 
+nor do drivers that name an older group:
+  nodes: {a: {gpus: 2}, b: {cpu: 64}}
+  groups: {shared: {min: 1}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 2}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {d1: {<<: *d1, group: shared, selector: {kubernetes.io/hostname: b}}}}, started: {d1: b}}
+    - {add: {pods: {e1: {<<: *e1, group: shared, cpu: 0, gpus: 1}}}, started: {e1: a}}
+    - {add: {pods: {d2: {<<: *d2, group: shared}}}, says: {d2: "waiting until Pod default/big has started"}}
+
 executors pass the room that is kept in a queue, and then further drivers wait:
   nodes: {a: {gpus: 8, cpu: 64}}
   quotas: {q: {quota: 2, limit: 2}}
