@@ -7,6 +7,12 @@ X1 below the minimum: {group: {min: 3}, pods: &abc {a: "", b: "", c: ""}, then: 
 X1 the minimum is met again: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 69: {a: Running}}, evicted: {}}
 a second loss gets a new grace period: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 30: {a: Running}, 50: {b: gone}}, evicted: {110: a c}}
 even if the gang was whole only for a moment: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 65: {a: Running, b: gone}}, evicted: {125: a c}}
+and a surplus member is being bound:
+  group: {min: 2}
+  pods: {a: "", b: "", d: ""}
+  later: d
+  then: {10: {a: gone}, 62: {d: placed}, 65: {a: Running, b: gone}, 68: {d: gone}}
+  evicted: {125: a}
 a further loss does not: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 50: {b: gone}}, evicted: {70: c}}
 nor does a member that is not enough: {group: {min: 3}, pods: *abc, then: {10: {a: gone, b: gone}, 65: {a: Running}}, evicted: {70: a c}}
 the loss of surplus: {group: {min: 2}, pods: *abc, then: *fails, evicted: {}}

@@ -183,15 +183,17 @@ class StaleGangs(GangTimers):
         job = jobs.group_of(bound)
         if job is None or (job.key not in self._since and job.key not in self._held_back):
             return
-        tally, leaf, reached = jobs.tally(job), jobs.leaf_of(job, bound), self._reached.get(job.key)
-        # Of a leaf's members that are placed together only the last one has the parts counted.
-        if reached is None or tally.counts[leaf] - tally.followers[leaf] > tally.bound_by_leaf.get(leaf, 0):
+        if (reached := self._reached.get(job.key)) is None:
             return
-        parts = reached.applied_to(job.root, job.replicated).walk()
-        short = {part.name for part in parts if not part.is_satisfied(tally.bound_by_leaf)}
+        tally, leaf = jobs.tally(job), jobs.leaf_of(job, bound)
+        whole = {leaf} if tally.bound_by_leaf.get(leaf, 0) >= reached.minimums.get(leaf, math.inf) else set()
+        # Of members that are placed together only the last one has the whole tree counted.
+        if not tally.being_bound:
+            parts = reached.applied_to(job.root, job.replicated).walk()
+            whole = {part.name for part in parts if part.is_satisfied(tally.bound_by_leaf)}
         for clocks in (self._since, self._held_back):
             starts = clocks.get(job.key, {})
-            exchange(clocks, job.key, {part: start for part, start in starts.items() if part in short} or None)
+            exchange(clocks, job.key, {part: start for part, start in starts.items() if part not in whole} or None)
 
     def _note_reached(self, job: Job) -> ReachedMinimums | None:
         reached = reached_minimums(self._cluster.jobs, job, self._reached.get(job.key))
