@@ -44,6 +44,14 @@ CASES = {
     ),
     "a new driver does not wait for the workers of a head that was replaced": replaced_head(),
     "even if all of them were replaced, too": replaced_head(Step(200, "crash", "ray"), Step(300, "crash", "ray")),
+    "a reservation that counts on evicting a service does not come and go": plan(
+        Wish("set", "JobSet", "a", size=3, linger=1),
+        Wish("web", "Deployment", "a", priority="low", size=2, linger=1),
+        Wish("job", "Job", "a", gpus=4, linger=1),
+        steps=[Step(200, "lose", "n0")],
+        nodes=(ev.NodeSet("n0", 4), ev.NodeSet("n1", 4), ev.NodeSet("n2", 4)),
+        queues=(ev.QueueSet("a", 5, 6),),
+    ),
     "it does not await a notebook": plan(Wish("notebook", "Notebook"), LARGE, SMALL._replace(size=3)),
     "its room is lent to a lower priority": plan(
         Wish("long", "Pod", run_time=900), LARGE, SMALL._replace(size=3, priority="low")

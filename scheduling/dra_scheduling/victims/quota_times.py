@@ -2,6 +2,7 @@
 
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
+from copy import copy
 from functools import cached_property
 from math import inf
 
@@ -68,6 +69,12 @@ class QuotaTimes:
                 return None
             found |= dict.fromkeys(needed)
         return [*found, *self.ending_by(max((one.time for one in found if one.time < inf), default=-inf), found)]
+
+    def without_staying(self) -> "QuotaTimes":
+        """Return the answers that do not count on borrowers which would leave only if the job evicted them."""
+        other = copy(self)
+        other._ends = [one for one in self._ends if not self._times.stays(one.occupant)]  # noqa: SLF001 - its own copy
+        return other
 
     def fits_without(self, ends: Sequence[PodEnd]) -> bool:
         """Whether there is room once these pods have ended."""

@@ -212,6 +212,10 @@ class RoomTimes:
         """Return those of these occupants that will leave, the first one first."""
         return _leaving(map(self._end_if_lent, occupants))
 
+    def stays(self, one: Occupant) -> bool:
+        """Whether an occupant is not expected to leave by itself."""
+        return self._end(one).stays
+
     def _first_slots(self, nodes: Iterable[str]) -> FreeRoom | None:
         count, own, slots = self._preemptor.count, self._own, self._slots
         every = ((time, weight, node not in own, node) for node in nodes for time, weight, _ in slots[node])

@@ -228,7 +228,8 @@ class RoomChoice:
         if not (later or is_kept or first.place):
             return None
         is_overtaken = is_kept or any(one.job.queue == job.queue for one in later)
-        quota = (self._quota.soonest() if is_overtaken else None) or ()
+        # Services are victims that the trial has to find again, or a reservation would end its own reason.
+        quota = (self._quota.without_staying().soonest() if is_overtaken else None) or ()
         # The trial takes these for nothing. With pods that end late it would find no victims, and no sooner place.
         useful = self._times.ends_of(one for one in later if one.node in self._times.nodes)
         soon = [one for one in useful if -inf < one.time <= (now + until) / 2][:MOST_ENDING]
