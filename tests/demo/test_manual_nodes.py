@@ -32,10 +32,10 @@ def test_a_gang_of_the_page_about_workloads_starts_in_the_queues_of_the_two_team
 
 
 def test_the_sample_that_the_demo_suggests_leaves_its_classes_as_they_are() -> None:
-    def selectors(objects):
-        return {one["metadata"]["name"]: one["spec"]["selectors"] for one in objects if one["kind"] == "DeviceClass"}
+    def specs(objects):
+        return {one["metadata"]["name"]: one["spec"] for one in objects if one["kind"] == "DeviceClass"}
 
-    before = selectors(manual_nodes.cluster())
-    applied = selectors(yaml.safe_load_all(text_of("manifests/samples/new-node.yaml")))
+    before = specs(manual_nodes.cluster())
+    applied = specs(yaml.safe_load_all(text_of("manifests/samples/new-node.yaml")))
 
     assert {name: applied[name] for name in applied if name in before} == {"gpu.nvidia.com": before["gpu.nvidia.com"]}
