@@ -1,7 +1,7 @@
 """The command lines of the four programs, for one machine and one throw-away cluster."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import yaml
@@ -37,6 +37,8 @@ WITHOUT_KUBELETS = Profile(
         f"--disable-admission-plugins={ADMISSION_OFF}",
     ),
 )
+WITH_POD_COLLECTOR = replace(WITHOUT_KUBELETS, controllers=f"{CONTROLLERS},pod-garbage-collector-controller")
+"""Without that controller, a Job's pod that is deleted before it has a node keeps its finalizer."""
 WITH_KUBELETS = Profile(
     controllers=f"{CONTROLLERS},disruption-controller,root-ca-certificate-publisher-controller",
     apiserver_flags=(

@@ -14,7 +14,7 @@ from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS, Mirror
 from dra_cluster.operators import RunningOperator, run_all
 from dra_cluster.witness import Witness
 from dra_controlplane.client import Json
-from dra_controlplane.commands import WITHOUT_KUBELETS, Profile
+from dra_controlplane.commands import WITH_POD_COLLECTOR, Profile
 from dra_controlplane.installation import BASE, OPERATOR_NAMESPACE, ROOT, documents, install, opt_in_policy
 from dra_controlplane.server import ControlPlane
 from dra_scheduling.model.crds.bindrequests import TERMS
@@ -29,10 +29,10 @@ from dra_workloads.play import REST_SECONDS, STALENESS_SECONDS, Play
 from dra_workloads.turns import Turns
 
 PROFILE = Profile(
-    controllers=f"{WITHOUT_KUBELETS.controllers},pod-garbage-collector-controller",
+    controllers=WITH_POD_COLLECTOR.controllers,
     # Without a route, the server finds no address to publish, and it would not publish loopback.
     apiserver_flags=(
-        *WITHOUT_KUBELETS.apiserver_flags,
+        *WITH_POD_COLLECTOR.apiserver_flags,
         "--advertise-address=127.0.0.1",
         "--endpoint-reconciler-type=none",
     ),

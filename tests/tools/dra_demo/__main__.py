@@ -20,6 +20,7 @@ import yaml
 from rich.console import Console
 
 from dra_controlplane.build import is_at_least
+from dra_controlplane.commands import WITH_POD_COLLECTOR
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.installation import (
     DEVELOPMENT,
@@ -94,7 +95,7 @@ def main() -> int:
 
 
 def _started_plane(stack: ExitStack, screen: Screen, *, keeps: bool) -> ControlPlane:
-    plane = ControlPlane(ending=PlaneEnding.BY_HAND if keeps else PlaneEnding.WITH_OWNER)
+    plane = ControlPlane(ending=PlaneEnding.BY_HAND if keeps else PlaneEnding.WITH_OWNER, profile=WITH_POD_COLLECTOR)
     stack.callback(plane.stop)
     with screen.working("starting etcd, kube-apiserver and kube-controller-manager"):
         plane.start()
