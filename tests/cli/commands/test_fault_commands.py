@@ -41,6 +41,15 @@ def test_with_a_listed_key_the_member_is_replaced():
     assert "faults" not in result
 
 
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_explain_warns_of_a_gang_that_has_lost_a_member(is_lost):
+    left = (one for one in CLUSTER.split("\n---\n") if not (is_lost and "kind: Pod\n" in one and "train-1" in one))
+
+    out = dra("explain", "podgroup", "train", "-f", "-", "-o", "table", text="\n---\n".join(left)).out
+
+    assert ("with 1 of 2 pods; these may be evicted after its grace period" in " ".join(out.split())) == is_lost
+
+
 def test_a_pod_that_stays_says_why():
     bare = re.sub(r"ownerReferences:.*", "", CLUSTER)
 
