@@ -48,7 +48,6 @@ from dra_scheduling.model.metadata.revocations import (
     TermStart,
     is_withdrawn,
     may_come_again,
-    pod_version,
     with_pod_version,
     with_term,
 )
@@ -229,7 +228,7 @@ class BindRequestWriter(QueuedWriter):
         if not is_wanted():
             return False
         found = await stored.read()
-        has_arrived = found is not None and _is_same_decision(found, wanted)
+        has_arrived = stored.has_arrived(wanted, found)
         try:
             is_bound = await revoke_late_writes(self.api, self.cache.get(Pod, pod.key) or pod, found, is_wanted)
         except ApiError as error:
@@ -333,13 +332,6 @@ class BindRequestWriter(QueuedWriter):
             and not current.metadata.is_deleting
             and not current.spec.node_name
         )
-
-
-def _is_same_decision(found: BindRequest, wanted: BindRequest) -> bool:
-    def marks(one: BindRequest) -> tuple[object, ...]:
-        return one.pod_uid, pod_version(one), one.spec.selected_node, one.spec.promise, one.spec.gang
-
-    return found.phase != FAILED and marks(found) == marks(wanted)
 
 
 def _may_be_withdrawn(found: BindRequest | None, promise: BindRequest) -> bool:

@@ -55,16 +55,24 @@ class InstalledCrd:
 class StoredRequest:
     """The BindRequest of one pod. Methods retry, then raise `ApiError`. `is_in_doubt` once a write got no answer."""
 
-    __slots__ = ("_api", "_crd", "_key", "is_in_doubt")
+    __slots__ = ("_api", "_crd", "_key", "_unanswered", "is_in_doubt")
 
     def __init__(self, api: Api, key: ObjectKey, crd: InstalledCrd | None = None) -> None:
         self._api = api
         self._crd = crd or InstalledCrd()
         self._key = key
+        self._unanswered: set[int] = set()
+        """The numbers of the decisions that were sent without an answer."""
         self.is_in_doubt = False
 
+    def has_arrived(self, wanted: BindRequest, found: BindRequest | None) -> bool:
+        """Whether `found` holds the decision. One that has failed since is not written again: its room is free."""
+        if found is None or _marks(found) != _marks(wanted):
+            return False
+        return found.phase != FAILED or found.spec.decision in self._unanswered
+
     async def put(self, wanted: BindRequest, cached: BindRequest | None, is_wanted: Callable[[], bool]) -> bool:
-        """Return whether a living BindRequest for the pod is there in the end, of the same gang if it has one.
+        """Return whether the decision has arrived, or a living BindRequest for the pod, of the same gang if any.
 
         After a conflict or an unclear answer the server's own object says what is to be done.
         """
@@ -113,7 +121,7 @@ class StoredRequest:
             if found.phase != FAILED and found.spec.promise is None:
                 # Another replica was faster, or an earlier request of ours was applied without an answer.
                 return wanted.spec.gang in {None, found.spec.gang} and wanted.spec.promise is None
-            if self.is_in_doubt and wanted.spec.promise is not None and found.spec.promise == wanted.spec.promise:
+            if self.is_in_doubt and self.has_arrived(wanted, found):
                 return True
             # A CRD without podUID has no observedGeneration either: the old status would count for the new decision.
             if found.spec.pod_uid:
@@ -130,6 +138,7 @@ class StoredRequest:
             answer = await self._api.request(method, path, body)
         except UnclearError:
             self.is_in_doubt = True
+            self._unanswered.add(request.spec.decision)
             raise
         # KAI's CRDs have no podUID.
         self._crd.may_prune = not answer.get("spec", {}).get("podUID")
@@ -154,6 +163,10 @@ class StoredRequest:
     async def _delete(self, found: BindRequest, **preconditions: str) -> None:
         path = BIND_REQUESTS.object_path(self._key)
         await delete_if_there(self._api, path, {"uid": found.metadata.uid, **preconditions})
+
+
+def _marks(request: BindRequest) -> tuple[object, ...]:
+    return request.pod_uid, pod_version(request), request.spec.selected_node, request.spec.promise, request.spec.gang
 
 
 def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:

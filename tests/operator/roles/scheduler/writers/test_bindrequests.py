@@ -3,12 +3,13 @@ import pytest
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
+from dra_kube.api import MERGE_PATCH
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_operating.objects import at, bind_request, raw
 from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
 from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.watch.cache import Cache
-from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.metadata.revocations import POD_VERSION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
@@ -132,6 +133,42 @@ async def test_an_unclear_answer_to_a_write_that_was_applied_is_no_second_reques
 
     assert world.told == ["Done"]
     assert world.api.verbs() == ["create", "patch"]
+
+
+@pytest.mark.parametrize("is_first", [True, False])
+@pytest.mark.parametrize("can_revoke", [True, False])
+async def test_a_decision_that_fails_before_its_write_is_answered_is_not_written_again(
+    world: World, *, is_first: bool, can_revoke: bool
+) -> None:
+    if not is_first:
+        world.there_is(bind_request(pod("p"), phase=FAILED))
+
+    def fail_and_lose_the_answer(method: str, _: str) -> ApiError | None:
+        if method in {"POST", "PUT"}:
+            status = {"phase": FAILED, "observedGeneration": world.request().metadata.generation}
+            world.api.server.call("PATCH", f"{PATH}/status", {"status": status}, MERGE_PATCH)
+            return UnclearError("write", 0, reason="TimeoutError")
+        return None
+
+    world.api.after = fail_and_lose_the_answer
+    world.api.before = lambda method, _: ApiError("patch", 403) if method == "PATCH" and not can_revoke else None
+
+    await world.decide()
+
+    assert world.api.verbs() == ["create" if is_first else "replace", "patch"]
+    assert (world.request().phase, world.told) == (FAILED, ["Done"])
+
+
+async def test_an_earlier_failure_of_the_same_decision_is_not_taken_for_a_write_that_was_lost(world: World) -> None:
+    await world.decide()
+    world.there_is(
+        msgspec.structs.replace(world.request(), status=BindRequestStatus(phase=FAILED, observed_generation=1))
+    )
+    world.api.faults.append(Fault(verb="replace", path="", error=UnclearError("replace", 0, reason="reset")))
+
+    await world.decide()
+
+    assert (world.request().spec.decision, world.request().phase, world.told) == (1, "", ["Done", "Done"])
 
 
 async def test_an_unclear_answer_to_a_write_that_was_lost_is_written_again(world: World) -> None:
