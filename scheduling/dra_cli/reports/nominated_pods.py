@@ -39,7 +39,8 @@ def fate_of(cluster: Cluster, claim: NodeClaim, nominee: Nominee, now: str) -> F
     template = cluster.inventory.template(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
     if template is None:
         return Fate(pod=name, message="the NodePool of the NodeClaim is not there any more")
-    views = Surveyor(cluster, asked, now).types_of(template, is_counted=True)
+    with cluster.statement():
+        views = tuple(Surveyor(cluster, asked, now).types_of(template, is_counted=True))
     return Fate(pod=name, groups=grouped(view for view in views if not view.is_foreign))
 
 

@@ -9,7 +9,7 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.devices.ledger import Source
+from dra_scheduling.devices.ledger import Source, holder_of
 from dra_scheduling.inventory.replacements import is_replacement, is_to_go
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
@@ -19,6 +19,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight
 from dra_scheduling.provisioning.nodepool_limits import is_in_exceeded_pool
+from dra_scheduling.state.claim_book import claim_source
 from dra_scheduling.template_devices import Replanning
 
 
@@ -70,7 +71,8 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     `emptying` are nodes that pods are about to leave. No node in `closed` takes a pod any more. `ready` are the nodes
     whose published devices count, None if they all do. `replanning` says whose devices are free because the pods
     `going` end or are planned anew. `in_flight` are the NodeClaims to come, in the order in which they are asked.
-    `candidates` are the closed nodes that a simulation takes away.
+    `candidates` are the closed nodes that a simulation takes away. `wide` are the ledger's entries of claims that are
+    planned anew, and whose devices several nodes reach.
     """
 
     going: frozenset[str] = frozenset()
@@ -80,6 +82,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     replanning: Replanning = Replanning()
     in_flight: tuple[NodeClaim, ...] = ()
     candidates: tuple[Node, ...] = ()
+    wide: tuple[Source, ...] = ()
 
     @classmethod
     def of(
@@ -100,19 +103,31 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
         nodes = cluster.nodes
         is_settling = any(state.node.is_being_set_up for state in nodes.values())
         ready = (name for name, state in nodes.items() if not state.node.is_being_set_up)
+        replanning = replanned(cluster, going, cluster.claims.values() if going else ())
         return cls(
             going=going,
             emptying=recovering.union(pod.spec.node_name for pod in leaving),
             closed=closed,
             ready=frozenset(ready) if is_settling else None,
-            replanning=replanned(cluster, going, cluster.claims.values() if going else ()),
+            replanning=replanning,
             in_flight=flying,
+            wide=tuple(_wide(cluster, replanning)),
         )
 
 
 def replanned(cluster: Cluster, going: frozenset[str], claims: Iterable[ResourceClaim]) -> Replanning:
     """Return which of these claims get devices anew. One that another pod is just being bound with is in use."""
     return Replanning.of(going, (claim for claim in claims if cluster.claims.intended_consumers(claim.key) <= going))
+
+
+def _wide(cluster: Cluster, replanning: Replanning) -> Iterator[Source]:
+    if not replanning.holders or not any(True for _ in cluster.pools.wide()):
+        return
+    for claim in cluster.claims.values():
+        if (allocation := claim.status.allocation) is not None and holder_of(claim) in replanning.holders:
+            reaches = (cluster.pools.reach_of_device(one.device_id) for one in allocation.devices.results)
+            if any(one.is_everywhere or len(one.nodes) > 1 for one in reaches):
+                yield claim_source(claim)
 
 
 def _moving(cluster: Cluster, flying: Iterable[NodeClaim], closed: frozenset[str]) -> Iterator[Pod]:

@@ -175,13 +175,16 @@ def _with_allocation(item: PodClaim) -> ResourceClaim:
 def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> PendingPod | Refusal:
     """Return what the pod asks for, or what it waits for whatever nodes there are.
 
-    A pod that has a node is asked as it will be without one: its claims that are planned anew have no devices then.
+    A pod that has a node is asked as it will be without one. Claims that are planned anew have no devices.
     """
     if pod.spec.node_name:
         # Its replacement has the whole run time ahead, which decides whether it passes a reservation.
         unplaced = replace(pod, spec=replace(pod.spec, node_name=""), status=replace(pod.status, start_time=""))
         return _asked(cluster, unplaced, _anew(cluster, pod, replanning))
-    return _asked(cluster, pod, usable_claims(cluster, pod))
+    resolved = usable_claims(cluster, pod)
+    if not isinstance(resolved, Refusal) and any(replanning.concerns(item.claim) for item in resolved.claims):
+        resolved = _anew(cluster, pod, replanning)
+    return _asked(cluster, pod, resolved)
 
 
 def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> PendingPod | Refusal:

@@ -355,7 +355,7 @@ class Planner:
     def _on_any_host(self, asked: PendingPod, where: Confinement = ANYWHERE) -> Verdict:
         topology = self._topology
         self.hosts.context.effort.of_pod = 0
-        if asked.domains or asked.pod.metadata.uid in self._options.existing:
+        if self._existing.may_relent(asked) or asked.pod.metadata.uid in self._options.existing:
             if undecided := topology.undecided(asked):
                 return (undecided,)
             if where.first_host is None and (host := self._existing.take(asked)):

@@ -156,6 +156,28 @@
   pods: {going: {runs: n1, deleting: true, claims: [held]}, p: {wants: [r]}, q: {wants: [r]}}
   joins: {n1: [p]}
   makes: [{pods: [q]}]
+- name: a claim that its last user leaves takes the next one to a node that is there
+  types: {gpu: {devices: {a: 1}}}
+  nodes: {n1: {taints: ["closed:NoSchedule"]}, n2: {}}
+  slices: [{node: n1, pool: n1, devices: [x]}, {node: n2, pool: n2, devices: [x]}]
+  claims: {common: {has: [n1/x], at: {host: n1}, users: [going]}}
+  pods: {going: {runs: n1, deleting: true, claims: [common]}, p: {claims: [common]}, q: {claims: [common]}}
+  joins: {n2: [p, q]}
+- name: a claim that its last user leaves gets a new node where none has a device
+  types: {gpu: {devices: {a: 1}}}
+  nodes: {n1: {taints: ["closed:NoSchedule"]}, n2: {}}
+  slices: [{node: n1, pool: n1, devices: [x]}]
+  claims: {common: {has: [n1/x], at: {host: n1}, users: [going]}}
+  pods: {going: {runs: n1, deleting: true, claims: [common]}, p: {claims: [common]}, q: {claims: [common]}}
+  makes: [{pods: [p, q]}]
+- name: a device of the network that a pod leaves serves on another node that is there
+  types: {plain: {}}
+  nodes: {n1: {cpu: 1}, n2: {}}
+  slices: [{pool: net, node: all, devices: [x]}]
+  claims: {held: {has: [net/x], users: [going]}}
+  pods: {going: {claims: [held], runs: n1, deleting: true}, p: {wants: [r], cpu: 2}, q: {wants: [r], cpu: 2}}
+  joins: {n2: [p]}
+  refuses: {q: no new node}
 - name: a node to be avoided that pods leave is taken where nothing else is
   pools: {}
   nodes: {n1: {cpu: 4, taints: ["slow:PreferNoSchedule"]}}

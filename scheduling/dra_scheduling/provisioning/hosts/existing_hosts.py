@@ -12,6 +12,7 @@ from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirements
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.ledger import holder_of
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.inventory import MachineTable, requested_drivers
 from dra_scheduling.inventory.machine import machine_of_node
@@ -58,6 +59,8 @@ class Hosts:
         self._owed: dict[str, list[PendingPod]] = {}
         self._owing: dict[ObjectKey, str] = {}
         self._claims: dict[str, list[ObjectKey]] = {}
+        for source in situation.wide:
+            cluster.statement().release(source)
         published = Published(cluster.pools, situation.ready, _common_features(cluster))
         allocator = TemplateAllocator(
             published, cluster.ledger, cluster.inventory.bindings(), situation.replanning, cluster.journal
@@ -317,7 +320,7 @@ class KnownHosts:
 
 
 class ExistingNodes:
-    """The nodes that take moved pods, or pods for which the plan opens a domain. The ranking says which to ask."""
+    """The nodes that take moved pods, or pods whose obstacle the plan removes. The ranking says which to ask."""
 
     __slots__ = ("_budget", "_cluster", "_hosts", "_last", "_left", "_situation", "_there")
 
@@ -329,6 +332,13 @@ class ExistingNodes:
         self._there = {host.spec.name: host for host in hosts.all if host.spec.origin is Origin.THERE}
         self._last: dict[Hashable, tuple[str, ...]] = {}
         self._left: dict[Hashable, Iterator[str]] = {}
+
+    def may_relent(self, asked: PendingPod) -> bool:
+        """Whether a node that refused the pod may take it in the plan, although no pod leaves that node."""
+        situation = self._situation
+        if asked.domains or (situation.wide and asked.pod_class.has_devices):
+            return True
+        return any(holder_of(item.claim) in situation.replanning.holders for item in asked.resolved.claims)
 
     def take(self, asked: PendingPod) -> PlannedNode | None:
         """Return the node that takes the pod from now on, None if there is none."""
