@@ -148,6 +148,27 @@ def test_an_earlier_minimum_counts_only_if_the_fault_can_have_hidden_the_edit(fa
 
 
 @pytest.mark.parametrize(
+    ("fault_at", "decided_at", "floor"),
+    [(95, 90, 1), (95, 105, 2), (-300, 90, 2)],
+    ids=["hidden", "decided after", "seen"],
+)
+def test_a_gang_without_members_keeps_its_earlier_minimum_only_if_a_fault_hid_that(fault_at, decided_at, floor) -> None:
+    site = Site()
+    books = site.world.books
+    first = [Needs("g", {"": 1}), Created("old", "p", "g", 1), Bound("old", "node"), Created("new", "p", "g", 1)]
+    later = [(50, Needs("g", {"": 2})), (100, Deleted("old")), (decided_at, Nominated("new", "node"))]
+    site.checker.trouble.add(fault_at, 20)
+    books.down_until = site.checker.trouble.ends_at
+    for time, event in sorted(
+        [*((0, one) for one in first), *later, (112, Bound("new", "node"))], key=lambda one: one[0]
+    ):
+        books.now = time
+        books.add(event)
+
+    assert books.gangs["g"].floor == {"": floor}
+
+
+@pytest.mark.parametrize(
     ("is_decided", "broken"), [(True, ""), (False, "part: g-1-1 is bound, though the minimum of g was never decided")]
 )
 def test_a_new_member_may_be_bound_alone_only_beside_the_earlier_minimum(*, is_decided: bool, broken: str) -> None:

@@ -60,6 +60,8 @@ class Gang:
     lost_room: bool = False
     """A node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
     edit: Edit | None = None
+    emptied: tuple[float, dict[str, int] | None] = (-inf, None)
+    """When its last running member left, and what it had reached."""
 
     @property
     def running(self) -> list[Member]:
@@ -185,6 +187,10 @@ class Books:
             gang.was_passed |= gang.was_overtaken and bool(rivals - {gang.workload.queue})
 
     def _bind(self, pod: Member, event: ev.Bound) -> None:
+        time, reached = pod.gang.emptied
+        if reached and not pod.gang.running and -inf < pod.nomination[0] < time and self._is_unseen(time):
+            # To the scheduler the gang has never been without a member.
+            pod.gang.reached = reached
         pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
         for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
             gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
@@ -287,17 +293,17 @@ class Books:
                 gang.lost_at = inf
         elif pods and gang.reached is None and gang.edit is not None:
             time, needs, members, _ = gang.edit
-            if (
-                self.now <= max(time, self.down_until) + EDIT_SECONDS
-                and time >= self.oldest_view(self.now)
-                and {*pods} <= {*members}
-                and has(pods, needs.minimum)
-            ):
+            if self._is_unseen(time) and {*pods} <= {*members} and has(pods, needs.minimum):
                 gang.reached = dict(needs.minimum)
+
+    def _is_unseen(self, time: float) -> bool:
+        """Whether the scheduler may not have acted yet on what happened then."""
+        return self.now <= max(time, self.down_until) + EDIT_SECONDS and time >= self.oldest_view(self.now)
 
     def _leave(self, pod: Member) -> None:
         ran, pod.is_leaving, gang = pod.runs, True, pod.gang
         if not (pods := gang.running):
+            gang.emptied = (self.now, gang.reached) if ran else gang.emptied
             gang.reached, gang.lost_at, gang.lost_room = None, inf, False
         elif ran and (halves(pods) or not has(pods, gang.needs.minimum)):
             gang.lost_gpus = pod.made.gpus + (gang.lost_gpus if gang.lost_at < inf else 0)
