@@ -3,9 +3,8 @@
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
 metadata:
-  name: gpu.nvidia.com
+  name: whole-gpu
 spec:
-  extendedResourceName: nvidia.com/gpu
   selectors:
     - cel:
         expression: device.driver == 'gpu.nvidia.com' && device.attributes['gpu.nvidia.com'].type == 'gpu'
@@ -29,7 +28,7 @@ spec:
       requests:
         - name: gpu
           exactly:
-            deviceClassName: gpu.nvidia.com
+            deviceClassName: whole-gpu
         - name: nic
           exactly:
             deviceClassName: rdma-nic
