@@ -127,13 +127,6 @@ def as_seen(snapshot: Snapshot, state: GangState) -> GangState:
     return replace(state, status=written.reason, message=written.message)
 
 
-def stale_texts(cluster: Cluster, pods: Sequence[Pod]) -> list[str]:
-    """Return what each gang of these pods lacks that has lost a member, while its grace period runs."""
-    jobs = {job.key: job for job in map(cluster.jobs.job_of, pods) if job.key in cluster.jobs.groups}
-    stale = filter(None, (group_report(cluster, jobs[key], {}).stale for key in sorted(jobs)))
-    return [f"{one.message}; these may be evicted after its grace period" for one in stale]
-
-
 def _is_over(cluster: Cluster, job: Job) -> bool:
     """Whether only finished pods are left of a job that its manager has ended."""
     return bool(job.manager and job.fault) and all(pod.is_finished for pod in cluster.jobs.members(job))

@@ -47,7 +47,7 @@ def test_explain_warns_of_a_gang_that_has_lost_a_member(is_lost):
 
     out = dra("explain", "podgroup", "train", "-f", "-", "-o", "table", text="\n---\n".join(left)).out
 
-    assert ("with 1 of 2 pods; these may be evicted after its grace period" in " ".join(out.split())) == is_lost
+    assert ("with 1 of 2 pods; its remaining pods may be evicted" in " ".join(out.split())) == is_lost
 
 
 def test_a_pod_that_stays_says_why():

@@ -17,7 +17,6 @@ from dra_cli.reports.explain.position_rows import ignored_times, written_positio
 from dra_cli.reports.explain.shared_cache import explain_cache
 from dra_cli.reports.explain.wait_summary import summary_in, warnings_about
 from dra_cli.reports.explain.workload_pods import WorkloadIndex
-from dra_cli.reports.gang_states import stale_texts
 from dra_cli.reports.queue_tables import first_of
 from dra_cli.sources.shard_filter import SHOWN_SHARDS
 from dra_cli.sources.snapshots import ReadScope, Snapshot
@@ -84,8 +83,8 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     }
     table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:
-        texts = [text for pod in pods[:1] for text in warnings_about(cluster, pod)] + stale_texts(cluster, pods)
-        warnings = [f"Warning: {text}" for text in texts]
+        of_jobs = {cluster.jobs.job_of(pod).key: pod for pod in pods}.values()
+        warnings = dict.fromkeys(f"Warning: {text}" for pod in of_jobs for text in warnings_about(cluster, pod))
         return _single(title, item, [f"{title}: {summary}", *warnings, table])
     reported = (pod for pod in pending if written_reason([pod]))
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)

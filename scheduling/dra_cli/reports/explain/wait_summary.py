@@ -40,6 +40,7 @@ from dra_scheduling.basics.refusals import Refusal, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.cycle.status.wait_messages import in_other_shard
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import too_large
@@ -124,9 +125,13 @@ def summary_in(
 
 
 def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
-    """Return the mistakes in the pod's job that do not keep it from starting."""
-    job = cluster.jobs.batch_job_of(pod) if cluster.jobs.job_of(pod).is_gang else None
-    return (str(mistake),) if job and (mistake := job_at_risk(cluster.jobs, pod, job)) else ()
+    """Return what threatens the pod's gang: a mistake in its Job, and the loss of a member."""
+    gang = cluster.jobs.job_of(pod)
+    job = cluster.jobs.batch_job_of(pod) if gang.is_gang else None
+    mistake = job and job_at_risk(cluster.jobs, pod, job)
+    stale = group_report(cluster, gang, {}).stale if gang.key in cluster.jobs.groups else None
+    loss = stale and f"{stale.message}; its remaining pods may be evicted when the grace period ends"
+    return tuple(str(one) for one in (mistake, loss) if one)
 
 
 def wait_summary(

@@ -186,9 +186,10 @@ class StaleGangs(GangTimers):
         if (reached := self._reached.get(job.key)) is None:
             return
         tally, leaf = jobs.tally(job), jobs.leaf_of(job, bound)
-        whole = {leaf} if tally.bound_by_leaf.get(leaf, 0) >= reached.minimums.get(leaf, math.inf) else set()
-        # Of members that are placed together only the last one has the whole tree counted.
-        if not tally.being_bound:
+        if tally.being_bound:
+            # Of members that are placed together only the last one has the whole tree counted.
+            whole = {leaf} if tally.bound_by_leaf.get(leaf, 0) >= reached.minimums.get(leaf, math.inf) else set()
+        else:
             parts = reached.applied_to(job.root, job.replicated).walk()
             whole = {part.name for part in parts if part.is_satisfied(tally.bound_by_leaf)}
         for clocks in (self._since, self._held_back):
