@@ -99,6 +99,7 @@ class BindRequestWriter(QueuedWriter):
         self._slots = Slots(WORKERS)
         self._latest: dict[str, _GroupWrites] = {}
         """By pod UID, the writes of its last decision, until they end."""
+        self._writing: dict[ObjectKey, StoredRequest] = {}
         self._unrevoked: dict[ObjectKey, Pod] = {}
         self._removed: dict[ObjectKey, BindRequest] = {}
         # Apart from the writers: pods whose status cannot be written must not hold them up.
@@ -127,9 +128,11 @@ class BindRequestWriter(QueuedWriter):
     def changed(self, request: BindRequest) -> None:
         """Take note that the name is taken: this request stands in the place of a removed one."""
         self._removed.pop(request.key, None)
+        self._note_failure(request)
 
     def removed(self, request: BindRequest) -> None:
         """Take note that a BindRequest is gone: only its name kept a repeated creation out, so it keeps its room."""
+        self._note_failure(request)
         pod = None if request.phase == SUCCEEDED else self._exposed_by(request)
         # The pod of another shard is left to that one, which knows its next request.
         if pod is not None and scheduler_of(pod) == pod.spec.scheduler_name and pod.key == request.key:
@@ -137,6 +140,10 @@ class BindRequestWriter(QueuedWriter):
             self.revoke(pod)
         else:
             self.gone(request)
+
+    def _note_failure(self, request: BindRequest) -> None:
+        if request.phase == FAILED and (stored := self._writing.get(request.key)):
+            stored.failed = request
 
     async def run_revocations(self) -> None:
         """Write the revocations that nobody waits for, until cancelled."""
@@ -159,10 +166,14 @@ class BindRequestWriter(QueuedWriter):
         await self._write_member(assignment, writes)
 
     @asynccontextmanager
-    async def _turn(self, pod: ObjectKey) -> AsyncIterator[Slot]:
+    async def _turn(self, pod: ObjectKey, stored: StoredRequest) -> AsyncIterator[Slot]:
         """Wait for the pod's earlier writes, and only then for a slot: one in doubt must not hold up other pods."""
         async with self._turns.at(pod), self._slots.taken() as slot:
-            yield slot
+            self._writing[pod] = stored
+            try:
+                yield slot
+            finally:
+                del self._writing[pod]
 
     async def _write_member(self, assignment: Assignment, writes: _GroupWrites) -> None:
         stored = StoredRequest(self.api, assignment.pod.key, self._crd)
@@ -197,7 +208,7 @@ class BindRequestWriter(QueuedWriter):
             for one in (assignment, *(member for member, _ in writes.results)):
                 self.reports.ended(one.pod, WriteResult.UNSETTLED)
 
-        async with self._turn(pod.key) as slot:
+        async with self._turn(pod.key, stored) as slot:
             if writes.is_incomplete:
                 return WriteResult.DROPPED
             wanted = bind_request(assignment, self.backoff_limit, writes.gang_id, self.gpu)
@@ -261,10 +272,10 @@ class BindRequestWriter(QueuedWriter):
 
     async def _delete(self, pod: Pod, is_meant: Callable[[BindRequest], bool]) -> bool:
         """Return whether this replica has nothing left to delete."""
+        stored = StoredRequest(self.api, pod.key)
         try:
-            async with self._turn(pod.key):
+            async with self._turn(pod.key, stored):
                 if self.may_write():
-                    stored = StoredRequest(self.api, pod.key)
                     await stored.delete_if(
                         lambda found: found.pod_uid == pod.metadata.uid and is_meant(found), self._revoke_repeats
                     )

@@ -55,7 +55,7 @@ class InstalledCrd:
 class StoredRequest:
     """The BindRequest of one pod. Methods retry, then raise `ApiError`. `is_in_doubt` once a write got no answer."""
 
-    __slots__ = ("_api", "_crd", "_key", "_unanswered", "is_in_doubt")
+    __slots__ = ("_api", "_crd", "_key", "_unanswered", "failed", "is_in_doubt")
 
     def __init__(self, api: Api, key: ObjectKey, crd: InstalledCrd | None = None) -> None:
         self._api = api
@@ -63,6 +63,8 @@ class StoredRequest:
         self._key = key
         self._unanswered: set[int] = set()
         """The numbers of the decisions that were sent without an answer."""
+        self.failed: BindRequest | None = None
+        """The last failure that the watch has shown meanwhile. The request may have been deleted since."""
         self.is_in_doubt = False
 
     def has_arrived(self, wanted: BindRequest, found: BindRequest | None) -> bool:
@@ -115,14 +117,16 @@ class StoredRequest:
             await self._send("PUT", BIND_REQUESTS.object_path(self._key), _successor(found, withdrawn(request)))
 
     async def _write_over(self, found: BindRequest | None, wanted: BindRequest) -> bool:
+        if self.is_in_doubt and self.has_arrived(wanted, found):
+            return True
+        if self.has_arrived(wanted, self.failed):
+            return False
         if found is not None and (found.pod_key, found.pod_uid) == (wanted.pod_key, wanted.pod_uid):
             if found.metadata.is_deleting:
                 raise ConflictError("replace bindrequest", 409, reason="Conflict", message="it is being deleted")
             if found.phase != FAILED and found.spec.promise is None:
                 # Another replica was faster, or an earlier request of ours was applied without an answer.
                 return wanted.spec.gang in {None, found.spec.gang} and wanted.spec.promise is None
-            if self.is_in_doubt and self.has_arrived(wanted, found):
-                return True
             # A CRD without podUID has no observedGeneration either: the old status would count for the new decision.
             if found.spec.pod_uid:
                 await self._send("PUT", BIND_REQUESTS.object_path(self._key), _successor(found, wanted))

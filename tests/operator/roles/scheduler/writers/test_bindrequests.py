@@ -159,6 +159,22 @@ async def test_a_decision_that_fails_before_its_write_is_answered_is_not_written
     assert (world.request().phase, world.told) == (FAILED, ["Done"])
 
 
+async def test_nor_is_it_written_again_if_somebody_has_deleted_the_failed_request(world: World) -> None:
+    def fail_and_delete(method: str, _: str) -> ApiError | None:
+        if method != "POST":
+            return None
+        status = BindRequestStatus(phase=FAILED, observed_generation=1)
+        world.writer.removed(msgspec.structs.replace(world.request(), status=status))
+        world.api.remove(PATH)
+        return UnclearError("create", 0, reason="TimeoutError")
+
+    world.api.after = fail_and_delete
+
+    await world.decide()
+
+    assert (world.api.verbs(), world.told) == (["create", "patch"], ["Dropped"])
+
+
 async def test_an_earlier_failure_of_the_same_decision_is_not_taken_for_a_write_that_was_lost(world: World) -> None:
     await world.decide()
     world.there_is(
