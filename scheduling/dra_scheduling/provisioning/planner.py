@@ -355,7 +355,7 @@ class Planner:
     def _on_any_host(self, asked: PendingPod, where: Confinement = ANYWHERE) -> Verdict:
         topology = self._topology
         self.hosts.context.effort.of_pod = 0
-        if self._existing.may_relent(asked) or asked.pod.metadata.uid in self._options.existing:
+        if asked.domains or asked.pod.metadata.uid in self._options.existing:
             if undecided := topology.undecided(asked):
                 return (undecided,)
             if where.first_host is None and (host := self._existing.take(asked)):
@@ -369,8 +369,8 @@ class Planner:
         for number, variant in enumerate(asked.variants):
             if not variant.avoids and not self._is_avoiding:
                 continue
-            found = self._on_known_host(asked, number, tried) or self._on_new_host(asked, number, tried, where.size)
-            if found is not None:
+            found = self._on_known_host(asked, number, tried) or self._on_other_node(asked, where)
+            if found := found or self._on_new_host(asked, number, tried, where.size):
                 return found
         refusals = with_claim_names(self._cluster.volumes, asked.pod, tried.merge())
         return (
@@ -386,6 +386,12 @@ class Planner:
             if is_alike and (found := self._known.find(asked, number, tried)):
                 return self._take(asked, *found)
         return None
+
+    def _on_other_node(self, asked: PendingPod, where: Confinement) -> Nomination | None:
+        """Ask the nodes that no pod leaves, if they may have refused the pod for what is freed elsewhere."""
+        may_help = where.first_host is None and self._existing.may_use_freed(asked)
+        host = self._existing.take(asked) if may_help else None
+        return host and Nomination(pod=asked.pod, node=host.spec.name)
 
     def _on_new_host(self, asked: PendingPod, number: int, tried: TriedHosts, size: float) -> Nomination | None:
         journal, variant = self._cluster.journal, asked.variants[number]

@@ -163,6 +163,16 @@
   claims: {common: {has: [n1/x], at: {host: n1}, users: [going]}}
   pods: {going: {runs: n1, deleting: true, claims: [common]}, p: {claims: [common]}, q: {claims: [common]}}
   joins: {n2: [p, q]}
+- name: a claim that its last user leaves stays on that node if it has room
+  types: {gpu: {devices: {a: 1}}}
+  nodes: {n1: {cpu: 4}, n2: {cpu: 2}}
+  slices: [{node: n1, pool: n1, devices: [x]}, {node: n2, pool: n2, devices: [x]}]
+  claims: {common: {has: [n1/x], at: {host: n1}, users: [going]}}
+  pods:
+    going: {runs: n1, cpu: 4, deleting: true, claims: [common]}
+    p: {cpu: 2, claims: [common]}
+    q: {cpu: 2, claims: [common]}
+  joins: {n1: [p, q]}
 - name: a claim that its last user leaves gets a new node where none has a device
   types: {gpu: {devices: {a: 1}}}
   nodes: {n1: {taints: ["closed:NoSchedule"]}, n2: {}}

@@ -333,10 +333,10 @@ class ExistingNodes:
         self._last: dict[Hashable, tuple[str, ...]] = {}
         self._left: dict[Hashable, Iterator[str]] = {}
 
-    def may_relent(self, asked: PendingPod) -> bool:
-        """Whether a node that refused the pod may take it in the plan, although no pod leaves that node."""
+    def may_use_freed(self, asked: PendingPod) -> bool:
+        """Whether pods that go leave something that the pod could use on any node: its claim, or a wide device."""
         situation = self._situation
-        if asked.domains or (situation.wide and asked.pod_class.has_devices):
+        if situation.wide and asked.pod_class.has_devices:
             return True
         return any(holder_of(item.claim) in situation.replanning.holders for item in asked.resolved.claims)
 
