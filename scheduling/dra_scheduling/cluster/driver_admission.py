@@ -64,7 +64,9 @@ class DriverAdmission:
         if not self._jobs.drivers.is_driver(pod) or placements.takes_room(pod.metadata.uid) or not self._is_idle(pod):
             return None
         job = self._jobs.job_of(pod)
-        if job.root.lacking({}) > 1 or placements.pods[pod.key].spec.node_name:
+        # A trial takes away a pod that has a place, and may ask about it again.
+        known = placements.pods.get(pod.key)
+        if job.root.lacking({}) > 1 or known is None or known.spec.node_name:
             return None
         return self._behind_reservation(pod) or self._crowded(pod, job)
 
