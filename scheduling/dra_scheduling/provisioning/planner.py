@@ -391,7 +391,7 @@ class Planner:
         """Ask the nodes that no pod leaves, if they may have refused the pod for what is freed elsewhere."""
         may_help = where.first_host is None and self._existing.may_use_freed(asked)
         host = self._existing.take(asked) if may_help else None
-        return host and Nomination(pod=asked.pod, node=host.spec.name)
+        return Nomination(pod=asked.pod, node=host.spec.name) if host else None
 
     def _on_new_host(self, asked: PendingPod, number: int, tried: TriedHosts, size: float) -> Nomination | None:
         journal, variant = self._cluster.journal, asked.variants[number]
