@@ -28,7 +28,7 @@ class Stored:
         self.server, self.clock = server, clock
         self.is_ours = False
         for kind, api_version in WORKLOAD_KINDS.items():
-            server.serve(custom_kind(api_version, kind))
+            server.serve(custom_kind(api_version, kind, has_status=True))
         # Of two kinds with one name, the first counts: PodGroup is KAI's.
         self._objects = {one.kind: server.objects(name) for name, one in reversed(server.kinds.items())}
         self._listeners: dict[str, list[Listener]] = defaultdict(list)
