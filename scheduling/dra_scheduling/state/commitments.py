@@ -227,6 +227,13 @@ class Commitments:
         pod = promise.assignment.pod
         self.set_plan(pod, PlannedPlacement(promise.assignment, self._own_request(pod), promise))
 
+    def stored_promise(self, pod: Pod) -> Assignment | None:
+        """Return the promise that the pod's BindRequest holds, whether or not it is counted."""
+        request = self._own_request(pod)
+        if request is None or request.spec.promise is None or request.phase == FAILED or not _is_for(request, pod):
+            return None
+        return Assignment(pod=pod, node=request.spec.selected_node, promise=request.spec.promise)
+
     def promise_of(self, pod_uid: str) -> Promise | None:
         """Return what is held for the pod, if it is nominated to a node."""
         plan = self.plans.get(pod_uid)

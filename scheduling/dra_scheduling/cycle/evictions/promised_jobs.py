@@ -13,6 +13,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members
 from dra_scheduling.cycle.decisions import Decisions, decided
+from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
 from dra_scheduling.cycle.evictions.wasted_evictions import WastedEvictions
 from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
 from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
@@ -90,6 +91,13 @@ class PromisedJobs(LoopPart):
             value = change.value
             pod = self._cluster.pod(value.pod_key) if isinstance(value, BindRequest) else value
             self._wasted.end_lost((pod.metadata.uid,) if isinstance(pod, Pod) else ())
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Withdraw the promise that a failed write was to replace: it is no longer counted, and could still evict."""
+        if isinstance(event, BindRequestWrite) and event.result not in {WriteResult.DONE, WriteResult.UNSETTLED}:
+            pod = self._cluster.pod(event.pod)
+            if pod is not None and pod.metadata.uid == event.uid and (stored := self._placements.stored_promise(pod)):
+                self._withdrawn[event.uid] = stored
 
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
         """Take over the moves and promises of an earlier leader."""

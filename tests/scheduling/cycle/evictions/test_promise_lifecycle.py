@@ -179,6 +179,18 @@ def test_no_placement_overtakes_a_promise_that_is_being_written() -> None:
     assert world.placed == {"h": "b"}
 
 
+def test_a_promise_is_withdrawn_if_the_placement_that_replaces_it_is_not_written() -> None:
+    world = decided(ONE)
+    world.finish_evictions()
+    (placed,) = world.scheduler.decide(world.now).assignments
+    world.scheduler.observe(BindRequestWrite(placed.pod.key, "h", WriteResult.LOST), world.now)
+    world.drop(Node, "a")
+
+    world.run(30)
+
+    assert not world.requests
+
+
 def test_the_late_event_of_a_promise_does_not_undo_the_placement() -> None:
     world = decided(ONE)
     world.finish_evictions()
