@@ -1,10 +1,12 @@
 # A GPU and a network card behind one PCIe root, which no node has yet. With the NodePools and InstanceTypes beside it:
 #   dra simulate manifests/samples/new-node.yaml manifests/samples/instancetypes --launch
+# Applying it replaces the DeviceClass gpu.nvidia.com. GPUs of a class with another name would not count for quotas.
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
 metadata:
-  name: whole-gpu
+  name: gpu.nvidia.com
 spec:
+  extendedResourceName: nvidia.com/gpu
   selectors:
     - cel:
         expression: device.driver == 'gpu.nvidia.com' && device.attributes['gpu.nvidia.com'].type == 'gpu'
@@ -28,7 +30,7 @@ spec:
       requests:
         - name: gpu
           exactly:
-            deviceClassName: whole-gpu
+            deviceClassName: gpu.nvidia.com
         - name: nic
           exactly:
             deviceClassName: rdma-nic

@@ -60,7 +60,7 @@ LOOKS = (
     f"{DRA} explain pod never-fits -n demo",
     f"{DRA} queues",
     "kubectl get nodepools,instancetypes",
-    "kubectl apply -f manifests/samples/new-node.yaml",
+    "kubectl apply --server-side --force-conflicts -f manifests/samples/new-node.yaml",
     "kubectl get nodeclaims --watch",
 )
 FINISH = f"kubectl annotate --overwrite pod NAME -n NAMESPACE {RUNS_FOR}=0s"
