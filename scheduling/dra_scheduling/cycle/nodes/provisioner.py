@@ -441,7 +441,10 @@ class Provisioner:
         self._batch.postpone(uid, now + OVERDUE_SECONDS, refused)
         if refused.wake & OF_DEVICES and (waiting := expected.refusal(nomination.node)):
             return combine(refused, unplaced(nomination.pod, (waiting,)))
-        return messages.nominated_to_node(nomination.pod, nomination.node)
+        # What the pod waits for may be freed on another node.
+        is_left = any(one.is_going for one in self._cluster.placements.charges_on(nomination.node).values())
+        nominated = messages.nominated_to_node if is_left else messages.nominated_behind_others
+        return nominated(nomination.pod, nomination.node)
 
     def _leave(self, outcome: Refused, now: float) -> Refused:
         """Return the condition of a pod that is not planned for yet, because Karpenter may still act."""

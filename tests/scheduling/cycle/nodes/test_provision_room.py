@@ -3,12 +3,14 @@
 import msgspec
 import pytest
 
-from dra_builders.values import container, node, pod
+from dra_builders.values import container, driver_class, node, pod
+from dra_builders.worlds import manifests
 from dra_operating.planning import POOL_LABEL, World, pods_of, said
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.cycle.nodes.provisioner import OVERDUE_SECONDS
 from dra_scheduling.model.pods import NodeSpec, Pod
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.wire import read
 
 
 @pytest.fixture
@@ -32,6 +34,21 @@ def test_a_pod_waits_for_room_that_is_about_to_be_free(world: World) -> None:
     assert (plans.node_claims, said(plans)) == ((), "waits for the pods that are being deleted on node n1")
     world.remove(leaving("old", ""))
     assert [getattr(one, "node", "") for one in world.rest().outcomes] == ["n1"]
+
+
+def test_a_pod_whose_claim_leaves_a_closed_node_waits_for_one_that_is_there() -> None:
+    world, case = World(), {"pools": {"default": {}}, "types": {"gpu": {"devices": {"a": 1}}}}
+    case["nodes"] = {"n1": {"closed": True}, "n2": {}}
+    case["slices"] = [{"node": name, "pool": name, "devices": ["x"]} for name in case["nodes"]]
+    case["claims"] = {"common": {"has": ["n1/x"], "at": {"host": "n1"}, "users": ["old"]}}
+    case["pods"] = {"old": {"runs": "n1", "deleting": True, "claims": ["common"]}, "new": {"claims": ["common"]}}
+    world.put(driver_class("a"), *map(read, manifests(case)))
+
+    plans = world.rest()
+
+    assert (plans.node_claims, said(plans).partition(",")[0]) == ((), "waits for node n2")
+    world.put(*map(read, manifests({"claims": {"common": ["r"]}})))
+    assert [getattr(one, "node", "") for one in world.rest().outcomes] == ["n2"]
 
 
 def test_a_pod_does_not_wait_for_one_that_hangs_while_it_ends(world: World) -> None:
