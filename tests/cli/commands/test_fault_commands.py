@@ -42,10 +42,12 @@ def test_with_a_listed_key_the_member_is_replaced():
 
 
 @pytest.mark.parametrize("is_lost", [False, True])
-def test_explain_warns_of_a_gang_that_has_lost_a_member(is_lost):
+@pytest.mark.parametrize("output", ["table", "json"])
+@pytest.mark.parametrize("subject", ["podgroup train", "pod train-0"])
+def test_explain_warns_of_a_gang_that_has_lost_a_member(is_lost, output, subject):
     left = (one for one in CLUSTER.split("\n---\n") if not (is_lost and "kind: Pod\n" in one and "train-1" in one))
 
-    out = dra("explain", "podgroup", "train", "-f", "-", "-o", "table", text="\n---\n".join(left)).out
+    out = dra("explain", *subject.split(), "-f", "-", "-o", output, text="\n---\n".join(left)).out
 
     assert ("with 1 of 2 pods; its remaining pods may be evicted" in " ".join(out.split())) == is_lost
 

@@ -1,7 +1,7 @@
 """`dra explain`: explains a pod or a workload of a live cluster or of files, and changes nothing."""
 
 import argparse
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -83,13 +83,19 @@ def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Po
     }
     table = Table(headers=("PODS", "STATE"), rows=tuple((first_of(some), state) for state, some in by_state.items()))
     if not pending:
-        of_jobs = {cluster.jobs.job_of(pod).key: pod for pod in pods}.values()
-        warnings = dict.fromkeys(f"Warning: {text}" for pod in of_jobs for text in warnings_about(cluster, pod))
-        return _single(title, item, [f"{title}: {summary}", *warnings, table])
+        keys, lines = _warnings(cluster, pods)
+        return _single(title, {**item, **keys}, [f"{title}: {summary}", *lines, table])
     reported = (pod for pod in pending if written_reason([pod]))
     chosen = next(reported, pending[0]) if snapshot.is_partial else most_telling(explain_cache(snapshot), pending)
     explanation, blocks = _explained(snapshot, chosen, _Workload(f"{title}: {summary}", table, pending))
     return _single(title, {**item, **explanation}, blocks)
+
+
+def _warnings(cluster: Cluster, pods: Iterable[Pod]) -> tuple[Item, list[str]]:
+    """Return what threatens the jobs of pods that do not wait, for JSON and as lines."""
+    of_jobs = {cluster.jobs.job_of(pod).key: pod for pod in pods}.values()
+    texts = list(dict.fromkeys(text for pod in of_jobs for text in warnings_about(cluster, pod)))
+    return {"warnings": texts} if texts else {}, [f"Warning: {text}" for text in texts]
 
 
 def _pods_text(cluster: Cluster, pods: Sequence[Pod]) -> str:
@@ -153,7 +159,8 @@ def _shown(snapshot: Snapshot, found: Explanation, workload: _Workload | None) -
     """Return the summary of a pending pod, with its tables only for `-o wide`; of any other pod the tables."""
     cluster = snapshot.cluster
     if not cluster.is_pending(found.pod):
-        return explanation_as_json(found), explanation_blocks(found, named=cluster.jobs.named)
+        keys, lines = _warnings(cluster, (found.pod,))
+        return {**explanation_as_json(found), **keys}, [*explanation_blocks(found, named=cluster.jobs.named), *lines]
     # A shard has its own copies of the pods, and not those of other shards.
     siblings = filter(None, (cluster.pod(one.key) for one in (workload.pending if workload else ())))
     summary = summary_in(snapshot, found, list(filter(cluster.is_pending, siblings)))

@@ -40,6 +40,7 @@ from dra_scheduling.basics.refusals import Refusal, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.cycle.status.wait_messages import in_other_shard
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
@@ -195,6 +196,10 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     will_evict = bool(found.job and found.job.victims) and eviction.mode is EvictionMode.ON
     if cooling := awaited_cooldowns(trial, has_victims=will_evict):
         return _in_cooldown(trial, cooling)
+    written = written_reason([found.pod])
+    if written and stored_nomination(written.message) in {WaitFor.TERMINATING_PODS, WaitFor.OTHER_PODS}:
+        # Only the scheduler's plan knows whom the room is for.
+        return WaitSummary(subject="", cause=f"it {written.message}", start="once that room is free")
     if mistake := _mistake(cluster, found.pod, groups):
         near = near_queue(cluster, mistake.queue) if isinstance(mistake, MissingQueue) else ""
         cause = f"{mistake.cause}, but {near} does" if near else mistake.cause
