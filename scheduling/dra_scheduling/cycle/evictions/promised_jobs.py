@@ -92,8 +92,9 @@ class PromisedJobs(LoopPart):
             pod = self._cluster.pod(value.pod_key) if isinstance(value, BindRequest) else value
             self._wasted.end_lost((pod.metadata.uid,) if isinstance(pod, Pod) else ())
 
-    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+    def observe_event(self, event: Event, now: float) -> None:
         """Withdraw the promise that a failed write was to replace: it is no longer counted, and could still evict."""
+        super().observe_event(event, now)
         if isinstance(event, BindRequestWrite) and event.result not in {WriteResult.DONE, WriteResult.UNSETTLED}:
             pod = self._cluster.pod(event.pod)
             if pod is not None and pod.metadata.uid == event.uid and (stored := self._placements.stored_promise(pod)):
