@@ -59,6 +59,7 @@ from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, Evic
 
 UNDECIDED = "the scheduler has not decided yet"
 UNKNOWN_START, UNTIL_MENDED = "unknown", "not before that is changed"
+ONCE_FREE = "once that room is free"
 NOT_ON_THESE_NODES = "not on the nodes as they are"
 MISTAKES = frozenset(
     {
@@ -173,7 +174,7 @@ def _named(cluster: Cluster, pod: Pod, summary: WaitSummary) -> WaitSummary:
 def _awaited(cluster: Cluster, found: Explanation) -> WaitSummary | None:
     """Return the summary of a pod whose place is decided."""
     if promise := promise_text(cluster, found.pod):
-        return WaitSummary(subject="", cause=promise[0].lower() + promise[1:], start="once that room is free")
+        return WaitSummary(subject="", cause=promise[0].lower() + promise[1:], start=ONCE_FREE)
     if claim := nominated_nodeclaim(cluster, found.pod):
         cause = f"it {found.outcome}" if found.outcome.startswith("waits") else f"it waits for NodeClaim {claim.name}"
         return WaitSummary(subject="", cause=cause, start="when its new node is ready")
@@ -197,13 +198,13 @@ def _tried(trial: JobTrial, found: Explanation, groups: Sequence[NodeGroup], evi
     if cooling := awaited_cooldowns(trial, has_victims=will_evict):
         return _in_cooldown(trial, cooling)
     written = written_reason([found.pod])
-    if written and stored_nomination(written.message) in {WaitFor.TERMINATING_PODS, WaitFor.OTHER_PODS}:
-        # Only the scheduler's plan knows whom the room is for.
-        return WaitSummary(subject="", cause=f"it {written.message}", start="once that room is free")
     if mistake := _mistake(cluster, found.pod, groups):
         near = near_queue(cluster, mistake.queue) if isinstance(mistake, MissingQueue) else ""
         cause = f"{mistake.cause}, but {near} does" if near else mistake.cause
         summary = WaitSummary(subject="", cause=cause, start=UNTIL_MENDED, first_step=mistake.remedy)
+    elif written and stored_nomination(written.message) in {WaitFor.TERMINATING_PODS, WaitFor.OTHER_PODS}:
+        # Only the scheduler's plan knows whom the room is for.
+        return WaitSummary(subject="", cause=f"it {written.message}", start=ONCE_FREE)
     else:
         is_hopeless = bool(groups) and not any(is_only_busy(cluster, found.pod, one) for one in groups)
         cause = _cause(trial, found, groups, placement, is_hopeless=is_hopeless)

@@ -10,15 +10,21 @@ from dra_cases.command import as_list, dra
 WAITS = "waits for the pods that are being deleted on node a"
 
 
-@pytest.mark.parametrize(("gpus", "is_repeated"), [(1, True), (2, False)], ids=["no room", "room by now"])
-def test_the_node_that_a_pod_waits_for_is_its_cause(gpus, is_repeated):
+def cause_of(gpus, queue="q"):
     condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": WAITS}
     pods = {
-        "old": {"gpus": 1, "runs": "a", "deleting": True},
-        "new": {"gpus": 1, "status": {"conditions": [condition]}},
+        "old": {"gpus": 1, "runs": "a", "deleting": True, "queue": "q"},
+        "new": {"gpus": 1, "status": {"conditions": [condition]}, "queue": queue},
     }
-    text = as_list([*gpu_classes(), *gpu_manifests({"nodes": {"a": {"gpus": gpus}}, "pods": pods})])
+    world = {"nodes": {"a": {"gpus": gpus}}, "quotas": {"q": 2}, "pods": pods}
+    text = as_list([*gpu_classes(), *gpu_manifests(world)])
+    return json.loads(dra("explain", "pod", "new", "-f", "-", "-o", "json", text=text).out)["wait"]["cause"]
 
-    cause = json.loads(dra("explain", "pod", "new", "-f", "-", "-o", "json", text=text).out)["wait"]["cause"]
 
-    assert (cause == f"it {WAITS}") == is_repeated
+@pytest.mark.parametrize(("gpus", "is_repeated"), [(1, True), (2, False)], ids=["no room", "room by now"])
+def test_the_node_that_a_pod_waits_for_is_its_cause(gpus, is_repeated):
+    assert (cause_of(gpus) == f"it {WAITS}") == is_repeated
+
+
+def test_an_old_nomination_does_not_hide_a_missing_queue():
+    assert "gone" in cause_of(1, queue="gone")
