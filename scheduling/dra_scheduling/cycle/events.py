@@ -46,6 +46,11 @@ class BindRequestWrite(msgspec.Struct, frozen=True):
     uid: str
     result: WriteResult
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether the decision is to be taken back."""
+        return self.result is not WriteResult.DONE and self.result is not WriteResult.UNSETTLED
+
 
 class NodeClaimWrite(msgspec.Struct, frozen=True):
     """The write of a NodeClaim that was to be created or extended has ended."""

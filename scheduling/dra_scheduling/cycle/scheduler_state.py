@@ -58,6 +58,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
+    withdrawn_promises: tuple[Assignment, ...] = ()
+    """Those whose BindRequests are to be deleted with the next decisions."""
     heirs: tuple[str, ...] = ()
     """The UIDs of the pods whose promises await the victims of another job."""
     holds: tuple[Hold, ...] = ()

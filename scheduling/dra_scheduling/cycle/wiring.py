@@ -98,7 +98,7 @@ class Wiring:
         if (interval := settings.disruption_seconds) is not None:
             self.disruptor = Disruptor(cluster, interval, deadlines=deadlines, reporter=reporter, state=known.disrupt)
 
-        promises = PromisedJobs(cluster, pods, reporter, known.moves, known.heirs)
+        promises = PromisedJobs(cluster, pods, reporter, known.moves, known.heirs, withdrawn=known.withdrawn_promises)
         self.evictions = DecidedEvictions(cluster, eviction, known.evictions)
         self.preemption = preemption = Preemption(
             cluster,

@@ -121,7 +121,7 @@ def replanned(cluster: Cluster, going: frozenset[str], claims: Iterable[Resource
 
 
 def _wide(cluster: Cluster, replanning: Replanning) -> Iterator[Source]:
-    if not replanning.holders or not any(True for _ in cluster.pools.wide()):
+    if not replanning.holders or not cluster.pools.wide():
         return
     for claim in cluster.claims.values():
         if (allocation := claim.status.allocation) is not None and holder_of(claim) in replanning.holders:

@@ -1,4 +1,4 @@
-"""A part hears of each kind that its code asks for."""
+"""A part hears of each kind that its code asks for, and of a new leader."""
 
 import ast
 import inspect
@@ -7,6 +7,7 @@ import textwrap
 import pytest
 
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.part import INTERESTS, LoopPart, LoopParts, hears
 from dra_scheduling.cycle.scheduler import Scheduler
@@ -57,6 +58,20 @@ def unheard(hook):
 @pytest.mark.parametrize("hook", HOOKS, ids=lambda hook: hook.__qualname__)
 def test_a_hook_hears_of_each_kind_that_it_asks_for(hook) -> None:
     assert unheard(hook) == set()
+
+
+@pytest.mark.parametrize(
+    "kind",
+    [type(one) for one in PARTS if type(one).set_leading is not LoopPart.set_leading],
+    ids=lambda one: one.__name__,
+)
+def test_no_override_keeps_a_new_leader_from_a_part(kind, monkeypatch) -> None:
+    heard = []
+    monkeypatch.setattr(kind, "set_leading", lambda *_, is_leading: heard.append(is_leading))
+
+    Scheduler(EVERY_PART).observe(LeadershipChanged(is_leading=True), 0)
+
+    assert heard == [True]
 
 
 class Forgetful(LoopPart):

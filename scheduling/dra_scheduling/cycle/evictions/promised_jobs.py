@@ -13,7 +13,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members
 from dra_scheduling.cycle.decisions import Decisions, decided
-from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, Event
 from dra_scheduling.cycle.evictions.wasted_evictions import WastedEvictions
 from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
 from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
@@ -40,7 +40,7 @@ MAY_FIT_DEVICES = (MAY_FIT & ~ClusterEvent.ROOM) | ClusterEvent.NOMINATIONS
 
 
 class PromisedJobs(LoopPart):
-    """The changes of promises during one call of `decide`, and the pods that are to be tried again for them."""
+    """The changes of promises that `decide` has yet to return, and the pods that are to be tried again for them."""
 
     end_mere_waits, told = OldAttribute("end_without_victims"), OldAttribute("condition_of")
     after_turn = OldAttribute("after_attempt")
@@ -52,13 +52,15 @@ class PromisedJobs(LoopPart):
         reporter: CycleReporter,
         moves: Iterable[HeldMove],
         heirs: Iterable[str] = (),
+        *,
+        withdrawn: Iterable[Assignment] = (),
     ) -> None:
         self._cluster, self._placements, self._pods, self._reporter = cluster, cluster.placements, pods, reporter
         self.moves = HeldMoves(cluster, moves)
         self._wasted = WastedEvictions(cluster, reporter)
         self._wasted.promised(one.assignment for one in cluster.placements.promised())
         self._made: dict[str, Assignment] = {}
-        self._withdrawn: dict[str, Assignment] = {}
+        self._withdrawn = {one.pod.metadata.uid: one for one in withdrawn}
         self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
         """The pods whose promises may have nothing left to wait for."""
         self._awaiting_others = set(heirs)
@@ -81,7 +83,12 @@ class PromisedJobs(LoopPart):
     def saved(self) -> Mapping[str, object]:
         """Return the promises, and the places of the pods that they move."""
         awaiting = tuple(sorted(filter(self._placements.promise_of, self._awaiting_others)))
-        return {"promises": self._placements.promised(), "moves": self.moves.state, "heirs": awaiting}
+        return {
+            "promises": self._placements.promised(),
+            "withdrawn_promises": tuple(self._withdrawn.values()),
+            "moves": self.moves.state,
+            "heirs": awaiting,
+        }
 
     @hears(Pod, ResourceClaim, BindRequest, Node)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
@@ -95,7 +102,7 @@ class PromisedJobs(LoopPart):
     def observe_event(self, event: Event, now: float) -> None:
         """Withdraw the promise that a failed write was to replace: it is no longer counted, and could still evict."""
         super().observe_event(event, now)
-        if isinstance(event, BindRequestWrite) and event.result not in {WriteResult.DONE, WriteResult.UNSETTLED}:
+        if isinstance(event, BindRequestWrite) and event.has_failed:
             pod = self._cluster.pod(event.pod)
             if pod is not None and pod.metadata.uid == event.uid and (stored := self._placements.stored_promise(pod)):
                 self._withdrawn[event.uid] = stored
@@ -154,7 +161,7 @@ class PromisedJobs(LoopPart):
         return ended
 
     def is_withdrawn(self, pod: Pod) -> bool:
-        """Whether the pod has lost a promise in this call, whose BindRequest is still there."""
+        """Whether the pod has just lost a promise, whose BindRequest is still there."""
         return pod.metadata.uid in self._withdrawn
 
     def _had_no_victims(self, held: Sequence[Promise]) -> bool:
@@ -259,7 +266,7 @@ class PromisedJobs(LoopPart):
         return Nominated(pod=pod, message=outcome.message, reasons=outcome.reasons, wake=outcome.wake, node=node)
 
     def added_to(self, decisions: Decisions) -> Decisions:
-        """Return the decisions with the promises of this call. All pods have been settled."""
+        """Return the decisions with the promises made and withdrawn since the last ones. All pods have been settled."""
         while self.retries:
             self._pods.queue.retry_at(*self.retries.popitem())
         self._wasted.end_lost()

@@ -8,7 +8,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import with_failure
-from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, Event
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import QueueState
 from dra_scheduling.cycle.pending.scheduling_queue import MOST_FAILURES, SchedulingQueue
@@ -91,10 +91,10 @@ class PendingPods(LoopPart):
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""
         if isinstance(event, BindRequestWrite):
-            if event.result is WriteResult.DONE or event.result is WriteResult.UNSETTLED:
-                self.written(event.uid)
-            else:
+            if event.has_failed:
                 self.not_written(event.pod, event.uid, now)
+            else:
+                self.written(event.uid)
 
     def restore(self, requests: Iterable[BindRequest]) -> None:
         """Take note of the BindRequests that were there when the state was kept."""

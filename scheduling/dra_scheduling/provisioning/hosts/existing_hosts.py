@@ -81,7 +81,7 @@ class Hosts:
                 host.spec = msgspec.structs.replace(host.spec, backoffs=backoffs)
             self._remember_nominated(host, claim)
             self.all.append(host)
-        self._shares_devices = any(True for _ in cluster.pools.wide())
+        self._shares_devices = bool(cluster.pools.wide())
         for host in self.all if cluster.queues else ():
             # Limits need what the devices of nominated pods will count, not an estimate.
             if not all(cluster.charges.is_exact(pod) for pod in host.pods):

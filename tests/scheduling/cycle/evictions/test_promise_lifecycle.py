@@ -8,6 +8,7 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import BindRequestWrite, NodeClaimWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
@@ -189,6 +190,17 @@ def test_a_promise_is_withdrawn_if_the_placement_that_replaces_it_is_not_written
     world.run(30)
 
     assert not world.requests
+
+
+def test_a_withdrawal_that_is_still_to_be_written_is_part_of_the_state() -> None:
+    world = decided(ONE)
+    world.finish_evictions()
+    (placed,) = world.scheduler.decide(world.now).assignments
+    world.scheduler.observe(BindRequestWrite(placed.pod.key, "h", WriteResult.LOST), world.now)
+
+    again = Scheduler(state=world.scheduler.state)
+
+    assert [one.pod.key for one in again.state.withdrawn_promises] == [placed.pod.key]
 
 
 def test_the_late_event_of_a_promise_does_not_undo_the_placement() -> None:
