@@ -55,7 +55,7 @@ class InstalledCrd:
 class StoredRequest:
     """The BindRequest of one pod. Methods retry, then raise `ApiError`. `is_in_doubt` once a write got no answer."""
 
-    __slots__ = ("_api", "_crd", "_key", "_unanswered", "failed", "is_in_doubt")
+    __slots__ = ("_api", "_crd", "_deleted", "_key", "_unanswered", "failed", "is_in_doubt")
 
     def __init__(self, api: Api, key: ObjectKey, crd: InstalledCrd | None = None) -> None:
         self._api = api
@@ -63,6 +63,8 @@ class StoredRequest:
         self._key = key
         self._unanswered: set[int] = set()
         """The numbers of the decisions that were sent without an answer."""
+        self._deleted: str | None = None
+        """The UID of the request that has made way for the decision: its failure is an earlier decision's."""
         self.failed: BindRequest | None = None
         """The last failure that the watch has shown meanwhile. The request may have been deleted since."""
         self.is_in_doubt = False
@@ -119,7 +121,7 @@ class StoredRequest:
     async def _write_over(self, found: BindRequest | None, wanted: BindRequest) -> bool:
         if self.is_in_doubt and self.has_arrived(wanted, found):
             return True
-        if self.has_arrived(wanted, self.failed):
+        if self.failed and self.failed.metadata.uid != self._deleted and self.has_arrived(wanted, self.failed):
             return False
         if found is not None and (found.pod_key, found.pod_uid) == (wanted.pod_key, wanted.pod_uid):
             if found.metadata.is_deleting:
@@ -132,6 +134,7 @@ class StoredRequest:
                 await self._send("PUT", BIND_REQUESTS.object_path(self._key), _successor(found, wanted))
                 return True
         if found is not None:
+            self._deleted = found.metadata.uid
             await self._delete(found)
         await self._send("POST", BIND_REQUESTS.collection_path(self._key.namespace), wanted)
         return True

@@ -187,6 +187,19 @@ async def test_an_earlier_failure_of_the_same_decision_is_not_taken_for_a_write_
     assert (world.request().spec.decision, world.request().phase, world.told) == (1, "", ["Done", "Done"])
 
 
+async def test_nor_is_a_failure_that_had_to_be_deleted_first_as_under_the_crd_of_kai(world: World) -> None:
+    await world.decide()
+    pruned = msgspec.structs.replace(world.request().spec, pod_uid="")
+    world.there_is(msgspec.structs.replace(world.request(), spec=pruned, status=BindRequestStatus(phase=FAILED)))
+    failed = world.request()
+    world.api.after = lambda method, _: world.writer.removed(failed) if method == "DELETE" else None
+    world.api.faults.append(Fault(verb="create", path="", error=UnclearError("create", 0, reason="reset")))
+
+    await world.decide()
+
+    assert (world.told, world.request().phase) == (["Done", "Done"], "")
+
+
 async def test_an_unclear_answer_to_a_write_that_was_lost_is_written_again(world: World) -> None:
     world.api.faults.append(Fault(verb="create", path="", error=UnclearError("create", 0, reason="reset")))
 
