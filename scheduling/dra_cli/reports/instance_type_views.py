@@ -158,9 +158,10 @@ class Surveyor:
 
     def __init__(self, cluster: Cluster, asked: PendingPod, now: str) -> None:
         self._cluster = cluster
-        self._asked = asked
         self._planner = Planner(cluster, PlanOptions(now=now))
-        self._planner.hosts.watch((asked,))
+        in_plan = self._planner.ask(cluster.pod(asked.pod.key) or asked.pod)
+        self._asked = in_plan if isinstance(in_plan, PendingPod) else asked
+        self._planner.hosts.watch((self._asked,))
         self._limits = Limits(cluster)
 
     def hosts(self) -> Iterator[HostView]:

@@ -180,6 +180,10 @@ class Planner:
         taints = [one.taints for one in cluster.inventory.templates()] + [one.spec.taints for one in self.hosts.all]
         self._is_avoiding = any(taint.effect == AVOIDING_EFFECT for some in taints for taint in some)
 
+    def ask(self, pod: Pod) -> PendingPod | Refusal:
+        """Return what the pod asks of this plan, in which claims that their last users leave have no devices."""
+        return ask(self._cluster, pod, self._situation.replanning)
+
     def run(self, pods: Iterable[Pod]) -> ProvisioningResult:
         """Return the plan for these pods, the largest of one priority first."""
         return _finished(self.run_in_steps(pods))
@@ -193,7 +197,7 @@ class Planner:
             kept = nominated_nodeclaim(self._cluster, pod)
             if kept is not None:
                 nominations.append(Nomination(pod=pod, node_claim=kept.name))
-            elif isinstance(found := ask(self._cluster, pod, self._situation.replanning), Refusal):
+            elif isinstance(found := self.ask(pod), Refusal):
                 refused.append(unplaced(pod, (found,)))
             else:
                 asked.append(found)
@@ -388,7 +392,7 @@ class Planner:
         return None
 
     def _on_other_node(self, asked: PendingPod, where: Confinement) -> Nomination | None:
-        """Ask the nodes that no pod leaves, if they may have refused the pod for what is freed elsewhere."""
+        """Ask the existing nodes, if they may have refused the pod for what is freed elsewhere."""
         may_help = where.first_host is None and self._existing.may_use_freed(asked)
         host = self._existing.take(asked) if may_help else None
         return Nomination(pod=asked.pod, node=host.spec.name) if host else None

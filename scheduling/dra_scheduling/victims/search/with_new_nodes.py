@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult
-from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planner import Planner
 from dra_scheduling.provisioning.result import Nomination
 from dra_scheduling.state.assignments import Assignment
@@ -71,7 +71,7 @@ class NodesWithVictims:
             return pods
         with cluster.statement():
             planner = Planner(cluster, self._options)
-            verdicts = planner.place_all([one for pod in pods if isinstance(one := ask(cluster, pod), PendingPod)])
+            verdicts = planner.place_all([one for one in map(planner.ask, pods) if isinstance(one, PendingPod)])
         self.plans += 1
         return [one.pod for one in verdicts.values() if isinstance(one, Nomination) and one.node_claim]
 

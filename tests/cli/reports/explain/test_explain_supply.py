@@ -6,7 +6,7 @@ import pytest
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
-from dra_cases.command import dra
+from dra_cases.command import as_list, dra
 
 
 def explained(world: Json, pod: str = "p") -> Json:
@@ -182,3 +182,20 @@ def test_an_obstacle_in_one_zone_is_a_reason_only_for_pods_that_need_it(
 
     assert reasons({}) == reasons({"zone": "b"}) == []
     assert reason in reasons({"zone": "a"})[0]
+
+
+def test_a_claim_that_its_last_user_leaves_needs_a_device_of_the_new_node() -> None:
+    world = {
+        "pools": {"default": {}},
+        "types": {"gpu": {"devices": {"a": 1}}},
+        "nodes": {"n1": {"taints": ["closed:NoSchedule"]}},
+        "slices": [{"node": "n1", "pool": "n1", "devices": ["x"]}],
+        "claims": {"common": {"has": ["n1/x"], "at": {"host": "n1"}, "users": ["going"]}},
+        "pods": {"going": {"runs": "n1", "deleting": True, "claims": ["common"]}, "p": {"claims": ["common"]}},
+    }
+    text = as_list([*standard_classes(), *manifests(world)])
+
+    found = json.loads(dra("explain", "pod", "p", "-f", "-", "-o", "json", text=text).out)
+
+    (group,) = found["supply"]["instanceTypes"]
+    assert [(one["claim"], one["wanted"], one["available"]) for one in group["requests"]] == [("common", 1, 1)]
