@@ -52,6 +52,15 @@ def test_explain_warns_of_a_gang_that_has_lost_a_member(is_lost, output, subject
     assert ("with 1 of 2 pods; its remaining pods may be evicted" in " ".join(out.split())) == is_lost
 
 
+def test_explain_also_warns_of_a_gang_that_is_never_stale():
+    never = CLUSTER.replace("minMember: 2", "minMember: 2, stalenessGracePeriod: -1s")
+    left = (one for one in never.split("\n---\n") if not ("kind: Pod\n" in one and "train-1" in one))
+
+    found = answer("explain", "podgroup", "train", "-f", "-", text="\n---\n".join(left))
+
+    assert found["warnings"] == ["PodGroup default/train runs below its minimum: only 1 of 2 pods exist"]
+
+
 def test_a_pod_that_stays_says_why():
     bare = re.sub(r"ownerReferences:.*", "", CLUSTER)
 

@@ -41,11 +41,12 @@ from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
-from dra_scheduling.cycle.status.group_status import group_report
+from dra_scheduling.cycle.status.group_status import INCOMPLETE, group_report
 from dra_scheduling.cycle.status.wait_messages import in_other_shard
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.gangs.empty_nodes import too_large
 from dra_scheduling.gangs.job_placement import JobPlacement
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, UnservedResource, job_at_risk
@@ -131,9 +132,16 @@ def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
     gang = cluster.jobs.job_of(pod)
     job = cluster.jobs.batch_job_of(pod) if gang.is_gang else None
     mistake = job and job_at_risk(cluster.jobs, pod, job)
-    stale = group_report(cluster, gang, {}).stale if gang.key in cluster.jobs.groups else None
-    loss = stale and f"{stale.message}; its remaining pods may be evicted when the grace period ends"
+    loss = _loss(cluster, gang) if gang.key in cluster.jobs.groups else ""
     return tuple(str(one) for one in (mistake, loss) if one)
+
+
+def _loss(cluster: Cluster, gang: Job) -> str:
+    report = group_report(cluster, gang, {})
+    if report.stale:
+        return f"{report.stale.message}; its remaining pods may be evicted when the grace period ends"
+    is_short = report.placed and report.scheduled.reason == INCOMPLETE
+    return f"{cluster.jobs.name_of(gang.key)} runs below its minimum: {report.scheduled.message}" if is_short else ""
 
 
 def wait_summary(
