@@ -84,17 +84,22 @@ class RandomCluster:
         return {self.pods[name]["queue"] for name in pods}
 
     def lost_work(self, pods: Pods) -> int:
-        """Return device seconds: from half an hour before the start, one for each pod, and 1,200 for each job."""
-        devices = {
-            name: sum(len(self.claims[key]["has"]) for key in self.pods[name].get("claims", ())) for name in pods
-        }
+        """Return device seconds: from half an hour before the start, one for each pod, and 1,200 for each job.
+
+        Half a card counts half, and so does the stop of a job that has no more.
+        """
+        halves = {name: self._halves(self.pods[name]) for name in pods}
         whole = [{name} for name in pods - self.gang] + [self.gang] * self.stops_gang(pods)
-        stopped = sum(any(devices[name] for name in job) for job in whole)
-        return 1200 * stopped + sum(1 + count * (1800 + self.pods[name]["started"]) for name, count in devices.items())
+        stopped = sum(min(sum(halves[name] for name in job), 2) for job in whole)
+        return 600 * stopped + sum(1 + n * (1800 + self.pods[name]["started"]) // 2 for name, n in halves.items())
 
     def stops_gang(self, pods: Pods) -> bool:
         """Whether the whole gang is among the pods."""
         return bool(self.gang) and self.gang <= pods
+
+    def _halves(self, pod: Json) -> int:
+        devices = sum(len(self.claims[key]["has"]) for key in pod.get("claims", ()))
+        return devices if pod["runs"] in self.partitioned else 2 * devices
 
     def _queue(self, dice: Random) -> str:
         return dice.choice((OWN, "x", "x", "y")) if self.quotas else OWN
