@@ -1,5 +1,6 @@
 import re
 import socket
+import sys
 
 import pytest
 
@@ -13,6 +14,20 @@ from dra_operating.processes import ALL_ROLES, hurried
 from dra_scheduling.model.kinds import REGISTRY
 
 STOP_SECONDS = 10.0
+# Kopf's watcher yields to the event loop after it has spawned an object's worker. Here it stays there, for nodes.
+HELD_BETWEEN_EVENTS = """
+import asyncio, runpy
+from kopf._cogs.aiokits.aiotasks import Scheduler
+from dra_operator.logs import QUIET
+del QUIET["kopf._core.reactor.running"]
+spawn = Scheduler.spawn
+async def spawn_and_stay(self, coro, *, name):
+    await spawn(self, coro, name=name)
+    if "(nodes.v1," in name:
+        await asyncio.Event().wait()
+Scheduler.spawn = spawn_and_stay
+runpy.run_module("dra_operator", run_name="__main__")
+"""
 
 
 def everything(operators: Operators, name: str = "everything", **settings: str) -> RunningOperator:
@@ -66,6 +81,19 @@ def test_a_stop_in_the_middle_of_binds_is_clean_and_the_next_start_goes_on(
 
     assert (code, seconds < STOP_SECONDS) == (0, True)
     assert {ground.bound(f"p{number}") for number in range(20)} == {ground.named("n1")}
+
+
+def test_a_stop_between_two_events_of_a_watch_leaves_kopf_nothing_to_wait_for(
+    replicas: Operators, ground: World
+) -> None:
+    command = (sys.executable, "-c", HELD_BETWEEN_EVENTS)
+    operator = replicas.add("held", roles="binder", account="dra-binder", command=command)
+    operator.run()
+    operator.wait_seen(ground.api.get("v1/nodes", ground.gpu_node("n1", 1)))
+
+    assert operator.terminate()[0] == 0
+    assert re.findall(r"Hung tasks [^:]+", operator.log.read_text()) == ["Hung tasks stopping is skipped"]
+    assert [line for line in operator.log.read_text().splitlines() if '"level": "error"' in line] == []
 
 
 def test_a_cluster_without_our_definition_is_waited_for(replicas: Operators, proxy: Proxy, ground: World) -> None:
