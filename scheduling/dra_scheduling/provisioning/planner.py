@@ -201,7 +201,7 @@ class Planner:
                 refused.append(unplaced(pod, (found,)))
             else:
                 asked.append(found)
-        early = early_members(self._cluster, self._situation.in_flight, asked)
+        early = early_members(self._cluster, self._situation.in_flight, asked, self._situation.replanning)
         self.hosts.watch([*asked, *early])
         for member, node in early.items():
             self._existing.take_on(node, member)

@@ -10,7 +10,8 @@ from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
-from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.pending_pod import NOBODY_GOES, PendingPod, ask
+from dra_scheduling.template_devices import Replanning
 
 NEEDS_VICTIMS = "dra-scheduler.dev/needs-victims"
 
@@ -52,7 +53,10 @@ def has_node_for_victims(cluster: Cluster, pod: Pod) -> bool:
 
 
 def early_members(
-    cluster: Cluster, in_flight: Iterable[NodeClaim], planned: Iterable[PendingPod]
+    cluster: Cluster,
+    in_flight: Iterable[NodeClaim],
+    planned: Iterable[PendingPod],
+    replanning: Replanning = NOBODY_GOES,
 ) -> dict[PendingPod, str]:
     """Return the members outside of a plan whose node is up while their gang awaits others, with that node."""
     nominees = (cluster.pod(one.key) for claim in in_flight for one in nominees_of(claim))
@@ -61,7 +65,7 @@ def early_members(
         for pod in pending_members(cluster, job):
             nodes = [state.node.name for _, state in cluster.nodes_made_for(pod)]
             is_early = nodes and pod.key not in known and nominated_nodeclaim(cluster, pod) is None
-            if is_early and isinstance(asked := ask(cluster, pod), PendingPod):
+            if is_early and isinstance(asked := ask(cluster, pod, replanning), PendingPod):
                 found[asked] = nodes[-1]
     return found
 
