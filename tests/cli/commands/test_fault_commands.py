@@ -14,6 +14,10 @@ DEVICE, CAUSE = "gpu.nvidia.com/gpu-a/gpu-1", "taint gpu.nvidia.com/xid=79:NoSch
 FAULT = {"pod": "default/train-1", "node": "gpu-a", "device": DEVICE, "cause": CAUSE}
 
 
+def without_second_member(text):
+    return "\n---\n".join(one for one in text.split("\n---\n") if not ("kind: Pod\n" in one and "train-1" in one))
+
+
 def answer(*words, text=CLUSTER):
     return json.loads(dra(*words, "-o", "json", text=text).out)
 
@@ -45,18 +49,17 @@ def test_with_a_listed_key_the_member_is_replaced():
 @pytest.mark.parametrize("output", ["table", "json"])
 @pytest.mark.parametrize("subject", ["podgroup train", "pod train-0"])
 def test_explain_warns_of_a_gang_that_has_lost_a_member(is_lost, output, subject):
-    left = (one for one in CLUSTER.split("\n---\n") if not (is_lost and "kind: Pod\n" in one and "train-1" in one))
+    text = without_second_member(CLUSTER) if is_lost else CLUSTER
 
-    out = dra("explain", *subject.split(), "-f", "-", "-o", output, text="\n---\n".join(left)).out
+    out = dra("explain", *subject.split(), "-f", "-", "-o", output, text=text).out
 
     assert ("with 1 of 2 pods; its remaining pods may be evicted" in " ".join(out.split())) == is_lost
 
 
 def test_explain_also_warns_of_a_gang_that_is_never_stale():
     never = CLUSTER.replace("minMember: 2", "minMember: 2, stalenessGracePeriod: -1s")
-    left = (one for one in never.split("\n---\n") if not ("kind: Pod\n" in one and "train-1" in one))
 
-    found = answer("explain", "podgroup", "train", "-f", "-", text="\n---\n".join(left))
+    found = answer("explain", "podgroup", "train", "-f", "-", text=without_second_member(never))
 
     assert found["warnings"] == ["PodGroup default/train runs below its minimum: only 1 of 2 pods exist"]
 
