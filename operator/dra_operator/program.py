@@ -38,5 +38,6 @@ def run(settings: Settings, provider: MachineProvider | None = None) -> int:
 async def _operate(settings: Settings, provider: MachineProvider | None) -> int:
     stop = asyncio.Event()
     runtime = Runtime(settings, stop_process=stop.set, provider=provider)
-    await kopf.operator(clusterwide=True, standalone=True, memo=kopf.Memo(runtime=runtime), stop_flag=stop)
+    memo = kopf.Memo(runtime=runtime, stop_flag=stop)
+    await kopf.operator(clusterwide=True, standalone=True, memo=memo, stop_flag=stop)
     return 1 if runtime.failure else 0

@@ -4,6 +4,7 @@ from typing import cast
 
 import kopf
 import pytest
+from kopf._cogs.aiokits.aiotoggles import ToggleSet
 from kopf._cogs.clients import watching
 
 from dra_operating.clock import ManualClock
@@ -117,6 +118,35 @@ def test_a_watch_of_kopf_outlives_an_event_that_is_handled_past_its_silence(monk
     monkeypatch.setattr(watching.api, "stream", stream)
 
     assert VirtualLoop().run(handled()) == ["first", "second"]
+
+
+@pytest.mark.parametrize("turns", range(1, 6))
+def test_a_watch_of_kopf_that_is_about_to_list_anew_can_be_stopped(monkeypatch: pytest.MonkeyPatch, turns: int) -> None:
+    settings = kopf.OperatorSettings()
+    settings.peering.clusterwide = True
+    tune(settings)
+
+    async def expired(**_):
+        yield "last"
+
+    async def watch() -> None:
+        pods = kopf.Resource("", "v1", "pods")
+        async for _ in watching.infinite_watch(
+            settings=settings, resource=pods, namespace=None, operator_paused=ToggleSet(any)
+        ):
+            pass
+
+    async def is_stopped() -> bool:
+        task = asyncio.create_task(watch())
+        for _ in range(turns):
+            await asyncio.sleep(0)
+        task.cancel()
+        await asyncio.wait([task], timeout=1)
+        return task.cancelled()
+
+    monkeypatch.setattr(watching, "continuous_watch", expired)
+
+    assert VirtualLoop().run(is_stopped())
 
 
 def test_an_api_server_that_is_away_is_waited_for_without_end() -> None:

@@ -9,21 +9,22 @@ from dra_cluster.faults import Match, answer
 from dra_cluster.operators import BY_KOPF, PRELOADED, Operators, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
+from dra_controlplane.client import path_of
 from dra_controlplane.waiting import wait_until
 from dra_operating.processes import ALL_ROLES, hurried
 from dra_scheduling.model.kinds import REGISTRY
 
 STOP_SECONDS = 10.0
-# Kopf's watcher yields to the event loop after it has spawned an object's worker. Here it stays there, for nodes.
+# Kopf's watcher yields to the event loop after it has spawned an object's worker. Here it stays there, for one UID.
 HELD_BETWEEN_EVENTS = """
-import asyncio, runpy
+import asyncio, runpy, sys
 from kopf._cogs.aiokits.aiotasks import Scheduler
 from dra_operator.logs import QUIET
 del QUIET["kopf._core.reactor.running"]
-spawn = Scheduler.spawn
+spawn, uid = Scheduler.spawn, sys.argv.pop()
 async def spawn_and_stay(self, coro, *, name):
     await spawn(self, coro, name=name)
-    if "(nodes.v1," in name:
+    if uid in name:
         await asyncio.Event().wait()
 Scheduler.spawn = spawn_and_stay
 runpy.run_module("dra_operator", run_name="__main__")
@@ -86,10 +87,11 @@ def test_a_stop_in_the_middle_of_binds_is_clean_and_the_next_start_goes_on(
 def test_a_stop_between_two_events_of_a_watch_leaves_kopf_nothing_to_wait_for(
     replicas: Operators, ground: World
 ) -> None:
-    command = (sys.executable, "-c", HELD_BETWEEN_EVENTS)
+    name = ground.gpu_node("n1", 1)
+    command = (sys.executable, "-c", HELD_BETWEEN_EVENTS, ground.api.get("v1/nodes", name)["metadata"]["uid"])
     operator = replicas.add("held", roles="binder", account="dra-binder", command=command)
     operator.run()
-    operator.wait_seen(ground.api.get("v1/nodes", ground.gpu_node("n1", 1)))
+    operator.wait_seen(ground.api.patch(path_of("v1/nodes", name), {"metadata": {"labels": {"changed": "once"}}}))
 
     assert operator.terminate()[0] == 0
     assert re.findall(r"Hung tasks [^:]+", operator.log.read_text()) == ["Hung tasks stopping is skipped"]

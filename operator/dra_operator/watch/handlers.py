@@ -18,8 +18,6 @@ from dra_operator.watch.watches import Watches
 from dra_scheduling.settings.setting import SettingsError
 
 FAILED, USAGE_ERROR = 1, 2
-LEFT_BY_KOPF = ("stop-flag waiter", "pause-waiter for ")
-"""Tasks that Kopf would wait five seconds for: one after a signal, one for each watch stopped between two events."""
 
 _log = log("handlers")
 
@@ -86,9 +84,9 @@ async def stop(memo: kopf.Memo, **_: Any) -> None:  # noqa: ANN401  whatever Kop
     """Take the operator down."""
     operator: Operator = memo["runtime"]
     await operator.stop()
-    for task in asyncio.all_tasks():
-        if task.get_name().startswith(LEFT_BY_KOPF):
-            task.cancel()
+    if "stop_flag" in memo:
+        # After a signal, Kopf would wait five seconds for its own task that waits for this flag.
+        memo["stop_flag"].set()
     if operator.failure:
         raise kopf.PermanentError(operator.failure)
 

@@ -1,11 +1,14 @@
 """Kopf's settings as this operator needs them: nothing is written onto watched objects, and no watch dies unnoticed."""
 
+import asyncio
 import math
-from collections.abc import Iterable, Iterator
+from collections.abc import AsyncIterator, Iterable, Iterator
+from contextlib import asynccontextmanager
 from itertools import chain, repeat
 from typing import Any
 
 import kopf
+from kopf._cogs.clients import watching
 
 from dra_scheduling.settings.setting import SettingsError
 
@@ -64,6 +67,16 @@ class Forever(Iterable[float]):
         return chain(PAUSES, repeat(PAUSES[-1]))
 
 
+@asynccontextmanager
+async def _never_paused(**_: object) -> AsyncIterator[asyncio.Future[None]]:
+    """Stand in for Kopf's wait for a pause by a peer, of which there is none.
+
+    Kopf's own has a task for each watch. A stop between two events leaves it behind, which costs five seconds, and a
+    stop while it ends is swallowed.
+    """
+    yield asyncio.Future()
+
+
 def tune(settings: kopf.OperatorSettings) -> None:
     """Set what the operator relies on. Raises `SettingsError` where Kopf was told to watch some namespaces only."""
     if not settings.peering.clusterwide:
@@ -73,6 +86,7 @@ def tune(settings: kopf.OperatorSettings) -> None:
     settings.posting.enabled = False
     settings.scanning.disabled = True
     settings.peering.standalone = True
+    watching.streaming_block = _never_paused
     settings.queueing.idle_timeout = IDLE_SECONDS
     settings.queueing.exit_timeout = 1.0
     # The session counts on a list before each watch.
