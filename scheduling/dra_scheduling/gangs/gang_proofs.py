@@ -7,21 +7,24 @@ fits. It returns the obstacle, or None if it proves nothing.
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial, reduce
-from operator import and_
+from operator import and_, or_
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.device_criteria import DeviceCriteria
+from dra_scheduling.fit.plugins.node_volume_limits import WantedAttachments
 from dra_scheduling.fit.plugins.pod_topology_spread import SpreadDomains
+from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.domain_room import fullest_first
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.node_counts import LeastNeed, fewest_devices
 from dra_scheduling.gangs.node_room import UNBOUNDED, PodRoom
 from dra_scheduling.gangs.partial_gang import PartialGang
-from dra_scheduling.gangs.shortfall import Shortfall, terms_of_class
+from dra_scheduling.gangs.shortfall import MemberKind, Shortfall, terms_of_class
 from dra_scheduling.gangs.topology_domains import enclosing, nodes_in
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.gang_refusals import Obstacle, ObstacleKind
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.topology.node_sets import NodeMask
@@ -49,7 +52,50 @@ def room_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Obsta
         total += min(room.pods, pending)
     if total < group.size:
         return Obstacle(detail=f"there is room for {total} of {group.size} pods")
+    if group is gang.root and (found := _attachment_shortage(gang, nodes)):
+        return found
     return next((Obstacle(detail=one) for one in _slice_shortages(gang, group, nodes)), None)
+
+
+def _attachment_shortage(gang: PartialGang, nodes: NodeMask) -> Obstacle | None:
+    """Members may share volumes, which the room of a single kind cannot know. So attachments are counted here."""
+    root, sets, on_nodes = gang.root, gang.cluster.topology.nodes, gang.cluster.volumes.on_nodes
+    for driver, own in _own_volumes(gang).items():
+        fitting = {view: view.fitting(nodes) for kind in own if (view := gang.view(kind))}
+        wanted = root.size - sum(count for kind, count in root.pending.items() if kind not in own)
+        pods, each = 0, min(own.values())
+        for node in sets.names_in(reduce(or_, fitting.values())):
+            free, bit = on_nodes.free_attachments(node, driver), sets.bits[node]
+            room = sum(view.room(bit, wanted).pods for view, fits in fitting.items() if fits & bit)
+            pods += room if free is None else min(room, free // each)
+            if pods >= wanted:
+                break
+        if pods < wanted:
+            return too_little_room(next(iter(fitting)), PodRoom(pods, f"volume attachments of {driver}"), wanted)
+    return None
+
+
+def _own_volumes(gang: PartialGang) -> dict[str, dict[MemberKind, int]]:
+    """Return by driver and kind how many attachments each member adds to its node, wherever the others go."""
+    book = gang.cluster.volumes
+    kinds = [kind for kind in gang.root.pending if _has_attach_limits(kind)]
+    volumes = {pod.key: book.mounts_of(pod).attachables for pod in gang.step.pods} if kinds else {}
+    users = Counter((one.driver, one.handle) for of_pod in volumes.values() for one in of_pod)
+
+    def added_by(pod: Pod) -> Counter[str]:
+        new = (one for one in volumes[pod.key] if not book.on_nodes.is_counted(one))
+        return Counter(one.driver for one in new if users[one.driver, one.handle] == 1)
+
+    found: dict[str, dict[MemberKind, int]] = {}
+    for kind in kinds:
+        for driver, count in reduce(and_, map(added_by, kind.pods)).items():
+            found.setdefault(driver, {})[kind] = count
+    return found
+
+
+def _has_attach_limits(kind: MemberKind) -> bool:
+    checks = kind.pod_class.checks if isinstance(kind.pod_class, PodClass) else ()
+    return any(isinstance(prepared, WantedAttachments) for _, prepared in checks)
 
 
 def _slice_shortages(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Iterator[str]:

@@ -43,6 +43,7 @@ class NodeVolumes:
         self._counts: Counter[tuple[str, str]] = Counter()
         self._mounted: Counter[tuple[str, str, str]] = Counter()
         self._in_use: Counter[tuple[str, str]] = Counter()
+        self._nodes_with: Counter[tuple[str, str]] = Counter()
         self._disks: Counter[tuple[str, InlineDisk]] = Counter()
 
     def count(self, node: str, driver: str) -> int:
@@ -56,6 +57,15 @@ class NodeVolumes:
     def is_in_use(self, volume: Attachable) -> bool:
         """Return whether a pod on any node uses the volume."""
         return (volume.driver, volume.handle) in self._in_use
+
+    def is_counted(self, volume: Attachable) -> bool:
+        """Return whether the volume is in the `count` of any node."""
+        return (volume.driver, volume.handle) in self._nodes_with
+
+    def free_attachments(self, node: str, driver: str) -> int | None:
+        """Return how many more volumes of the driver the node attaches; None if it has no limit."""
+        limit = self.drivers[node].limits.get(driver) if node in self.drivers else None
+        return None if limit is None else max(limit - self.count(node, driver), 0)
 
     def has_conflict(self, node: str, disk: InlineDisk) -> bool:
         """Return whether a pod on the node has the disk in a way that excludes this use."""
@@ -87,6 +97,7 @@ class NodeVolumes:
             is_first_or_last = add_count(self._attached, (node, driver, handle), step) == max(step, 0)
             if is_first_or_last:
                 add_count(self._counts, (node, driver), step)
+                add_count(self._nodes_with, (driver, handle), step)
             if isinstance(source, ObjectKey):
                 add_count(self._mounted, (node, driver, handle), step)
                 add_count(self._in_use, (driver, handle), step)

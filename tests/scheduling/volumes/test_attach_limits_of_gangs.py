@@ -1,0 +1,57 @@
+"""The count of attachments refuses a gang without a search, and never one that fits."""
+
+import random
+
+import pytest
+
+from dra_cases.storage_worlds import using, with_objects, zoned_nodes
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import allocate_job, by_steps
+from dra_scheduling.gangs import gang_proofs
+from dra_scheduling.state.assignments import Assignment, Unschedulable
+
+
+def decided(limits, pods, minimum, **more):
+    claims = {one["persistentVolumeClaim"]["claimName"] for pod in pods for one in pod["volumes"]}
+    world = {
+        "nodes": zoned_nodes(len(limits)),
+        "csiNodes": {f"n{number}": {"limits": {"csi": limit}} for number, limit in enumerate(limits)},
+        "storageClasses": {"std": {}},
+        "pvcs": {name: {"pv": name} for name in claims},
+        "pvs": {name: {"claim": name} for name in claims},
+        "groups": {"g": {"min": minimum}},
+        "pods": {f"p{number}": pod | {"group": "g"} for number, pod in enumerate(pods)},
+    }
+    cluster = with_objects(Cluster(), **world, **more)
+    return allocate_job(cluster, cluster.pending(), by_steps())
+
+
+def named_by_claims(*claims):
+    return {"volumes": [{"name": one, "persistentVolumeClaim": {"claimName": one}} for one in claims]}
+
+
+@pytest.mark.parametrize("pod", [using, named_by_claims])
+def test_a_gang_with_one_volume_too_many_is_told_so_at_once(pod):
+    (first, *_), steps = decided([2] * 8, [pod(f"c{number}") for number in range(17)], 17)
+
+    assert isinstance(first, Unschedulable)
+    assert "there is room for 16 of 17 pods like p0 (limited by volume attachments of csi)" in first.message
+    assert steps < 100
+
+
+def test_the_count_changes_no_verdict(monkeypatch):
+    def verdict(seed):
+        rng = random.Random(seed)
+        limits = [rng.choice([0, 1, 2, 2, 3, 4, None]) for _ in range(rng.randint(1, 2))]
+        claims = [rng.sample("abcdefghij", rng.choice([0, 1, 1, 1, 2])) for _ in range(rng.randint(2, 4))]
+        pods = [rng.choice([using, named_by_claims])(*one) for one in claims]
+        attached = {name: {"node": "n0"} for one in claims for name in one if rng.random() < 0.3}
+        outcomes, _ = decided(limits, pods, rng.randint(2, len(pods)), attachments=attached)
+        is_placed = any(isinstance(one, Assignment) for one in outcomes)
+        return is_placed, not is_placed and "volume attachments" in outcomes[0].message
+
+    counted = [verdict(seed) for seed in range(300)]
+    monkeypatch.setattr(gang_proofs, "_attachment_shortage", lambda *_: None)
+
+    assert [is_placed for is_placed, _ in counted] == [verdict(seed)[0] for seed in range(300)]
+    assert set(counted) == {(True, False), (False, True), (False, False)}
