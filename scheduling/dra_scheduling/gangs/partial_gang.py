@@ -3,6 +3,8 @@
 from collections.abc import Hashable, Iterator
 from functools import cached_property
 
+from msgspec.structs import replace
+
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.claims.requests import ParsedClaim
@@ -96,7 +98,16 @@ class PartialGang:
             self.crowded_out = self.crowded_out or kind
         self.misses += 1
         if len(self.placed) > self.obstacle_depth:
-            self.obstacle, self.obstacle_domain, self.obstacle_depth = obstacle, domain, len(self.placed)
+            self.obstacle = self._with_limit(obstacle, self._views.get(kind))
+            self.obstacle_domain, self.obstacle_depth = domain, len(self.placed)
+
+    def _with_limit(self, obstacle: Obstacle, view: MemberView | None) -> Obstacle:
+        """Name the reasons of the nodes if none is left beside the placed members. The rollback loses them."""
+        if not self.placed or obstacle.detail or view is None or view.pod.metadata.name != obstacle.member:
+            return obstacle
+        summary = view.summary()
+        reasons = {one.reason for one in summary.folded} if summary else ()
+        return replace(obstacle, detail=", ".join(sorted(reasons)))
 
     def note_limit(self, view: MemberView) -> None:
         """Remember it if every node with room would take the pod's queue over a limit."""

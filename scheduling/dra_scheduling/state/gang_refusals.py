@@ -31,7 +31,7 @@ class ObstacleKind(StrEnum):
     """What has stopped the search."""
 
     ROOM = "room"
-    """There is room for too few pods like the member; `detail` names the resource that runs out."""
+    """There is room for too few pods like the member; `detail` names what runs out, or the nodes' reasons."""
     NODES = "nodes"
     """The nodes refuse the member, or another count proves that the gang does not fit, as `detail` says."""
     MEMBER = "member"
@@ -50,9 +50,9 @@ class Obstacle(Value, frozen=True):
     def __str__(self) -> str:
         if self.kind is not ObstacleKind.ROOM:
             return f"pod {self.member}: {self.detail}" if self.member else self.detail
-        if self.wanted == 1:
-            return f"no node takes pod {self.member}"
         limit = f" (limited by {self.detail})" if self.detail else ""
+        if self.wanted == 1:
+            return f"no node takes pod {self.member}{limit}"
         return f"there is room for {self.pods} of {self.wanted} pods like {self.member}{limit}"
 
 

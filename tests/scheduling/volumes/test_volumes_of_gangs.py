@@ -1,4 +1,4 @@
-"""The count of attachments refuses a gang without a search, and never one that fits."""
+"""A gang whose members use up attachments, volumes or storage is told so."""
 
 import random
 
@@ -22,7 +22,7 @@ def decided(limits, pods, minimum, **more):
         "groups": {"g": {"min": minimum}},
         "pods": {f"p{number}": pod | {"group": "g"} for number, pod in enumerate(pods)},
     }
-    cluster = with_objects(Cluster(), **world, **more)
+    cluster = with_objects(Cluster(), **world | more)
     return allocate_job(cluster, cluster.pending(), by_steps())
 
 
@@ -55,3 +55,18 @@ def test_the_count_changes_no_verdict(monkeypatch):
 
     assert [is_placed for is_placed, _ in counted] == [verdict(seed)[0] for seed in range(300)]
     assert set(counted) == {(True, False), (False, True), (False, False)}
+
+
+@pytest.mark.parametrize(
+    ("reason", "storage"),
+    [
+        ("VolumeBindConflict", {"storageClasses": {"std": {"static": True}}, "pvs": {"v0": {}, "v1": {}}}),
+        ("InsufficientStorage", {"csiDrivers": {"csi": {"capacity": True}}, "capacities": {"all": {"size": "2Gi"}}}),
+    ],
+)
+def test_the_member_for_which_no_storage_is_left_names_the_reason(reason, storage):
+    unbound = {"pvcs": {name: {} for name in "abc"}, "pvs": {}}
+
+    (first, *_), _ = decided([None] * 2, [using(name) for name in "abc"], 3, **unbound | storage)
+
+    assert first.message.endswith(f"with 2 of its pods placed, no node takes pod p2 (limited by {reason})")
