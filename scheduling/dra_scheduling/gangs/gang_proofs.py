@@ -71,7 +71,7 @@ def _attachment_shortage(gang: PartialGang, nodes: NodeMask) -> Obstacle | None:
             if pods >= wanted:
                 break
         if pods < wanted:
-            return too_little_room(next(iter(fitting)), PodRoom(pods, f"volume attachments of {driver}"), wanted)
+            return Obstacle(detail=f"the nodes can attach the volumes of {pods} of {wanted} pods (driver {driver})")
     return None
 
 
@@ -80,7 +80,11 @@ def _own_volumes(gang: PartialGang) -> dict[str, dict[MemberKind, int]]:
     book = gang.cluster.volumes
     kinds = [kind for kind in gang.root.pending if _has_attach_limits(kind)]
     volumes = {pod.key: book.mounts_of(pod).attachables for pod in gang.step.pods} if kinds else {}
-    users = Counter((one.driver, one.handle) for of_pod in volumes.values() for one in of_pod)
+    used = [one for of_pod in volumes.values() for one in of_pod]
+    users = Counter((one.driver, one.handle) for one in used)
+    # An attached volume counts twice until a pod mounts it, so one member can open a node for another.
+    if any(users[one.driver, one.handle] > 1 and book.on_nodes.is_counted(one) for one in used):
+        return {}
 
     def added_by(pod: Pod) -> Counter[str]:
         new = (one for one in volumes[pod.key] if not book.on_nodes.is_counted(one))

@@ -55,6 +55,7 @@ class PartialGang:
         self.avoided: frozenset[DeviceID] | None = None
         """If members must not meet on a GPU, the GPUs of those that were placed before this search."""
         self._views: dict[MemberKind, MemberView] = {}
+        self._fitted: dict[MemberKind, NodeMask] = {}
         self._classes = [kind.pod_class for kind in step.kinds if isinstance(kind.pod_class, PodClass)]
 
     def view(self, kind: MemberKind, pod: Pod | None = None) -> MemberView | None:
@@ -83,6 +84,8 @@ class PartialGang:
     def assuming(self, assignment: Assignment) -> Iterator[None]:
         """Yield once with the member assumed. It is taken back only if the search comes back for more."""
         point, views = self._trial.checkpoint(), self._views
+        if not self._fitted:
+            self._fitted = {kind: view.fitting(self.cluster.topology.nodes.everything) for kind, view in views.items()}
         self._trial.assume(assignment)
         self.placed[assignment.pod.key], self._views = assignment, {}
         yield
@@ -98,15 +101,18 @@ class PartialGang:
             self.crowded_out = self.crowded_out or kind
         self.misses += 1
         if len(self.placed) > self.obstacle_depth:
-            self.obstacle = self._with_limit(obstacle, self._views.get(kind))
+            self.obstacle = self._with_limit(obstacle, kind)
             self.obstacle_domain, self.obstacle_depth = domain, len(self.placed)
 
-    def _with_limit(self, obstacle: Obstacle, view: MemberView | None) -> Obstacle:
-        """Name the reasons of the nodes if none is left beside the placed members. The rollback loses them."""
-        if not self.placed or obstacle.detail or view is None or view.pod.metadata.name != obstacle.member:
+    def _with_limit(self, obstacle: Obstacle, kind: MemberKind) -> Obstacle:
+        """Name the reasons of the nodes that took the kind at first, if the placed members have left it none."""
+        view, fitted = self._views.get(kind), self._fitted.get(kind, 0)
+        # Rules across nodes keep no reason for each node.
+        if not self.placed or obstacle.detail or view is None or view.pod_class.local is not None:
             return obstacle
-        summary = view.summary()
-        reasons = {one.reason for one in summary.folded} if summary else ()
+        if view.pod.metadata.name != obstacle.member or view.summary() is None:
+            return obstacle
+        reasons = view.pod_class.ordered.ranking.reasons_on(self.cluster.topology.nodes.names_in(fitted))
         return replace(obstacle, detail=", ".join(sorted(reasons)))
 
     def note_limit(self, view: MemberView) -> None:

@@ -35,8 +35,17 @@ def test_a_gang_with_one_volume_too_many_is_told_so_at_once(pod):
     (first, *_), steps = decided([2] * 8, [pod(f"c{number}") for number in range(17)], 17)
 
     assert isinstance(first, Unschedulable)
-    assert "there is room for 16 of 17 pods like p0 (limited by volume attachments of csi)" in first.message
+    assert "the nodes can attach the volumes of 16 of 17 pods (driver csi)" in first.message
     assert steps < 100
+
+
+def test_a_member_that_mounts_attached_volumes_opens_their_node_for_the_others():
+    sharing = [using("s", "t", *own) for own in ("", "a", "b")]
+    elsewhere = [using(own) | {"selector": {"host": "n1"}} for own in "cd"]
+
+    outcomes, _ = decided([4, 1], sharing + elsewhere, 3, attachments={name: {"node": "n0"} for name in "st"})
+
+    assert [one.node for one in outcomes if isinstance(one, Assignment)] == ["n0"] * 3
 
 
 def test_the_count_changes_no_verdict(monkeypatch):
@@ -48,7 +57,7 @@ def test_the_count_changes_no_verdict(monkeypatch):
         attached = {name: {"node": "n0"} for one in claims for name in one if rng.random() < 0.3}
         outcomes, _ = decided(limits, pods, rng.randint(2, len(pods)), attachments=attached)
         is_placed = any(isinstance(one, Assignment) for one in outcomes)
-        return is_placed, not is_placed and "volume attachments" in outcomes[0].message
+        return is_placed, not is_placed and "can attach" in outcomes[0].message
 
     counted = [verdict(seed) for seed in range(300)]
     monkeypatch.setattr(gang_proofs, "_attachment_shortage", lambda *_: None)
@@ -66,7 +75,8 @@ def test_the_count_changes_no_verdict(monkeypatch):
 )
 def test_the_member_for_which_no_storage_is_left_names_the_reason(reason, storage):
     unbound = {"pvcs": {name: {} for name in "abc"}, "pvs": {}}
+    in_one_zone = [using(name) | {"selector": {"zone": "z0"}} for name in "abc"]
 
-    (first, *_), _ = decided([None] * 2, [using(name) for name in "abc"], 3, **unbound | storage)
+    (first, *_), _ = decided([None] * 4, in_one_zone, 3, **unbound | storage)
 
     assert first.message.endswith(f"with 2 of its pods placed, no node takes pod p2 (limited by {reason})")

@@ -158,6 +158,10 @@ class Ranking:
         """Yield the nodes whose search ended without a result."""
         return (node for node, verdict in self._refusals.items() if type(verdict) is Unknown)
 
+    def reasons_on(self, nodes: Iterable[str]) -> set[str]:
+        """Return the reasons for which these nodes refuse the pod class."""
+        return {self._refusals[node].refusal.reason for node in nodes if node in self._refusals}
+
     def refresh(self, nodes: Collection[str], changes: ChangeLog, evaluate: Evaluate) -> None:
         """Look again at nodes that changed since the last refresh or were deferred then; `nodes` are all there are."""
         if earlier := changes.before_trial(self._cursor):
