@@ -83,11 +83,15 @@ async def test_a_process_that_was_told_to_stop_ends_well(process: Process) -> No
     assert process.runtime.problems() == ("stopping",)
 
 
-def test_kopf_keeps_nothing_on_watched_objects() -> None:
+def tuned_settings() -> kopf.OperatorSettings:
     settings = kopf.OperatorSettings()
     settings.peering.clusterwide = True
-
     tune(settings)
+    return settings
+
+
+def test_kopf_keeps_nothing_on_watched_objects() -> None:
+    settings = tuned_settings()
 
     body = kopf.Body({"metadata": {"name": "p"}, "spec": {"a": 1}})
     assert isinstance(settings.persistence.diffbase_storage, NoDiff)
@@ -98,9 +102,7 @@ def test_kopf_keeps_nothing_on_watched_objects() -> None:
 
 
 def test_a_watch_of_kopf_outlives_an_event_that_is_handled_past_its_silence(monkeypatch: pytest.MonkeyPatch) -> None:
-    settings = kopf.OperatorSettings()
-    settings.peering.clusterwide = True
-    tune(settings)
+    settings = tuned_settings()
 
     async def stream(**_):
         yield "first"
@@ -122,9 +124,7 @@ def test_a_watch_of_kopf_outlives_an_event_that_is_handled_past_its_silence(monk
 
 @pytest.mark.parametrize("turns", range(1, 6))
 def test_a_watch_of_kopf_that_is_about_to_list_anew_can_be_stopped(monkeypatch: pytest.MonkeyPatch, turns: int) -> None:
-    settings = kopf.OperatorSettings()
-    settings.peering.clusterwide = True
-    tune(settings)
+    settings = tuned_settings()
 
     async def expired(**_):
         yield "last"
