@@ -1,4 +1,4 @@
-"""The objects and the clock of a simulation, and what binder, kubelets and the claim controller write there."""
+"""The objects and the clock of a simulation, and what binder, kubelets and controllers write there."""
 
 from typing import Protocol, cast
 
@@ -19,6 +19,7 @@ from dra_scheduling.model.metadata.claim_releases import ClaimRelease
 from dra_scheduling.model.metadata.kept_queue import with_kept_queue
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
 from dra_scheduling.model.pods import Pod, PodCondition, PodStatus, claim_keys
+from dra_scheduling.model.storage import VolumeAttachment
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -131,10 +132,14 @@ class SimulatedApi:
             self.put(replace(claim, status=released(claim, asked.group_uid, None)))
 
     def finish(self, pod: Pod, phase: str) -> Pod:
-        """Return the pod after its containers have ended. Its own claims are deleted, and others are released."""
+        """Return the pod after its containers have ended. Its claims are deleted or released, its volumes detached."""
         claims, uid = self.claims_of(pod), pod.metadata.uid
         finished = replace(pod, status=replace(pod.status, phase=phase))
+        stale = self.cluster.volumes.detaching(pod.spec.node_name)
         self.put(finished)
+        for name in self.cluster.volumes.detaching(pod.spec.node_name):
+            if name not in stale and (attachment := self.get(VolumeAttachment, ObjectKey("", name))):
+                self.remove(attachment)
         for claim in claims:
             if _is_made_for(claim, pod):
                 self.remove(claim)

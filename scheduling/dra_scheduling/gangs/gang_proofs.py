@@ -58,7 +58,7 @@ def room_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Obsta
 
 
 def _attachment_shortage(gang: PartialGang, nodes: NodeMask) -> Obstacle | None:
-    """Members may share volumes, which the room of a single kind cannot know. So attachments are counted here."""
+    """Prove that the nodes attach too few volumes. The room of a single kind cannot, since members may share them."""
     root, sets, on_nodes = gang.root, gang.cluster.topology.nodes, gang.cluster.volumes.on_nodes
     for driver, own in _own_volumes(gang).items():
         fitting = {view: view.fitting(nodes) for kind in own if (view := gang.view(kind))}
@@ -78,7 +78,7 @@ def _attachment_shortage(gang: PartialGang, nodes: NodeMask) -> Obstacle | None:
 def _own_volumes(gang: PartialGang) -> dict[str, dict[MemberKind, int]]:
     """Return by driver and kind how many attachments each member adds to its node, wherever the others go."""
     book = gang.cluster.volumes
-    kinds = [kind for kind in gang.root.pending if _has_attach_limits(kind)]
+    kinds = [kind for kind in gang.root.pending if _has_attachable_volumes(kind)]
     volumes = {pod.key: book.mounts_of(pod).attachables for pod in gang.step.pods} if kinds else {}
     used = [one for of_pod in volumes.values() for one in of_pod]
     users = Counter((one.driver, one.handle) for one in used)
@@ -97,7 +97,7 @@ def _own_volumes(gang: PartialGang) -> dict[str, dict[MemberKind, int]]:
     return found
 
 
-def _has_attach_limits(kind: MemberKind) -> bool:
+def _has_attachable_volumes(kind: MemberKind) -> bool:
     checks = kind.pod_class.checks if isinstance(kind.pod_class, PodClass) else ()
     return any(isinstance(prepared, WantedAttachments) for _, prepared in checks)
 

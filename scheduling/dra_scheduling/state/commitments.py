@@ -79,6 +79,8 @@ class Commitments:
         """Each is called with a node on which a pod has changed in any way, except by trial."""
         self.is_in_cooldown: Callable[[str], object] = lambda _: False
         """Whether the pod of a UID was deleted by force, and still has its devices."""
+        self.awaits_detach: Callable[[ObjectKey], bool] = lambda _: False
+        """Whether a nominated pod lacks the attachments of pods that are gone."""
         self._commitments: dict[ObjectKey, Commitment] = {}
         self._key_of: dict[str, ObjectKey] = {}
         self._by_node: dict[str, dict[str, PodCharge]] = {}
@@ -244,7 +246,7 @@ class Commitments:
         return tuple(plan.promise for plan in self.plans if plan.promise is not None)
 
     def awaits_victims(self, promise: Promise) -> bool:
-        """Whether a victim still has its room, or a claim that only victims used still has its devices.
+        """Whether a victim still has its room or attachments, or a claim that only victims used still has its devices.
 
         The victims of other promises on the node count too: until they are gone, their room is taken twice.
         """
@@ -252,11 +254,16 @@ class Commitments:
             return True
         # From the end: victims go in their order, and this is asked after each one.
         claims = (claim.status for key in reversed(promise.victim_claims) if (claim := self._claims.get(key)))
-        return any(
+        has_devices = any(
             status.allocation is not None
             and all(user.is_group or user.uid in promise.victims for user in status.reserved_for)
             for status in claims
-        ) or any(uid in self._key_of or self.is_in_cooldown(uid) for uid in reversed(promise.victims))
+        )
+        return (
+            has_devices
+            or any(uid in self._key_of or self.is_in_cooldown(uid) for uid in reversed(promise.victims))
+            or self.awaits_detach(promise.assignment.pod.key)
+        )
 
     def plan_of(self, pod_uid: str) -> PlannedPlacement | None:
         """Return the decision about the pod that the API does not show yet."""

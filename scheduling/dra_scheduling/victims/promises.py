@@ -19,6 +19,8 @@ from dra_scheduling.victims.search.victim_search import Victims
 LONGEST_GRACE_SECONDS = 365 * 86_400
 """A longer grace period counts as this one, so that its end is a date that can be written."""
 MARGIN_SECONDS = 60.0
+DETACH_SECONDS = 300.0
+"""So much longer a job waits if it needs the victims' attachments. Other victims' volumes would be no faster."""
 MOST_IN_SEQUENCE = 500
 """More victims are left to the members of a gang in parallel."""
 EVICTIONS_A_SECOND = 5
@@ -29,6 +31,14 @@ def expiry(found: Victims, now: float) -> float:
     """Return until when the victims are waited for, in seconds since 1970."""
     last_end = max([now, *(end_of(one.pod, now) for one in found.pods)])
     return last_end + MARGIN_SECONDS + len(found.pods) // EVICTIONS_A_SECOND
+
+
+def detach_seconds(cluster: Cluster, found: Victims) -> float:
+    """Return how long after the `expiry` the victims' volumes are waited for."""
+    by_node: dict[str, list[Pod]] = {}
+    for one in found.assignments:
+        by_node.setdefault(one.node, []).append(one.pod)
+    return DETACH_SECONDS * any(cluster.volumes.needs_detach(node, pods) for node, pods in by_node.items())
 
 
 def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:
@@ -99,6 +109,13 @@ def is_half_evicted(cluster: Cluster, promises: Sequence[Promise]) -> bool:
     running = [one.key for one in victims if at.takes_room(one.uid) and not at.is_terminating(one.uid)]
     jobs = map(cluster.jobs.job_of, filter(None, map(cluster.pod, running)))
     return len(running) < len(victims) and not all(job.is_evicted_singly for job in jobs)
+
+
+def awaits_only_volumes(cluster: Cluster, promises: Sequence[Promise]) -> bool:
+    """Whether the victims of one job are gone, and it lacks their attachments."""
+    at = cluster.placements
+    are_gone = not any(at.takes_room(uid) for one in promises for uid in reversed(one.victims))
+    return are_gone and any(at.awaits_detach(one.assignment.pod.key) for one in promises)
 
 
 def is_leaving(cluster: Cluster, uid: str) -> bool:

@@ -4,6 +4,7 @@ Everything derived is a function of the current objects and uses, recomputed for
 That makes it independent of the order of events, and undoing a use restores it.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Any, NamedTuple
@@ -73,6 +74,7 @@ class VolumeBook:
         self._claims_by_node: dict[str, set[ObjectKey]] = {}
         self._volumes_by_claim: dict[ObjectKey, set[str]] = {}
         self._attachments_by_volume: dict[str, set[str]] = {}
+        self._attachments_by_node: dict[str, set[str]] = {}
 
     def driver(self, name: str) -> storage.CSIDriverSpec:
         """Return the settings of a CSI driver, or the defaults if it has no CSIDriver object."""
@@ -109,6 +111,39 @@ class VolumeBook:
         found = (*(self.hold_of(one.key).attachable for one in volume_claims(pod)), *map(in_tree_attachable, volumes))
         distinct = {(one.driver, one.handle): one for one in found if one is not None}
         return Mounts(node, tuple(distinct.values()), tuple(disk for one in volumes for disk in inline_disks(one)))
+
+    def detaching(self, node: str) -> list[str]:
+        """Return the node's VolumeAttachments that no bound pod uses. Kubernetes removes them only after the pod."""
+        counted = filter(self.on_nodes.volumes_of, self._attachments_by_node.get(node, ()))
+        return sorted(name for name in counted if not self._has_bound_user(self._attachments[name].spec))
+
+    def needs_detach(self, node: str, pods: Iterable[Pod]) -> bool:
+        """Return whether a node with VolumeAttachments has too few free ones for these pods, which have no place."""
+        if node not in self._attachments_by_node:
+            return False
+        wanted = Counter(one.driver for one in {one for pod in pods for one in self.mounts_of(pod).attachables})
+        free = {driver: self.on_nodes.free_attachments(node, driver) for driver in wanted}
+        return any(count is not None and count < wanted[driver] for driver, count in free.items())
+
+    def awaits_detach(self, pod: ObjectKey) -> bool:
+        """Return whether volumes that are `detaching` keep a nominated pod over an attach limit of its node."""
+        if (use := self._uses.get(pod)) is None:
+            return False
+        node, on_nodes = use.node, self.on_nodes
+        leaving = [one for name in self.detaching(node) for one in on_nodes.volumes_of(name)]
+        for driver in {one.driver for one in leaving} & {one.driver for one in self.mounts_of(use.pod).attachables}:
+            # As in kube-scheduler, a volume that is attached but unused counts again for the pod that wants it.
+            again = sum(one.driver == driver and on_nodes.is_mounted(node, one) for one in leaving)
+            if (limit := on_nodes.limit(node, driver)) is not None and on_nodes.count(node, driver) + again > limit:
+                return True
+        return False
+
+    def finish_detaching(self, nodes: Iterable[str]) -> None:
+        """Let the VolumeAttachments that are `detaching` from these nodes be gone, until the open statement ends."""
+        for name in (name for node in nodes for name in self.detaching(node)):
+            key = ObjectKey("", name)
+            self._changes.journal.note(partial(self.set_object, storage.VolumeAttachment, key, self._attachments[name]))
+            self.set_object(storage.VolumeAttachment, key, None)
 
     def set_object(
         self, kind: type[storage.StorageObject], key: ObjectKey, value: storage.StorageObject | None
@@ -180,6 +215,10 @@ class VolumeBook:
             names = () if claim is None else self._attachments_by_volume.get(claim.spec.volume_name, ())
             yield from (name for name in names if self._attachments[name].spec.node_name == use.pod.spec.node_name)
 
+    def _has_bound_user(self, attachment: storage.VolumeAttachmentSpec) -> bool:
+        claims = self._claims_by_volume.get(attachment.source.persistent_volume_name, ())
+        return any(use.pod.spec.node_name == attachment.node_name for key in claims for use in self.uses_of(key))
+
     def _take_wake(self) -> ClusterEvent:
         wake, self._wake = self._wake, ClusterEvent.NOTHING
         return wake
@@ -236,6 +275,8 @@ class VolumeBook:
         before = exchange(self._attachments, key.name, attachment)
         old, new = (None if one is None else one.spec.source.persistent_volume_name for one in (before, attachment))
         move_member(self._attachments_by_volume, key.name, old, new)
+        old, new = (None if one is None else one.spec.node_name for one in (before, attachment))
+        move_member(self._attachments_by_node, key.name, old, new)
         self._settle_attachment(key.name)
 
     def _settle_attachment(self, name: str) -> None:

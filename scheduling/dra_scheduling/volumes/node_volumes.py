@@ -62,9 +62,17 @@ class NodeVolumes:
         """Return whether the volume is in the `count` of any node."""
         return (volume.driver, volume.handle) in self._nodes_with
 
+    def limit(self, node: str, driver: str) -> int | None:
+        """Return how many volumes of the driver the node attaches; None if it has no limit."""
+        return self.drivers[node].limits.get(driver) if node in self.drivers else None
+
+    def volumes_of(self, attachment: str) -> tuple[Attachable, ...]:
+        """Return the volume of a VolumeAttachment, if it is counted."""
+        return self._sources[attachment].attachables if attachment in self._sources else ()
+
     def free_attachments(self, node: str, driver: str) -> int | None:
         """Return how many more volumes of the driver the node attaches; None if it has no limit."""
-        limit = self.drivers[node].limits.get(driver) if node in self.drivers else None
+        limit = self.limit(node, driver)
         return None if limit is None else max(limit - self.count(node, driver), 0)
 
     def has_conflict(self, node: str, disk: InlineDisk) -> bool:

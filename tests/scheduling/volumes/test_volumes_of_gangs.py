@@ -1,6 +1,7 @@
 """A gang whose members use up attachments, volumes or storage is told so."""
 
 import random
+from itertools import cycle
 
 import pytest
 
@@ -20,7 +21,7 @@ def decided(limits, pods, minimum, **more):
         "pvcs": {name: {"pv": name} for name in claims},
         "pvs": {name: {"claim": name} for name in claims},
         "groups": {"g": {"min": minimum}},
-        "pods": {f"p{number}": pod | {"group": "g"} for number, pod in enumerate(pods)},
+        "pods": {f"p{number}": {"group": "g"} | pod for number, pod in enumerate(pods)},
     }
     cluster = with_objects(Cluster(), **world | more)
     return allocate_job(cluster, cluster.pending(), by_steps())
@@ -48,14 +49,35 @@ def test_a_member_that_mounts_attached_volumes_opens_their_node_for_the_others()
     assert [one.node for one in outcomes if isinstance(one, Assignment)] == ["n0"] * 3
 
 
-def test_the_count_changes_no_verdict(monkeypatch):
+@pytest.mark.parametrize(
+    "group",
+    [
+        {},
+        {"min": 2, "required": "zone"},
+        {"subgroups": {"a": {"min": 1, "required": "zone"}, "b": {"min": 1}}},
+        {"minGroups": 1, "subgroups": {"a": {"min": 2}, "b": {"min": 2}}},
+    ],
+    ids=["flat", "in one zone", "both subgroups", "either subgroup"],
+)
+def test_the_count_changes_no_verdict(monkeypatch, group):
+    shape = (
+        {
+            "groups": {"g": group},
+            "topologies": {"default": {"levels": [{"nodeLabel": "topology.kubernetes.io/zone", "alias": "zone"}]}},
+        }
+        if group
+        else {}
+    )
+    leaves = [f"g/{name}" for name in group.get("subgroups", ())] or ["g"]
+
     def verdict(seed):
         rng = random.Random(seed)
         limits = [rng.choice([0, 1, 2, 2, 3, 4, None]) for _ in range(rng.randint(1, 2))]
         claims = [rng.sample("abcdefghij", rng.choice([0, 1, 1, 1, 2])) for _ in range(rng.randint(2, 4))]
         pods = [rng.choice([using, named_by_claims])(*one) for one in claims]
+        pods = [pod | {"group": leaf} for pod, leaf in zip(pods, cycle(leaves))]
         attached = {name: {"node": "n0"} for one in claims for name in one if rng.random() < 0.3}
-        outcomes, _ = decided(limits, pods, rng.randint(2, len(pods)), attachments=attached)
+        outcomes, _ = decided(limits, pods, rng.randint(2, len(pods)), attachments=attached, **shape)
         is_placed = any(isinstance(one, Assignment) for one in outcomes)
         return is_placed, not is_placed and "can attach" in outcomes[0].message
 

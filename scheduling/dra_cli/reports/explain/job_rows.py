@@ -101,7 +101,8 @@ def promise_text(cluster: Cluster, pod: Pod) -> str:
     victims = (victim for one in held if one.assignment.promise for victim in one.assignment.promise.victims)
     left = in_short(sorted(str(one.key) for one in victims if placements.takes_room(one.uid)), SHOWN)
     node, terms = own.assignment.node, own.assignment.promise
-    awaited = f"the eviction of {left}" if left else "resources to be released"
+    rest = "volumes to be detached" if placements.awaits_detach(pod.key) else "resources to be released"
+    awaited = f"the eviction of {left}" if left else rest
     return f"Node {node} is promised to it until {terms.expires}; it waits for {awaited} ({terms.reason})"
 
 

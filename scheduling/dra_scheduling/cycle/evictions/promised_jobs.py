@@ -24,10 +24,19 @@ from dra_scheduling.gangs.job_placement import may_ignore_room
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.storage import VolumeAttachment
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Unschedulable, Waiting
 from dra_scheduling.state.planned_placements import as_promise
 from dra_scheduling.victims.occupants import OccupantState
-from dra_scheduling.victims.promises import expiry, has_lost_node, is_half_evicted, is_void, promised
+from dra_scheduling.victims.promises import (
+    awaits_only_volumes,
+    detach_seconds,
+    expiry,
+    has_lost_node,
+    is_half_evicted,
+    is_void,
+    promised,
+)
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
 
@@ -90,9 +99,9 @@ class PromisedJobs(LoopPart):
             "heirs": awaiting,
         }
 
-    @hears(Pod, ResourceClaim, BindRequest, Node)
+    @hears(Pod, ResourceClaim, BindRequest, Node, VolumeAttachment)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
-        """Follow victims, their claims and promised nodes."""
+        """Follow victims, their claims and attachments, and promised nodes."""
         self.observe(change.value, change.now)
         if change.is_removed:
             value = change.value
@@ -121,15 +130,14 @@ class PromisedJobs(LoopPart):
                     self._awaiting_others.add(one.pod.metadata.uid)
 
     def observe(self, value: KubernetesObject, now: float) -> None:
-        """Retry at once the pods whose last victim or claim is gone, or whose node is lost."""
+        """Retry at once the pods whose last victim, claim or attachment is gone, or whose node is lost."""
         placements = self._placements
         if isinstance(value, Node) and value.name not in self._cluster.nodes:
             due = [one for one in placements.promised() if one.assignment.node == value.name]
         elif isinstance(value, Node):
-            here = filter(None, map(placements.promise_of, placements.charges_on(value.name)))
-            due = [one for one in here if has_lost_node(self._cluster, one)]
-        elif placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim):
-            waiting = placements.plans.awaiting(value.metadata.uid if isinstance(value, Pod) else value.key)
+            due = [one for one in self._on(value.name) if has_lost_node(self._cluster, one)]
+        elif placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim | VolumeAttachment):
+            waiting = self._awaiting(value)
             due = [one for one in waiting if not placements.awaits_victims(one)]
             self._touched.update(one.assignment.pod.metadata.uid for one in waiting)
             if len(self._touched) > 2 * len(self._pods.queue):
@@ -139,6 +147,15 @@ class PromisedJobs(LoopPart):
             return
         for one in due:
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
+
+    def _awaiting(self, value: Pod | ResourceClaim | VolumeAttachment) -> list[Promise]:
+        if isinstance(value, VolumeAttachment):
+            return self._on(value.spec.node_name)
+        return self._placements.plans.awaiting(value.metadata.uid if isinstance(value, Pod) else value.key)
+
+    def _on(self, node: str) -> list[Promise]:
+        uids = self._placements.charges_on(node) if node in self._cluster.nodes else ()
+        return list(filter(None, map(self._placements.promise_of, uids)))
 
     def end_without_victims(self, now: float) -> bool:
         """Withdraw the promises that evicted nobody, once their places are free; return whether there were any.
@@ -173,6 +190,8 @@ class PromisedJobs(LoopPart):
         job = self._cluster.jobs.job_of(held[0].assignment.pod)
         if job.is_gang and (tally := self._cluster.jobs.tally(job)).bound and not job.root.is_satisfied(tally.counts):
             # Its running members would be stranded.
+            return False
+        if any(self._placements.awaits_detach(one.assignment.pod.key) for one in held):
             return False
         return all(self._has_freed_claims(one) or not self._placements.awaits_victims(one) for one in held)
 
@@ -227,7 +246,7 @@ class PromisedJobs(LoopPart):
         """Promise the victims' place to the job that was `refused` so, and return what its pods wait for."""
         self._note_awaiting_others(replace(found, pods=[one for one in found.pods if one.hold is None]))
         found = self.clear_way(found, now)
-        for assignment in promised(self._cluster, found, expiry(found, now)):
+        for assignment in promised(self._cluster, found, expiry(found, now) + detach_seconds(self._cluster, found)):
             self._wasted.ended(assignment.pod.metadata.uid)
             self._wasted.promised((assignment,))
             self._placements.promise(as_promise(assignment))
@@ -298,7 +317,9 @@ class PromisedJobs(LoopPart):
         self.retries.update({uid: seconds_of(one.expires) for uid, one in terms.items()})
         names = sorted(str(victim.key) for one in terms.values() for victim in one.victims)
         awaited = "waiting for terminating pods to release their resources"
-        if names:
+        if awaits_only_volumes(self._cluster, self.held_by(pods)):
+            awaited = "waiting for volumes to be detached"
+        elif names:
             reason = next(iter(terms.values())).reason
             awaited = f"waiting for the eviction of {in_short(names, SHOWN_VICTIMS)} ({reason})"
         wakes = {one.wake if isinstance(one, Unschedulable) else MAY_FIT for one in refused} or {MAY_FIT}

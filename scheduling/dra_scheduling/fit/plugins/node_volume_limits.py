@@ -39,14 +39,13 @@ class WantedAttachments(NamedTuple):
     def refusal(self, node: str) -> Refusal | None:
         """Return the refusal for the first driver that the node's CSINode lacks, or whose limit is too low."""
         installed = self.on_nodes.drivers.get(node)
-        limits = {} if installed is None else installed.limits
         for volumes in self.drivers:
-            limit = limits.get(volumes.driver)
+            limit = self.on_nodes.limit(node, volumes.driver)
             if limit is not None and self.needed_limit(volumes, node) > limit:
                 return limit_exceeded(volumes.driver, limit)
             # In-tree volumes belong to their CSI driver only on nodes that have a CSINode.
-            is_served = installed is not None or not volumes.is_in_tree
-            if volumes.is_driver_required and is_served and volumes.driver not in limits:
+            is_missing = not volumes.is_in_tree if installed is None else volumes.driver not in installed.limits
+            if volumes.is_driver_required and is_missing:
                 return driver_missing(volumes.driver)
         return None
 

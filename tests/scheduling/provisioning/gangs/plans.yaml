@@ -172,3 +172,11 @@ pods: {p: {group: g, wants: [r], count: 3}}
   groups: {g: {min: 3}}
   makes: [one, one, one]
   bound: 3
+- name: a gang gets as many nodes as its volumes need
+  types: {small: {spec: {volumeAttachLimits: {csi: 2}}}}
+  groups: {g: {min: 3}}
+  storageClasses: {std: {}}
+  pvcs: {a: {}, b: {}, c: {}}
+  pods: {p: {group: g, volumes: [a]}, q: {group: g, volumes: [b]}, r: {group: g, volumes: [c]}}
+  makes: [small, small]
+  bound: 3

@@ -11,6 +11,7 @@ from dra_controlplane.client import ApiError
 from dra_histories.checker.events import NodeSet
 from dra_histories.controllers.jobs import INDEX
 from dra_histories.plans import Step
+from dra_soak.storage.attach_controller import AttachController
 from dra_soak.storage.storage_plans import CSI_DRIVER, EPHEMERAL, OWN, PREMADE, PROVISIONED, Mount, StoragePlan, zone_of
 from dra_soak.storage.volume_controller import VolumeController
 from dra_soak.stored import CLAIM
@@ -33,6 +34,7 @@ class SoakStorage:
         self._busy: set[str] = set()
         """The UIDs of the claims with an attempt under way."""
         VolumeController(world.stored, world.soon)
+        AttachController(world, plan.seconds)
         world.stored.listen(CLAIM, lambda _, new: new and self._begin(new))
         world.webhooks.append(self._admitted)
         objects = [make.storage_class(PROVISIONED, CSI_DRIVER), make.storage_class(PREMADE, CSI_DRIVER, **NOWHERE)]

@@ -40,7 +40,7 @@ class StoragePlan(NamedTuple):
     """For each volume, the label of the nodes that reach it."""
     attach_limit: int = 8
     seconds: float = 1.0
-    """So long the provisioner takes."""
+    """So long it takes to provision a volume, or to detach it."""
 
     @property
     def workloads(self) -> set[str]:

@@ -1,0 +1,136 @@
+"""A volume is detached only after its pod is gone. The wait for that costs no further running pod."""
+
+import pytest
+
+from dra_builders.gpu_worlds import NOW
+from dra_cases.gpu_clusters import objects
+from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.storage import VolumeAttachment
+
+restarts = pytest.mark.parametrize("restart", RESTARTS)
+LOW = {"k": {"runs": "a"}, "l": {"runs": "a", "priority": 1}}
+HIGH = {"priority": 9}
+ON_CPU = MEMBER | {"gpus": 0}
+
+
+def world_of(pods, limits, restart="never", **more):
+    """Each pod has the volume of its name unless it says otherwise."""
+    names = {*pods, "other"}
+    said = {
+        "nodes": {node: {} for node in limits},
+        "csiNodes": {node: {"limits": {"csi": limit}} for node, limit in limits.items()},
+        "storageClasses": {"std": {}},
+        "pvcs": {name: {"pv": name} for name in names},
+        "pvs": {name: {"claim": name} for name in names},
+        "attachments": {name: {"node": pod["runs"]} for name, pod in pods.items() if "runs" in pod},
+        "pods": {name: {"volumes": [name]} | pod for name, pod in pods.items()},
+    }
+    world = RestartedWorld(said | more, DEFAULT_SETTINGS, restart)
+    world.run()
+    return world
+
+
+@restarts
+@pytest.mark.parametrize("size", [1, 2])
+def test_a_job_keeps_its_promise_until_the_victims_volume_is_detached(restart, size):
+    job = dict.fromkeys("hi"[:size], HIGH | {"group": "g"} if size > 1 else HIGH)
+    world = world_of(LOW | job, {"a": 1 + size}, restart, groups={"g": {"min": size}})
+    world.drop(Pod, "k")
+    world.step(200)
+    assert (world.victims, world.placed) == (["k"], {})
+    assert "nominated to node a, waiting for volumes to be detached" in world.says["h"]
+
+    world.drop(VolumeAttachment, "k")
+    world.run()
+
+    assert (world.victims, world.placed, world.in_vain) == (["k"], dict.fromkeys(job, "a"), 0)
+    world.assert_settled()
+
+
+def test_a_job_that_wants_the_victims_own_volume_waits_too():
+    world = world_of(LOW | {"h": HIGH | {"volumes": ["k"]}}, {"a": 2}, nodes={"a": {"cpu": 2}})
+    world.drop(Pod, "k")
+    world.step(20)
+    world.drop(VolumeAttachment, "k")
+    world.run()
+
+    assert (world.victims, world.placed) == (["k"], {"h": "a"})
+
+
+def test_an_attachment_that_stays_is_not_awaited_for_ever():
+    world = world_of(LOW | {"h": HIGH}, {"a": 2})
+    world.drop(Pod, "k")
+
+    world.step(400)
+
+    assert world.victims == ["k", "l"]
+
+
+def test_a_job_waits_for_no_attachment_that_it_does_not_need():
+    world = world_of(LOW | {"h": HIGH}, {"a": 3}, nodes={"a": {"cpu": 2}})
+    assert seconds_of(world.requests["h"].spec.promise.expires) <= NOW + 90
+
+    world.drop(Pod, "k")
+    world.run()
+
+    assert (world.victims, world.placed) == (["k"], {"h": "a"})
+
+
+def test_the_place_of_a_terminating_pod_stays_promised_after_its_devices_are_free():
+    gpu = {"gpus": 1, "queue": "q"}
+    pods = {"k": LOW["k"] | {"deleting": True}, "l": LOW["l"], "h": HIGH, "last": {"priority": -1}}
+    pods = {name: pod | gpu for name, pod in pods.items()}
+    world = world_of(pods, {"a": 2}, nodes={"a": {"gpus": 2}}, quotas={"q": 2})
+    attachment = world.find(VolumeAttachment, "k")
+    world.ends("k")
+    world.put(attachment)
+    world.step(20)
+
+    world.remove(attachment)
+    world.step(2)
+
+    assert (world.victims, world.placed) == ([], {"h": "a"})
+
+
+@restarts
+@pytest.mark.parametrize("volume", ["m1", "other"])
+def test_a_replacement_evicts_nobody_for_the_attachment_of_the_lost_member(restart, volume):
+    pods = {"m0": ON_CPU | {"runs": "a"}, "m1": ON_CPU | {"runs": "a"}, "k": LOW["k"]}
+    world = world_of(pods, {"a": 3}, restart, groups={"g": {"min": 2}})
+    world.terminates("m1")
+    world.run()
+    world.drop(Pod, "m1")
+    evicted = world.step(10)
+    world.adds("new", gpus=0, volumes=[volume])
+    evicted += world.step(10)
+    assert "it fits once volumes are detached" in world.says["new"]
+
+    world.drop(VolumeAttachment, "m1")
+    evicted += world.step(10)
+
+    assert (evicted, world.victims, world.placed) == ([], [], {"new": "a"})
+    world.assert_consistent()
+
+
+@restarts
+def test_a_spare_costs_one_victim(restart):
+    pods = LOW | {"m0": ON_CPU | {"runs": "a"}, "m1": ON_CPU | {"runs": "b"}}
+    world = world_of(pods, {"a": 3, "b": 1}, restart, groups={"g": {"min": 2}})
+    world.put(*objects({"nodes": {"b": {"taints": ["broken=yes:NoSchedule"]}}}))
+    world.terminates("m1")
+    evicted = world.step(2)
+    world.terminates("k")
+    world.run()
+    world.drop(Pod, "k")
+    evicted += world.step(10)
+    world.ends("m1")
+    world.adds("new", gpus=0, volumes=["m1"])
+    evicted += world.step(10)
+
+    world.drop(VolumeAttachment, "k")
+    evicted += world.step(10)
+
+    assert (evicted, world.victims, world.placed) == (["k"], [], {"new": "a"})
