@@ -145,6 +145,30 @@ def test_a_volume_that_is_still_attached_counts_towards_the_limit(
     assert world.bound("b") == node
 
 
+def test_a_pod_evicts_one_other_for_an_attachment(world: World, storage: Storage, scheduler: RunningOperator) -> None:
+    node, high = world.node("n1"), world.named("high")
+    world.create(
+        {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": high}, "value": 9}
+    )
+    scheduler.wait_seen(world.create(csi_node(node, {storage.driver: 2})), *map(storage.claim, ("a", "b", "urgent")))
+    volumes = {}
+    for name in ("a", "b"):
+        world.pod(name, volumes=mounts(name))
+        world.bound(name)
+        volume = storage.bound(name)
+        volumes[name] = volume["metadata"]["name"]
+        attachment = world.create(volume_attachment(volumes[name], storage.driver, node))
+        scheduler.wait_seen(volume, attachment, world.find_pod(name))
+    world.pod("urgent", volumes=mounts("urgent"), priorityClassName=high)
+    world.pending("urgent", "waiting for volumes to be detached")
+    (victim,) = volumes.keys() - world.bound_pods()
+
+    world.remove(OF_CLUSTER["VolumeAttachment"], volumes.pop(victim))
+
+    assert world.bound("urgent") == node
+    assert set(world.bound_pods()) == {"urgent", *volumes}
+
+
 def test_a_pod_waits_for_the_driver_on_its_node(world: World, storage: Storage, scheduler: RunningOperator) -> None:
     node = world.node("n1")
     driver = world.create(csi_driver(storage.driver, preventPodSchedulingIfMissing=True))

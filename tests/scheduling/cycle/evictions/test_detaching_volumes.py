@@ -3,12 +3,14 @@
 import pytest
 
 from dra_builders.gpu_worlds import NOW
+from dra_builders.worlds import claim_template
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import VolumeAttachment
+from dra_scheduling.wire import read
 
 restarts = pytest.mark.parametrize("restart", RESTARTS)
 LOW = {"k": {"runs": "a"}, "l": {"runs": "a", "priority": 1}}
@@ -31,6 +33,12 @@ def world_of(pods, limits, restart="never", **more):
     world = RestartedWorld(said | more, DEFAULT_SETTINGS, restart)
     world.run()
     return world
+
+
+def ends_before_its_attachment(world, name):
+    attachment = world.find(VolumeAttachment, name)
+    world.ends(name)
+    world.put(attachment)
 
 
 @restarts
@@ -60,6 +68,15 @@ def test_a_job_that_wants_the_victims_own_volume_waits_too():
     assert (world.victims, world.placed) == (["k"], {"h": "a"})
 
 
+def test_a_job_starts_without_a_back_off_when_the_volume_is_detached():
+    world = world_of(LOW | {"h": HIGH}, {"a": 2})
+    for kind in (Pod, VolumeAttachment):
+        world.drop(kind, "k")
+        world.run()
+
+    assert world.placed == {"h": "a"}
+
+
 def test_an_attachment_that_stays_is_not_awaited_for_ever():
     world = world_of(LOW | {"h": HIGH}, {"a": 2})
     world.drop(Pod, "k")
@@ -84,12 +101,10 @@ def test_the_place_of_a_terminating_pod_stays_promised_after_its_devices_are_fre
     pods = {"k": LOW["k"] | {"deleting": True}, "l": LOW["l"], "h": HIGH, "last": {"priority": -1}}
     pods = {name: pod | gpu for name, pod in pods.items()}
     world = world_of(pods, {"a": 2}, nodes={"a": {"gpus": 2}}, quotas={"q": 2})
-    attachment = world.find(VolumeAttachment, "k")
-    world.ends("k")
-    world.put(attachment)
+    ends_before_its_attachment(world, "k")
     world.step(20)
 
-    world.remove(attachment)
+    world.drop(VolumeAttachment, "k")
     world.step(2)
 
     assert (world.victims, world.placed) == ([], {"h": "a"})
@@ -134,3 +149,18 @@ def test_a_spare_costs_one_victim(restart):
     evicted += world.step(10)
 
     assert (evicted, world.victims, world.placed) == (["k"], [], {"new": "a"})
+
+
+def test_a_spare_device_on_the_lost_members_node_costs_no_victim():
+    pods = {"m0": ON_CPU | {"runs": "a"}, "m1": MEMBER | {"runs": "a"}, "k": LOW["k"]}
+    world = world_of(pods, {"a": 3}, nodes={"a": {"gpus": 2}}, groups={"g": {"min": 2}})
+    world.put(
+        read(claim_template("t", [{"name": "r", "class": "a"}]) | {"metadata": {"name": "t", "namespace": "default"}})
+    )
+    (claim,) = world.api.claims_of(world.pod("m1"))
+    fault = {"taint": "xid=79:NoSchedule", "device": claim.status.allocation.devices.results[0].device}
+    world.put(*objects({"devicetaints": {"xid": fault}}))
+
+    ends_before_its_attachment(world, "m1")
+
+    assert world.step(20) == []
