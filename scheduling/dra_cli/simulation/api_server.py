@@ -135,9 +135,9 @@ class SimulatedApi:
         """Return the pod after its containers have ended. Its claims are deleted or released, its volumes detached."""
         claims, uid = self.claims_of(pod), pod.metadata.uid
         finished = replace(pod, status=replace(pod.status, phase=phase))
-        stale = self.cluster.volumes.detaching(pod.spec.node_name)
+        stale = self.cluster.volumes.attachments.unused_on(pod.spec.node_name)
         self.put(finished)
-        for name in self.cluster.volumes.detaching(pod.spec.node_name):
+        for name in self.cluster.volumes.attachments.unused_on(pod.spec.node_name):
             if name not in stale and (attachment := self.get(VolumeAttachment, ObjectKey("", name))):
                 self.remove(attachment)
         for claim in claims:

@@ -150,7 +150,7 @@ class Cluster:
         self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
         self.holds = HoldBook(self.journal)
         self.placements.is_in_cooldown = self.holds.has_cooldown
-        self.placements.awaits_detach = self.volumes.awaits_detach
+        self.placements.awaits_detach = self.volumes.attachments.awaits_detach
         self._held_room = HeldRoom(self.holds, self.nodes, self.claims, self.topology, self.changes, self.placements)
         self.stored_holds = StoredHolds(self.holds)
         self.jobs = JobIndex(self.placements, grouping, unread_kinds)

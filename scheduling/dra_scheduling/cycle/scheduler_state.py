@@ -56,6 +56,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     dropped_decisions: tuple[str, ...] = ()
     unanswered_holds: dict[str, tuple[str, ...]] = field(default_factory=dict)
     vanished_pools: tuple[VanishedPool, ...] = ()
+    awaited_detaches: tuple[tuple[str, float], ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
     withdrawn_promises: tuple[Assignment, ...] = ()

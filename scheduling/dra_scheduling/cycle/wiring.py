@@ -12,6 +12,7 @@ from dra_scheduling.cycle.attempts.mix_learning import MixLearning
 from dra_scheduling.cycle.background.searches import Background, BackgroundSearches
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event
+from dra_scheduling.cycle.evictions.detaching_volumes import DetachingVolumes
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
 from dra_scheduling.cycle.evictions.preempt import Preemption
@@ -165,6 +166,7 @@ class Wiring:
             self.shares,
             forced,
             unseen,
+            DetachingVolumes(cluster, known.awaited_detaches),
             self.faults,
             # Before `repair`, which asks it for the gangs that want a spare.
             self.replacements,

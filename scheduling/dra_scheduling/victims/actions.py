@@ -9,10 +9,11 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import IsLate, SearchBudget, never
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import PreemptionDelay, RemarkPart, Topic
 from dra_scheduling.victims.consolidation import Consolidate, may_move
-from dra_scheduling.victims.eviction_units import FREE
+from dra_scheduling.victims.eviction_units import FREE, Cost
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
@@ -117,6 +118,7 @@ class _Searches(msgspec.Struct):
                 return refused
             found = NoVictims(message=rights.refusal) if rights.refusal else self.under(rights)
             if isinstance(found, Victims):
+                found = self.once_detached() or found
                 return SearchResult(victims=found, steps=self.steps, placements=self.placements)
             failures[rights.title] = found
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
@@ -131,12 +133,29 @@ class _Searches(msgspec.Struct):
         )
 
     def among_leaving(self) -> Victims | NoVictims | None:
-        """Search the places of terminating pods, if the job is a running gang below its minimum."""
+        """Search the places of terminating pods and their volumes, if the job is a running gang below its minimum."""
         job, jobs = self.preemptor.job, self.occupants.cluster.jobs
         if not job.is_gang or not (tally := jobs.tally(job)).bound or job.root.is_satisfied(tally.counts):
             return None
+        if found := self.once_detached():
+            return found
         rights = AwaitLeaving(self.occupants, self.preemptor)
         return self._run(rights, self.budget.steps // SMALLEST_PART, 0) if rights.is_relevant else None
+
+    def once_detached(self) -> Victims | None:
+        """Return the place that the job has without victims, once the volumes of ended pods are detached."""
+        cluster, pods = self.occupants.cluster, self.preemptor.pods
+        if not cluster.volumes.attachments.awaited_by(pods):
+            return None
+        with cluster.statement() as statement:
+            trials = Trials(cluster, statement, pods, self.budget)
+            placed = trials.place(cluster.nodes)
+        self.steps += trials.steps
+        if not placed:
+            return None
+        return Victims(
+            reason=PREEMPT, pods=(), units=(), assignments=placed, cost=Cost(), violating=frozenset(), moves={}
+        )
 
     def under(self, rights: Rights) -> Victims | NoVictims:
         """Return the victims under one kind of rights."""

@@ -38,7 +38,7 @@ def detach_seconds(cluster: Cluster, found: Victims) -> float:
     by_node: dict[str, list[Pod]] = {}
     for one in found.assignments:
         by_node.setdefault(one.node, []).append(one.pod)
-    return DETACH_SECONDS * any(cluster.volumes.needs_detach(node, pods) for node, pods in by_node.items())
+    return DETACH_SECONDS * any(cluster.volumes.attachments.needs_detach(node, pods) for node, pods in by_node.items())
 
 
 def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:

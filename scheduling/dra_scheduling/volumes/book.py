@@ -4,7 +4,6 @@ Everything derived is a function of the current objects and uses, recomputed for
 That makes it independent of the order of events, and undoing a use restores it.
 """
 
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Any, NamedTuple
@@ -17,6 +16,7 @@ from dra_scheduling.model.persistent_volumes import AVAILABLE, PersistentVolume,
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import VolumeUse
 from dra_scheduling.state.change_log import ChangeLog
+from dra_scheduling.volumes.attachments import Attachments
 from dra_scheduling.volumes.class_supply import ClassSupply
 from dra_scheduling.volumes.in_tree import PLUGINS, Attachable, in_tree_attachable, inline_disks
 from dra_scheduling.volumes.node_volumes import Mounts, NodeDrivers, NodeVolumes
@@ -58,12 +58,11 @@ class VolumeBook:
         self.classes: dict[str, storage.StorageClass] = {}
         self.nodes = AccessingNodes()
         self.on_nodes = NodeVolumes(changes)
+        self.attachments = Attachments(self, changes, self._may_help)
         self._changes = changes
         self._wake = ClusterEvent.NOTHING
         self._drivers: dict[str, storage.CSIDriverSpec] = {}
         self._capacities: dict[ObjectKey, storage.CSIStorageCapacity] = {}
-        self._attachments: dict[str, storage.VolumeAttachment] = {}
-        self._detached: set[str] = set()
         self._supplies: dict[str, ClassSupply] = {}
         self._uses: dict[ObjectKey, VolumeUse] = {}
         self._holds: dict[ObjectKey, ClaimHold] = {}
@@ -73,8 +72,6 @@ class VolumeBook:
         self._claims_by_volume: dict[str, set[ObjectKey]] = {}
         self._claims_by_node: dict[str, set[ObjectKey]] = {}
         self._volumes_by_claim: dict[ObjectKey, set[str]] = {}
-        self._attachments_by_volume: dict[str, set[str]] = {}
-        self._attachments_by_node: dict[str, set[str]] = {}
 
     def driver(self, name: str) -> storage.CSIDriverSpec:
         """Return the settings of a CSI driver, or the defaults if it has no CSIDriver object."""
@@ -94,6 +91,14 @@ class VolumeBook:
         """Yield the placed pods that use the claim, in no particular order."""
         return (self._uses[pod] for pod in self._pods_by_claim.get(claim, ()))
 
+    def uses_of_volume(self, volume: str) -> Iterator[VolumeUse]:
+        """Yield the placed pods whose claims name the PersistentVolume."""
+        return (use for claim in self._claims_by_volume.get(volume, ()) for use in self.uses_of(claim))
+
+    def use_of(self, pod: ObjectKey) -> VolumeUse | None:
+        """Return where the pod's volumes are counted, None if nowhere."""
+        return self._uses.get(pod)
+
     def shared_claims(self, pod: Pod) -> tuple[ObjectKey, ...]:
         """Return the claims of the pod that another placed pod uses."""
         keys = (entry.key for entry in volume_claims(pod))
@@ -111,39 +116,6 @@ class VolumeBook:
         found = (*(self.hold_of(one.key).attachable for one in volume_claims(pod)), *map(in_tree_attachable, volumes))
         distinct = {(one.driver, one.handle): one for one in found if one is not None}
         return Mounts(node, tuple(distinct.values()), tuple(disk for one in volumes for disk in inline_disks(one)))
-
-    def detaching(self, node: str) -> list[str]:
-        """Return the node's VolumeAttachments that no bound pod uses. Kubernetes removes them only after the pod."""
-        counted = filter(self.on_nodes.volumes_of, self._attachments_by_node.get(node, ()))
-        return sorted(name for name in counted if not self._has_bound_user(self._attachments[name].spec))
-
-    def needs_detach(self, node: str, pods: Iterable[Pod]) -> bool:
-        """Return whether a node with VolumeAttachments has too few free ones for these pods, which have no place."""
-        if node not in self._attachments_by_node:
-            return False
-        wanted = Counter(one.driver for one in {one for pod in pods for one in self.mounts_of(pod).attachables})
-        free = {driver: self.on_nodes.free_attachments(node, driver) for driver in wanted}
-        return any(count is not None and count < wanted[driver] for driver, count in free.items())
-
-    def awaits_detach(self, pod: ObjectKey) -> bool:
-        """Return whether volumes that are `detaching` keep a nominated pod over an attach limit of its node."""
-        if (use := self._uses.get(pod)) is None:
-            return False
-        node, on_nodes = use.node, self.on_nodes
-        leaving = [one for name in self.detaching(node) for one in on_nodes.volumes_of(name)]
-        for driver in {one.driver for one in leaving} & {one.driver for one in self.mounts_of(use.pod).attachables}:
-            # As in kube-scheduler, a volume that is attached but unused counts again for the pod that wants it.
-            again = sum(one.driver == driver and on_nodes.is_mounted(node, one) for one in leaving)
-            if (limit := on_nodes.limit(node, driver)) is not None and on_nodes.count(node, driver) + again > limit:
-                return True
-        return False
-
-    def finish_detaching(self, nodes: Iterable[str]) -> None:
-        """Let the VolumeAttachments that are `detaching` from these nodes be gone, until the open statement ends."""
-        for name in (name for node in nodes for name in self.detaching(node)):
-            key = ObjectKey("", name)
-            self._changes.journal.note(partial(self.set_object, storage.VolumeAttachment, key, self._attachments[name]))
-            self.set_object(storage.VolumeAttachment, key, None)
 
     def set_object(
         self, kind: type[storage.StorageObject], key: ObjectKey, value: storage.StorageObject | None
@@ -182,7 +154,7 @@ class VolumeBook:
             self._settle_claims(old | new)
         self._settle_pod(pod)
         if self._changes.journal.is_open:
-            self._detach_by_trial(before, use)
+            self.attachments.follow_by_trial(before, use)
         return self._take_wake()
 
     def recreate_ephemeral(self, pod: Pod) -> None:
@@ -198,26 +170,6 @@ class VolumeBook:
             if storage_class is not None and storage_class.volume_binding_mode == storage.WAIT_FOR_FIRST_CONSUMER:
                 self._changes.journal.note(partial(self.set_object, PersistentVolumeClaim, entry.key, claim))
                 self.set_object(PersistentVolumeClaim, entry.key, claim.recreated())
-
-    def _detach_by_trial(self, before: VolumeUse | None, now: VolumeUse | None) -> None:
-        """Let VolumeAttachments leave and return with a bound pod; otherwise no eviction would free an attachment."""
-        leaving, returning = set(self._attachments_of(before)), set(self._attachments_of(now))
-        self._detached |= leaving
-        self._detached -= returning
-        for name in leaving | returning:
-            self._settle_attachment(name)
-
-    def _attachments_of(self, use: VolumeUse | None) -> Iterator[str]:
-        if use is None or not use.pod.spec.node_name:
-            return
-        for entry in volume_claims(use.pod):
-            claim = self.claims.get(entry.key)
-            names = () if claim is None else self._attachments_by_volume.get(claim.spec.volume_name, ())
-            yield from (name for name in names if self._attachments[name].spec.node_name == use.pod.spec.node_name)
-
-    def _has_bound_user(self, attachment: storage.VolumeAttachmentSpec) -> bool:
-        claims = self._claims_by_volume.get(attachment.source.persistent_volume_name, ())
-        return any(use.pod.spec.node_name == attachment.node_name for key in claims for use in self.uses_of(key))
 
     def _take_wake(self) -> ClusterEvent:
         wake, self._wake = self._wake, ClusterEvent.NOTHING
@@ -240,8 +192,7 @@ class VolumeBook:
         move_member(self._volumes_by_claim, name, old, new)
         self._settle_volume(name)
         self._settle_claims(self._claims_by_volume.get(name, ()))
-        for attachment in self._attachments_by_volume.get(name, ()):
-            self._settle_attachment(attachment)
+        self.attachments.volume_changed(name)
         self._may_help()
 
     def _set_class(self, key: ObjectKey, storage_class: storage.StorageClass | None) -> None:
@@ -272,22 +223,7 @@ class VolumeBook:
                 self._may_help()
 
     def _set_attachment(self, key: ObjectKey, attachment: storage.VolumeAttachment | None) -> None:
-        before = exchange(self._attachments, key.name, attachment)
-        old, new = (None if one is None else one.spec.source.persistent_volume_name for one in (before, attachment))
-        move_member(self._attachments_by_volume, key.name, old, new)
-        old, new = (None if one is None else one.spec.node_name for one in (before, attachment))
-        move_member(self._attachments_by_node, key.name, old, new)
-        self._settle_attachment(key.name)
-
-    def _settle_attachment(self, name: str) -> None:
-        mounts = None
-        if (attachment := self._attachments.get(name)) is not None and name not in self._detached:
-            spec = attachment.spec
-            volume = self.volumes.get(spec.source.persistent_volume_name)
-            if volume is not None and volume.spec.csi is not None:
-                mounts = Mounts(spec.node_name, (Attachable(spec.attacher, volume.spec.csi.volume_handle),))
-        if self.on_nodes.set_mounts(name, mounts):
-            self._may_help()
+        self.attachments.put(key.name, attachment)
 
     def _settle_pod(self, pod: ObjectKey) -> None:
         use = self._uses.get(pod)

@@ -66,10 +66,6 @@ class NodeVolumes:
         """Return how many volumes of the driver the node attaches; None if it has no limit."""
         return self.drivers[node].limits.get(driver) if node in self.drivers else None
 
-    def volumes_of(self, attachment: str) -> tuple[Attachable, ...]:
-        """Return the volume of a VolumeAttachment, if it is counted."""
-        return self._sources[attachment].attachables if attachment in self._sources else ()
-
     def free_attachments(self, node: str, driver: str) -> int | None:
         """Return how many more volumes of the driver the node attaches; None if it has no limit."""
         limit = self.limit(node, driver)

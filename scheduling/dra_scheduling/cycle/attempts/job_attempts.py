@@ -24,7 +24,7 @@ from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, T
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
 from dra_scheduling.cycle.evictions.neighbouring_promises import beside_promises
-from dra_scheduling.cycle.evictions.preempt import COOLED_DOWN, DETACHED, Preemption
+from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_messages import add_remark, remarks_on
 from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to, passing_reservations
@@ -244,7 +244,7 @@ class JobAttempts:
     ) -> FoundVictims | None:
         """Return the victims that `decide` would find, None if it would not search. Nothing is promised."""
         may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
-        if not may_search or self._fits_once(refused, budget, TO_THE_END):
+        if not may_search or self._fits_soon(refused, budget, TO_THE_END):
             return None
         return self._preemption.look_ahead(refused, now, budget.is_late)
 
@@ -270,8 +270,8 @@ class JobAttempts:
             return found, steps
         if now < (end := max(self._pods.evicts_from(one.pod) for one in refused)):
             searched, more = self._preemption.delayed(refused, end), 0
-        elif once := self._fits_once(refused, budget, search or TO_THE_END):
-            searched, more = self._preemption.needless(refused, once), 0
+        elif self._fits_soon(refused, budget, search or TO_THE_END):
+            searched, more = self._preemption.needless(refused), 0
         else:
             find = find_victims if search is None else search.find_victims
             searched, more = self._preemption.search(refused, now, budget.is_late, find)
@@ -289,20 +289,15 @@ class JobAttempts:
             return False
         return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
 
-    def _fits_once(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> str:
-        """Return what will soon let the job fit without victims, if anything."""
-        cluster, pods = self.cluster, [one.pod for one in refused]
+    def _fits_soon(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> bool:
+        """Whether the job fits once the devices in cool-down are free."""
+        cluster = self.cluster
         holds = cluster.holds.awaited(is_repair=self._pods.queue.is_repair(refused[0].pod))
-        # Only at held places, since a hold ends and an attachment can be stuck for good.
-        detaching = [one.node for one in self._lent.values() if cluster.volumes.detaching(one.node)]
-        if not holds and not detaching:
-            return ""
+        if not holds:
+            return False
         with cluster.statement() as trial:
             cluster.holds.lift(holds)
-            cluster.volumes.finish_detaching(detaching)
-            if not search.place_job(cluster, trial, pods, budget, self.hints).assignments:
-                return ""
-        return " and ".join(what for what, awaited in ((COOLED_DOWN, holds), (DETACHED, detaching)) if awaited)
+            return bool(search.place_job(cluster, trial, [one.pod for one in refused], budget, self.hints).assignments)
 
     def hints(self, pod: Pod) -> NodeHints:
         """Return the nodes that the pod tries first, last or alone."""

@@ -268,7 +268,7 @@ def _refusal_harms(cluster: Cluster, missed: ClusterEvent, found: BackgroundResu
     """Whether a refusal that may be outdated would evict, or end a promise whose victims are gone."""
     at = cluster.placements
     if held := [one for pod in pods if (one := at.promise_of(pod.metadata.uid)) is not None]:
-        return bool(missed & MAY_FIT_NOW) and not any(map(at.awaits_victims, held))
+        return bool(missed & (MAY_FIT_NOW | ClusterEvent.VOLUMES)) and not any(map(at.awaits_victims, held))
     return bool(places_in(found)) and any(missed & (one.wake | MAY_FIT_NOW) for one in found.refusals)
 
 

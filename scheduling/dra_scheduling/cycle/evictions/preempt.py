@@ -54,7 +54,6 @@ MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
 """Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
 PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
-COOLED_DOWN, DETACHED = "the devices in cool-down are free", "volumes are detached"
 FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchAttempt, IsLate], SearchResult]
 
 
@@ -193,9 +192,10 @@ class Preemption(LoopPart):
         delay = PreemptionDelay(end, has_failed_binds=True)
         return _as_delayed((remarked(one, RemarkKind.VICTIMS, str(delay)) for one in refused), delay)
 
-    def needless(self, refused: Sequence[Refused], once: str = COOLED_DOWN) -> Sequence[Outcome]:
-        """Return the outcomes of a job that only waits for devices in cool-down, or for volumes to be detached."""
-        return _as_delayed(_explained(refused, f"preemption: not needed, it fits once {once}"))
+    def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
+        """Return the outcomes of a job that only waits for devices in cool-down."""
+        why = "preemption: not needed, it fits once the devices in cool-down are free"
+        return _as_delayed(_explained(refused, why))
 
     def _has_cause(self, job: Job) -> bool:
         """Whether a search can find anything without queues: of lower pods, terminating ones, or idle claims."""

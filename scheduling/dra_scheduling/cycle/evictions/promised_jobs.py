@@ -136,7 +136,9 @@ class PromisedJobs(LoopPart):
             due = [one for one in placements.promised() if one.assignment.node == value.name]
         elif isinstance(value, Node):
             due = [one for one in self._on(value.name) if has_lost_node(self._cluster, one)]
-        elif placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim | VolumeAttachment):
+        elif isinstance(value, VolumeAttachment) or (
+            placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim)
+        ):
             waiting = self._awaiting(value)
             due = [one for one in waiting if not placements.awaits_victims(one)]
             self._touched.update(one.assignment.pod.metadata.uid for one in waiting)

@@ -127,6 +127,7 @@ def find_relocation(
             trial.evict(pod, EvictedAs.GONE)
         start = trial.checkpoint()
         cluster.holds.lift(cluster.holds.of_kind(COOLDOWN))
+        cluster.volumes.attachments.finish_detaching(pending)
 
         def moving(some: Iterable[Sequence[Pod]]) -> Relocation | None:
             trial.rollback(start)

@@ -58,7 +58,7 @@ class SpareTrial:
             cluster.holds.lift(without)
             for pod in self._formers:
                 trial.evict(pod, EvictedAs.GONE)
-            cluster.volumes.finish_detaching(one.node for one in self._holds.values())
+            cluster.volumes.attachments.finish_detaching(self._pods)
             found = place_job(cluster, trial, self._pods, budget, hints=self._hints)
         return self.holds_at(found.assignments, ()), [one for one in found.refusals if isinstance(one, Refused)]
 

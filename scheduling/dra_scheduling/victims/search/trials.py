@@ -29,7 +29,7 @@ NO_FIT = Refusal(reason="TooFewVictims", message="its pods do not fit together",
 
 
 class Trials:
-    """The trials of one search, in one open statement."""
+    """The trials of one search, in one open statement. Volumes that are being detached count as gone in it."""
 
     def __init__(self, cluster: Cluster, statement: Statement, pods: Sequence[Pod], budget: SearchBudget) -> None:
         self._cluster, self._statement, self._pods, self._budget = cluster, statement, pods, budget
@@ -41,6 +41,7 @@ class Trials:
         self.is_late = budget.is_late
         self.check: Callable[[], object] = never
         """May raise to end the search, where `is_late` would leave the victims half chosen."""
+        cluster.volumes.attachments.finish_detaching(pods)
 
     @property
     def is_spent(self) -> bool:

@@ -1,6 +1,7 @@
 """A volume is detached only after its pod is gone. The wait for that costs no further running pod."""
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.worlds import claim_template
@@ -35,10 +36,15 @@ def world_of(pods, limits, restart="never", **more):
     return world
 
 
+def arrives(world, pod):
+    world.put(*objects({"pods": {"new": pod}}))
+
+
 def ends_before_its_attachment(world, name):
-    attachment = world.find(VolumeAttachment, name)
+    pod = world.pod(name)
+    world.put(replace(pod, status=replace(pod.status, phase="Failed")))
     world.ends(name)
-    world.put(attachment)
+    assert world.find(VolumeAttachment, name)
 
 
 @restarts
@@ -68,13 +74,35 @@ def test_a_job_that_wants_the_victims_own_volume_waits_too():
     assert (world.victims, world.placed) == (["k"], {"h": "a"})
 
 
-def test_a_job_starts_without_a_back_off_when_the_volume_is_detached():
-    world = world_of(LOW | {"h": HIGH}, {"a": 2})
-    for kind in (Pod, VolumeAttachment):
-        world.drop(kind, "k")
-        world.run()
+@restarts
+@pytest.mark.parametrize("volume", ["k", "other"])
+@pytest.mark.parametrize("is_stuck", [False, True])
+def test_a_new_job_evicts_only_if_the_volume_of_an_ended_pod_is_stuck(restart, volume, is_stuck):
+    world = world_of(LOW, {"a": 2}, restart)
+    world.drop(Pod, "k")
+    world.step(1)
+    arrives(world, HIGH | {"volumes": [volume]})
+    world.step(200)
+    assert (world.victims, world.placed) == ([], {})
 
-    assert world.placed == {"h": "a"}
+    if not is_stuck:
+        world.drop(VolumeAttachment, "k")
+    world.step(600)
+
+    assert (set(world.victims), world.placed) == (({"l"}, {}) if is_stuck else (set(), {"new": "a"}))
+
+
+@restarts
+@pytest.mark.parametrize(("priority", "victims", "promised"), [(9, ["k", "l"], {"h", "new"}), (1, ["k"], {"new"})])
+def test_a_second_job_counts_on_the_attachment_of_the_first_ones_victim(restart, priority, victims, promised):
+    world = world_of(LOW | {"m": {"runs": "a", "priority": 2}, "h": {"priority": priority}}, {"a": 3}, restart)
+    world.drop(Pod, "k")
+    world.step(2)
+
+    arrives(world, HIGH | {"volumes": ["other"]})
+    world.step(20)
+
+    assert (world.victims, set(world.requests)) == (victims, promised)
 
 
 def test_an_attachment_that_stays_is_not_awaited_for_ever():
@@ -120,8 +148,8 @@ def test_a_replacement_evicts_nobody_for_the_attachment_of_the_lost_member(resta
     world.drop(Pod, "m1")
     evicted = world.step(10)
     world.adds("new", gpus=0, volumes=[volume])
-    evicted += world.step(10)
-    assert "it fits once volumes are detached" in world.says["new"]
+    evicted += world.step(200)
+    assert "waiting for volumes to be detached" in world.says["new"]
 
     world.drop(VolumeAttachment, "m1")
     evicted += world.step(10)
@@ -164,3 +192,18 @@ def test_a_spare_device_on_the_lost_members_node_costs_no_victim():
     ends_before_its_attachment(world, "m1")
 
     assert world.step(20) == []
+
+
+@restarts
+def test_a_gang_does_not_move_if_an_attachment_in_its_rack_is_about_to_be_free(restart):
+    pods = {"m0": ON_CPU | {"runs": "a"}, "m1": ON_CPU | {"runs": "c"}, "k": LOW["k"]}
+    nodes = {node: {"labels": {"rack": rack}} for node, rack in zip("abc", "xyx", strict=True)}
+    nodes["c"]["taints"] = ["broken=yes:NoSchedule"]
+    in_one_rack = {"groups": {"g": {"min": 2, "required": "rack"}}, "topologies": {"default": {"levels": ["rack"]}}}
+    world = world_of(pods, {"a": 2, "b": 2, "c": 1}, restart, nodes=nodes, **in_one_rack)
+    world.drop(Pod, "k")
+
+    world.terminates("m1")
+
+    assert world.step(20) == []
+    assert [one.node for one in world.cluster.holds] == ["a"]
