@@ -39,6 +39,12 @@ VOLUMES = plan(
         attach_limit=2,
     ),
 )
+# Each node attaches one volume, and takes 20 seconds to detach it.
+DETACHING = plan(
+    Wish("low", "Job", priority="low", size=2),
+    Wish("urgent", "Pod"),
+    storage=StoragePlan((Mount("low", OWN), Mount("urgent", OWN)), attach_limit=1, seconds=20),
+)._replace(steps=(Step(5, "submit", "low"), Step(60, "submit", "urgent")))
 FORCED = plan(Wish("all", "Deployment", gpus=4, size=2), steps=(Step(15, "force", "all"),))
 BLOCKER = Wish("blocker", "Pod", gpus=4)
 NATIVE = plan(BLOCKER, Wish("gang", "Gang", gpus=4, size=2, source=KUBERNETES), steps=(Step(15, "cancel", "blocker"),))
@@ -79,12 +85,13 @@ def assert_breaks(plant: str, case: SoakPlan, invariant: str, text: str) -> None
     ("case", "counted"),
     [
         (VOLUMES, {"volumes: provisioned": 4, "volumes: premade": 2}),
+        (DETACHING, {"evictions": 1}),
         (FORCED, {"cool-downs": 1}),
         (NATIVE, {"binds": 3 + 8}),
         (ADMITTED, {"kueue: re-admissions": 1, "kueue: binds": 2}),
         (URGENT, {"kueue: binds": 1, "evictions": 0}),
     ],
-    ids=["volumes", "forced", "native", "admitted", "urgent"],
+    ids=["volumes", "detaching", "forced", "native", "admitted", "urgent"],
 )
 def test_the_invariants_hold(case: SoakPlan, counted: dict[str, int]) -> None:
     outcome = play(case)
