@@ -24,7 +24,7 @@ class _Book(Protocol):
     on_nodes: NodeVolumes
 
     def use_of(self, pod: ObjectKey) -> VolumeUse | None: ...
-    def uses_of_volume(self, volume: str) -> Iterator[VolumeUse]: ...
+    def is_used_on(self, volume: str, node: str) -> bool: ...
     def mounts_of(self, pod: Pod) -> Mounts: ...
 
 
@@ -137,8 +137,8 @@ class Attachments:
 
     def _is_unused(self, name: str) -> bool:
         spec = self._specs[name]
-        uses = self._book.uses_of_volume(spec.source.persistent_volume_name)
-        return all(one.pod.spec.node_name != spec.node_name for one in uses) and self._counted(name) is not None
+        is_used = self._book.is_used_on(spec.source.persistent_volume_name, spec.node_name)
+        return not is_used and self._counted(name) is not None
 
     def _wanted_by(self, pods: Iterable[Pod]) -> Counter[str]:
         return Counter(one.driver for one in {one for pod in pods for one in self._book.mounts_of(pod).attachables})

@@ -69,6 +69,7 @@ class VolumeBook:
         self._held_volumes: dict[str, int] = {}
         self._available: dict[str, PersistentVolume] = {}
         self._pods_by_claim: dict[ObjectKey, set[ObjectKey]] = {}
+        self._bound_users: dict[tuple[ObjectKey, str], int] = {}
         self._claims_by_volume: dict[str, set[ObjectKey]] = {}
         self._claims_by_node: dict[str, set[ObjectKey]] = {}
         self._volumes_by_claim: dict[ObjectKey, set[str]] = {}
@@ -91,9 +92,9 @@ class VolumeBook:
         """Yield the placed pods that use the claim, in no particular order."""
         return (self._uses[pod] for pod in self._pods_by_claim.get(claim, ()))
 
-    def uses_of_volume(self, volume: str) -> Iterator[VolumeUse]:
-        """Yield the placed pods whose claims name the PersistentVolume."""
-        return (use for claim in self._claims_by_volume.get(volume, ()) for use in self.uses_of(claim))
+    def is_used_on(self, volume: str, node: str) -> bool:
+        """Return whether a pod that is bound to the node has a claim that names the PersistentVolume."""
+        return any((claim, node) in self._bound_users for claim in self._claims_by_volume.get(volume, ()))
 
     def use_of(self, pod: ObjectKey) -> VolumeUse | None:
         """Return where the pod's volumes are counted, None if nowhere."""
@@ -150,6 +151,8 @@ class VolumeBook:
             move_member(self._pods_by_claim, pod, key, None)
         for key in new - old:
             move_member(self._pods_by_claim, pod, None, key)
+        self._count_bound(before, old, -1)
+        self._count_bound(use, new, 1)
         if any(one.bindings for one in (before, use) if one is not None):
             self._settle_claims(old | new)
         self._settle_pod(pod)
@@ -170,6 +173,11 @@ class VolumeBook:
             if storage_class is not None and storage_class.volume_binding_mode == storage.WAIT_FOR_FIRST_CONSUMER:
                 self._changes.journal.note(partial(self.set_object, PersistentVolumeClaim, entry.key, claim))
                 self.set_object(PersistentVolumeClaim, entry.key, claim.recreated())
+
+    def _count_bound(self, use: VolumeUse | None, claims: Iterable[ObjectKey], step: int) -> None:
+        if use is not None and (node := use.pod.spec.node_name):
+            for claim in claims:
+                add_count(self._bound_users, (claim, node), step)
 
     def _take_wake(self) -> ClusterEvent:
         wake, self._wake = self._wake, ClusterEvent.NOTHING

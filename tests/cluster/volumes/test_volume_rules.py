@@ -11,7 +11,7 @@ from dra_builders.storage_manifests import (
     storage_class,
     volume_attachment,
 )
-from dra_cluster.mirror import PODS
+from dra_cluster.mirror import PODS, VOLUME_CLAIMS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.provisioner import IMMEDIATE
 from dra_cluster.storage import Storage, segment_of
@@ -158,7 +158,8 @@ def test_a_pod_evicts_one_other_for_an_attachment(world: World, storage: Storage
         volume = storage.bound(name)
         volumes[name] = volume["metadata"]["name"]
         attachment = world.create(volume_attachment(volumes[name], storage.driver, node))
-        scheduler.wait_seen(volume, attachment, world.find_pod(name))
+        claim = storage.mirror.find(VOLUME_CLAIMS, world.namespace, name)
+        scheduler.wait_seen(claim, volume, attachment, world.find_pod(name))
     world.pod("urgent", volumes=mounts("urgent"), priorityClassName=high)
     world.pending("urgent", "waiting for volumes to be detached")
     (victim,) = volumes.keys() - world.bound_pods()

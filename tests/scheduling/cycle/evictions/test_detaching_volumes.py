@@ -4,11 +4,16 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
+from dra_builders.storage_manifests import volume_attachment
 from dra_builders.worlds import claim_template
+from dra_cases.call_counts import calls_of
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.evictions.detaching_volumes import DetachingVolumes
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import VolumeAttachment
 from dra_scheduling.wire import read
@@ -207,3 +212,34 @@ def test_a_gang_does_not_move_if_an_attachment_in_its_rack_is_about_to_be_free(r
 
     assert world.step(20) == []
     assert [one.node for one in world.cluster.holds] == ["a"]
+
+
+def sharing_one_volume(count):
+    """Each node has the volume attached, for two pods."""
+    nodes, cluster = [f"n{number}" for number in range(count)], Cluster()
+    pods = {f"{node}-{letter}": {"runs": node, "volumes": ["data"]} for node in nodes for letter in "ab"}
+    storage = {"storageClasses": {"std": {}}, "pvcs": {"data": {"pv": "data"}}, "pvs": {"data": {"claim": "data"}}}
+    for value in objects({"nodes": {node: {} for node in nodes}, "pods": pods} | storage):
+        cluster.apply(value)
+    for node in nodes:
+        cluster.apply(read(volume_attachment("data", "csi", node) | {"metadata": {"name": node}}))
+    return cluster
+
+
+def test_a_shared_volume_is_unused_on_a_node_once_its_last_pod_there_has_ended():
+    cluster = sharing_one_volume(3)
+    for name in ("n0-a", "n1-a", "n1-b"):
+        pod = cluster.pod(ObjectKey("default", name))
+        cluster.apply(replace(pod, status=replace(pod.status, phase="Succeeded")))
+
+    DetachingVolumes(cluster).set_leading(NOW, is_leading=True)
+
+    assert list(cluster.volumes.attachments.awaited) == ["n1"]
+
+
+def test_a_takeover_does_not_read_all_users_of_a_shared_volume_for_each_node():
+    def calls(count):
+        part = DetachingVolumes(sharing_one_volume(count))
+        return calls_of(lambda: part.set_leading(NOW, is_leading=True))
+
+    assert calls(100) <= 10 * calls(10)
