@@ -49,6 +49,7 @@ class Launcher:
 
     `delay` says for how many seconds more a NodeClaim is not to be launched; `math.inf` until it changes.
     `progress` returns the resource version up to which every change of a kind is in the cache.
+    `launch_seconds` is the launch timeout of InstanceTypes without their own, 0 if unknown.
     """
 
     def __init__(  # noqa: PLR0913  what every role gets
@@ -62,6 +63,7 @@ class Launcher:
         features: Features = DEFAULT_FEATURES,
         delay: Callable[[NodeClaim], float] = lambda _: 0.0,
         progress: Callable[[Kind], int] | None = None,
+        launch_seconds: float = 0.0,
     ) -> None:
         self._provider = provider
         self._cache = cache
@@ -75,7 +77,14 @@ class Launcher:
         self._choice = choice = OfferingChoice(provider.name, writer, types=types, cache=cache, freshness=freshness)
         self._limits = PoolLimitCheck(writer, cache=cache, freshness=freshness, features=features, progress=progress)
         self._steps = MachineSteps(
-            provider, writer, machines=machines, choice=choice, types=types, cache=cache, freshness=freshness
+            provider,
+            writer,
+            machines=machines,
+            choice=choice,
+            types=types,
+            cache=cache,
+            freshness=freshness,
+            launch_seconds=launch_seconds,
         )
         self._suspects: set[str] = set()
         """Names under which there may be a machine without a NodeClaim."""

@@ -1,20 +1,28 @@
 """The life of the machine of a NodeClaim that a provider has taken, and the end of a machine without one."""
 
 import re
+from collections import deque
 from collections.abc import Collection
 from dataclasses import KW_ONLY, dataclass, field
 
 from dra_operator.api_resources import INSTANCE_TYPES
-from dra_operator.host import monotonic
+from dra_operator.host import monotonic, wall_time
 from dra_operator.logs import log
 from dra_operator.providers.instances import FINALIZER, NODE_UIDS_KEY, LaunchableTypes, is_decided
 from dra_operator.providers.known_machines import KnownMachines
-from dra_operator.providers.machine_port import LaunchFailedError, MachineProvider, ProviderError, ProviderMachine
+from dra_operator.providers.machine_port import (
+    LaunchFailedError,
+    MachineOrder,
+    MachineProvider,
+    ProviderError,
+    ProviderMachine,
+)
 from dra_operator.providers.offering_choice import OfferingChoice
 from dra_operator.providers.writer import LaunchWriter, is_made_for, launched_status
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.inverted_index import InvertedIndex
+from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions import DRAINED, LAUNCHED, MACHINE_DRIFTED, TERMINATION
@@ -25,7 +33,13 @@ OFFERING_GONE = "OfferingNotFound"
 PENDING_SECONDS = 5.0
 """Why a launch is pending is written once it has been so for this long: most reasons pass sooner."""
 NEXT_WAIT_SECONDS = 120.0
-"""The same for an ordinary wait that follows another, or each stage of each machine would cost a write."""
+"""The same for an ordinary wait that follows another, or each stage of each machine would cost a write.
+
+It counts anew when a NodeClaim that is no younger launches: the machine then only awaits its turn in a burst.
+"""
+LAST_SECONDS = 30.0
+"""So long before a launch times out, a burst delays its reason no more: the timeout's message quotes it."""
+RECENT_LAUNCHES = 100
 ORDINARY_WAIT = re.compile("Waiting|NotReady")
 
 _log = log("launcher")
@@ -53,6 +67,7 @@ class MachineSteps:
     types: LaunchableTypes
     cache: Cache
     freshness: Freshness
+    launch_seconds: float = 0.0
     nodes: InvertedIndex[str] = field(init=False, default_factory=InvertedIndex)
     claims: InvertedIndex[str] = field(init=False, default_factory=InvertedIndex)
     """Nodes and NodeClaims by their provider ids."""
@@ -62,6 +77,8 @@ class MachineSteps:
         """The NodeClaims whose node was seen: if it is not in the cache, it is gone."""
         self._pending: dict[str, tuple[str, float]] = {}
         """By NodeClaim, the provider's last reason and since when it has not been written."""
+        self._launches: deque[tuple[float, str]] = deque(maxlen=RECENT_LAUNCHES)
+        """When each was seen, and the creation timestamp of its NodeClaim."""
         self._leaving: dict[str, tuple[ProviderMachine, set[str]]] = {}
         """The machines without a NodeClaim that are being removed, and the UIDs of the nodes that they had."""
 
@@ -134,22 +151,32 @@ class MachineSteps:
             await self._give_up(claim, machine)
         elif machine.provider_id:
             await self.writer.show(claim, launched_status(claim, expanded.capacity, expanded.offered, machine))
+            self._launches.append((monotonic(), claim.metadata.creation_timestamp))
         elif machine.reason:
-            return await self._show_pending(claim, machine)
+            return await self._show_pending(order, machine)
         return 0.0
 
-    async def _show_pending(self, claim: NodeClaim, machine: ProviderMachine) -> float:
-        uid, now = claim.metadata.uid, monotonic()
+    async def _show_pending(self, order: MachineOrder, machine: ProviderMachine) -> float:
+        claim, uid, now = order.claim, order.claim_uid, monotonic()
         if self._pending.get(uid, ("",))[0] != machine.reason:
             self._pending[uid] = (machine.reason, now)
-        shown = claim.condition(LAUNCHED)
-        is_ordinary = shown is not None and all(map(ORDINARY_WAIT.search, (shown.reason, machine.reason)))
-        left = self._pending[uid][1] + (NEXT_WAIT_SECONDS if is_ordinary else PENDING_SECONDS) - now
+        shown, since = claim.condition(LAUNCHED), self._pending[uid][1]
+        if shown is not None and all(map(ORDINARY_WAIT.search, (shown.reason, machine.reason))):
+            left = max(since + NEXT_WAIT_SECONDS - now, self._delay_in_burst(order))
+        else:
+            left = since + PENDING_SECONDS - now
         if left > 0:
             return left
         await self.writer.say(claim, LAUNCHED, "Unknown", machine.reason, machine.message)
         self._pending.pop(uid, None)
         return 0.0
+
+    def _delay_in_burst(self, order: MachineOrder) -> float:
+        created = order.claim.metadata.creation_timestamp
+        if not (ahead := [seen for seen, other in self._launches if other <= created]):
+            return 0.0
+        deadline = seconds_of(created) + (duration_of(order.instance_type.spec.launch_timeout) or self.launch_seconds)
+        return min(ahead[-1] + NEXT_WAIT_SECONDS - monotonic(), deadline - LAST_SECONDS - wall_time())
 
     async def _without_offering(self, claim: NodeClaim) -> float:
         """Choose again, unless a machine was made under the offering that has gone."""

@@ -6,10 +6,12 @@ from functools import partial
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.object_store import with_metadata
 from dra_kube.errors import MissingError
 from dra_operating.loop import on_virtual_clock
 from dra_operating.machines import NODE_CLAIMS, NODES, TERMINATION, TYPES, Machines
 from dra_operating.provider_rigs import node_of
+from dra_operator.host import HOST, monotonic
 from dra_operator.provider_program import run_provider
 from dra_operator.providers import (
     InsufficientCapacityError,
@@ -22,6 +24,8 @@ from dra_operator.providers import (
     offering_choice,
 )
 from dra_operator.providers.launcher import Launcher
+from dra_scheduling.basics.times import time_of
+from dra_soak.virtual_loop import EPOCH
 
 CLAIM, NODE = f"{NODE_CLAIMS}/n", f"{NODES}/n"
 PROVIDER, FINALIZER = "dra-scheduler.dev/provider", "dra-scheduler.dev/instance"
@@ -182,6 +186,37 @@ async def test_an_ordinary_wait_does_not_replace_another_soon_but_a_failure_does
         assert "WaitingForMachine" in said(world)
         cloud.change(reason="NoHost")
         await world.until(lambda: "NoHost" in said(world))
+
+
+@pytest.mark.parametrize(
+    ("launched", "timeouts", "seconds"),
+    [("n", (300, ""), 120), ("younger", (300, ""), 20), ("n", (200, ""), 65), ("n", (900, "200s"), 65)],
+    ids=["awaits its turn", "is overtaken", "nears the timeout", "nears its type's timeout"],
+)
+@on_virtual_clock
+async def test_an_ordinary_wait_is_not_rewritten_while_older_machines_launch(world, cloud, launched, timeouts, seconds):
+    HOST.get().wall_time = lambda: EPOCH + monotonic()
+    (waiting,) = {"n", "younger"} - {launched}
+    world.make_role = partial(Launcher, cloud, launch_seconds=timeouts[0])
+    world.instance_type(provider="paper", launchTimeout=timeouts[1])
+    cloud.is_instant = False
+    for age, name in enumerate(("younger", "n")):
+        world.claim(name)
+        path = f"{NODE_CLAIMS}/{name}"
+        world.server.put(path, with_metadata(world.get(path), creationTimestamp=time_of(EPOCH - age)))
+    async with world.role():
+        await world.until(lambda: len(cloud.machines) == 2)
+        cloud.change(waiting, reason="WaitingForMachine")
+        await world.until(lambda: "WaitingForMachine" in said(world, name=waiting))
+        cloud.change(waiting, reason="NotReady")
+        await asyncio.sleep(100)
+
+        cloud.change(launched, provider_id="paper://1")
+
+        await asyncio.sleep(seconds - 1)
+        assert "WaitingForMachine" in said(world, name=waiting)
+        await asyncio.sleep(2)
+        assert "NotReady" in said(world, name=waiting)
 
 
 @on_virtual_clock

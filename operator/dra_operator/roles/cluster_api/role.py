@@ -42,9 +42,15 @@ class ClusterApiRole(Launcher):
         self._connection = management
         self.management = HttpApi(management) if management else api
         self._cluster_api = provider = ClusterApiProvider(settings, management=self.management, workload=api)
-        gates = settings.feature_gates
         super().__init__(
-            provider, api=api, cache=cache, recorder=recorder, leadership=leadership, features=gates, progress=progress
+            provider,
+            api=api,
+            cache=cache,
+            recorder=recorder,
+            leadership=leadership,
+            features=settings.feature_gates,
+            progress=progress,
+            launch_seconds=settings.launch_timeout_seconds,
         )
 
     def problems(self) -> tuple[str, ...]:
