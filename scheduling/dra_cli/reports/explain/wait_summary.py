@@ -299,7 +299,8 @@ def _cause(
         return f"{nodes_cause(cluster, pod, groups, _who(trial))}. Besides, {own}" if is_hopeless else own
     is_of_pod = refusal and fitting is None and refusal.reasons and not refusal.reasons[0].nodes
     if refusal is not None and (is_of_pod or not isinstance(refusal, Refused)):
-        return f"{refusal.message}. Besides, {_of_nodes(trial, pod, groups)}" if is_hopeless else refusal.message
+        more = _of_nodes(trial, pod, groups) if is_hopeless else ""
+        return f"{refusal.message}. Besides, {more}" if more and not more.endswith(refusal.message) else refusal.message
     is_reserved = any(each.reason == NODE_RESERVED for one in groups for each in one.view.refusals)
     if (size := too_large(cluster, pod) if is_reserved and not is_hopeless else None) or fitting is None:
         return size.text("it") if size else _of_nodes(trial, pod, groups)

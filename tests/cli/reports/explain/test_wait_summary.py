@@ -354,3 +354,15 @@ def test_a_moved_gang_without_pods_says_where_it_goes():
     ]
 
     assert "Job default/big moving to n1; waits for its Job to create the pods" in said(world, "gangs")
+
+
+def test_a_mistake_for_which_every_node_refuses_the_pod_is_said_once():
+    world = gang()
+    name = f"deviceclass.resource.kubernetes.io/{world.request['deviceClassName']}"
+    spec = {"schedulerName": "dra-scheduler", "containers": [{"name": "main", "resources": {"limits": {name: 33}}}]}
+    metadata = {"name": "p", "namespace": "default", "labels": {QUEUE: "team"}}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+
+    out = dra("explain", "pod", "p", "-f", "-", "-o", "table", text=as_list([*world.objects, pod])).out
+
+    assert out.splitlines()[1].count("too many devices for one ResourceClaim") == 1
