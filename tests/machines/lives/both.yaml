@@ -59,13 +59,12 @@ lives:
       - {finish: [b]}
 
   sold-out:
-    types: {gpu: {sold_out: true, zones: [zone-a], spec: {launchTimeout: 20s}}}
+    types: {gpu: {sold_out: true, zones: [zone-a]}}
     steps:
-      - pods: {a: {claim: 1}}
-        pending: [a]
-        made: 1
-        says: {a: "(?i)insufficient ?capacity"}
-        lasts: 20
+      - {only: karpenter, pods: {a: {claim: 1}}, pending: [a], made: 1}
+      - {only: cluster-api, pods: {a: {claim: 1}}, pending: [a], nodeclaims: 1, nodes: 0, says: {a: InsufficientCapacity}}
+      - {only: cluster-api, do: {time-out: gpu}, pending: [a], made: 1}
+      - {pending: [a], made: 1, says: {a: "(?i)insufficient ?capacity"}, lasts: 20}
       - {types: {dear: {price: "20"}}, running: [a], nodeclaims: 1, made: 2}
       - {delete: [a]}
 

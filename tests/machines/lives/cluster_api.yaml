@@ -7,7 +7,7 @@ lives:
   another-offering:
     only: cluster-api
     types:
-      gpu: {sold_out: true, zones: [zone-a], spec: {launchTimeout: 40s}}
+      gpu: {sold_out: true, zones: [zone-a]}
       dear: {price: "20"}
     steps:
       - pods: {a: {claim: 1}}
@@ -16,7 +16,7 @@ lives:
         nodes: 0
         conditions: {Launched: "^Unknown InsufficientCapacity: .*sold out in zone-a"}
         says: {a: sold out in zone-a}
-      - {running: [a], nodeclaims: 1, made: 2, events: [LaunchTimeout.*sold out in zone-a]}
+      - {do: {time-out: gpu}, running: [a], nodeclaims: 1, made: 2, events: [LaunchTimeout.*sold out in zone-a]}
       - {delete: [a]}
 
   wrong-zone:

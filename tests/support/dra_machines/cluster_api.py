@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from dra_builders import manifests
-from dra_cluster.machines import NODE_CLAIMS, UNREGISTERED
+from dra_cluster.machines import NODE_CLAIMS, TYPES, UNREGISTERED
 from dra_cluster.mirror import PODS, Mirror
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import NODES
@@ -157,6 +157,10 @@ class ClusterApi(Way):
         """As a user would."""
         for name in _names(self._clouds[site].objects(MACHINES)):
             self._api.delete(MACHINES, name, namespace=NAMESPACE)
+
+    def _time_out(self, site: Site, machine_type: str) -> None:
+        """Ends a pending launch. A short timeout from the start would race with Cluster API's controllers."""
+        site.api.patch(path_of(TYPES, f"{site.name}-{machine_type}"), {"spec": {"launchTimeout": "1s"}})
 
     def _allow_disruption(self, site: Site, pod: str) -> None:
         site.api.patch(path_of(PODS, pod, namespace=site.name), {"metadata": {"annotations": {DO_NOT_DISRUPT: None}}})
