@@ -1,4 +1,5 @@
 import asyncio
+import sys
 from collections.abc import Awaitable, Callable
 from typing import cast
 
@@ -147,6 +148,29 @@ def test_a_watch_of_kopf_that_is_about_to_list_anew_can_be_stopped(monkeypatch: 
     monkeypatch.setattr(watching, "continuous_watch", expired)
 
     assert VirtualLoop().run(is_stopped())
+
+
+@pytest.mark.parametrize("order", [list, reversed])
+def test_the_generators_of_a_stopped_watch_can_be_closed_in_any_order(monkeypatch: pytest.MonkeyPatch, order) -> None:
+    settings, begun = tuned_settings(), []
+
+    async def events(**_):
+        yield "first"
+
+    async def stop_between_events() -> None:
+        # The event loop keeps them in a set, and closes them when it ends.
+        sys.set_asyncgen_hooks(firstiter=begun.append)
+        await anext(
+            watching.infinite_watch(settings=settings, resource=kopf.Resource("", "v1", "pods"), namespace=None)
+        )
+        for generator in order(begun):
+            await generator.aclose()
+
+    monkeypatch.setattr(watching, "continuous_watch", events)
+
+    asyncio.run(stop_between_events())
+
+    assert {one.ag_frame for one in begun} == {None}
 
 
 def test_an_api_server_that_is_away_is_waited_for_without_end() -> None:

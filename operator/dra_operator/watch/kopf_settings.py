@@ -2,8 +2,8 @@
 
 import asyncio
 import math
-from collections.abc import AsyncIterator, Iterable, Iterator
-from contextlib import asynccontextmanager
+from collections.abc import Iterable, Iterator
+from contextlib import nullcontext
 from itertools import chain, repeat
 from typing import Any
 
@@ -67,14 +67,13 @@ class Forever(Iterable[float]):
         return chain(PAUSES, repeat(PAUSES[-1]))
 
 
-@asynccontextmanager
-async def _never_paused(**_: object) -> AsyncIterator[asyncio.Future[None]]:
+def _never_paused(**_: object) -> nullcontext[asyncio.Future[None]]:
     """Stand in for Kopf's wait for a pause by a peer, of which there is none.
 
     Kopf's own has a task for each watch. A stop between two events leaves it behind, which costs five seconds, and a
-    stop while it ends is swallowed.
+    stop while it ends is swallowed. This is no generator, since asyncio may close one before the watch that uses it.
     """
-    yield asyncio.Future()
+    return nullcontext(asyncio.Future())
 
 
 def tune(settings: kopf.OperatorSettings) -> None:
