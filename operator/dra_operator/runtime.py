@@ -241,7 +241,7 @@ class Runtime:
                 leadership=self._new_leadership(name, name),
                 features=self.settings.feature_gates,
                 progress=self._progress,
-                launch_seconds=self.settings.launch_timeout_seconds,
+                launch_timeout_seconds=self.settings.launch_timeout_seconds,
             )
         bad_input = self._new_bad_input(recorder)
         device_problems = DeviceProblems(recorder, self.view.pool_problem)

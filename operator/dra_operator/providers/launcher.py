@@ -49,7 +49,7 @@ class Launcher:
 
     `delay` says for how many seconds more a NodeClaim is not to be launched; `math.inf` until it changes.
     `progress` returns the resource version up to which every change of a kind is in the cache.
-    `launch_seconds` is the launch timeout of InstanceTypes without their own, 0 if unknown.
+    `launch_timeout_seconds` is that of InstanceTypes without their own.
     """
 
     def __init__(  # noqa: PLR0913  what every role gets
@@ -63,7 +63,7 @@ class Launcher:
         features: Features = DEFAULT_FEATURES,
         delay: Callable[[NodeClaim], float] = lambda _: 0.0,
         progress: Callable[[Kind], int] | None = None,
-        launch_seconds: float = 0.0,
+        launch_timeout_seconds: float = math.inf,
     ) -> None:
         self._provider = provider
         self._cache = cache
@@ -84,7 +84,7 @@ class Launcher:
             types=types,
             cache=cache,
             freshness=freshness,
-            launch_seconds=launch_seconds,
+            launch_timeout_seconds=launch_timeout_seconds,
         )
         self._suspects: set[str] = set()
         """Names under which there may be a machine without a NodeClaim."""

@@ -1,5 +1,6 @@
 """The life of the machine of a NodeClaim that a provider has taken, and the end of a machine without one."""
 
+import math
 import re
 from collections import deque
 from collections.abc import Collection
@@ -22,10 +23,11 @@ from dra_operator.providers.writer import LaunchWriter, is_made_for, launched_st
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.inverted_index import InvertedIndex
-from dra_scheduling.basics.times import duration_of, seconds_of
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions import DRAINED, LAUNCHED, MACHINE_DRIFTED, TERMINATION
+from dra_scheduling.nodeclaims.lifecycle import launch_timeout
 
 MACHINE_DELETED = "MachineDeleted"
 MACHINE_NOT_FOUND = "MachineNotFound"
@@ -38,7 +40,7 @@ NEXT_WAIT_SECONDS = 120.0
 It counts anew when a NodeClaim that is no younger launches: the machine then only awaits its turn in a burst.
 """
 LAST_SECONDS = 30.0
-"""So long before a launch times out, a burst delays its reason no more: the timeout's message quotes it."""
+"""So long before a launch times out, an ordinary wait is written like any reason: the timeout quotes it."""
 RECENT_LAUNCHES = 100
 ORDINARY_WAIT = re.compile("Waiting|NotReady")
 
@@ -67,7 +69,7 @@ class MachineSteps:
     types: LaunchableTypes
     cache: Cache
     freshness: Freshness
-    launch_seconds: float = 0.0
+    launch_timeout_seconds: float = math.inf
     nodes: InvertedIndex[str] = field(init=False, default_factory=InvertedIndex)
     claims: InvertedIndex[str] = field(init=False, default_factory=InvertedIndex)
     """Nodes and NodeClaims by their provider ids."""
@@ -161,22 +163,20 @@ class MachineSteps:
         if self._pending.get(uid, ("",))[0] != machine.reason:
             self._pending[uid] = (machine.reason, now)
         shown, since = claim.condition(LAUNCHED), self._pending[uid][1]
+        left = since + PENDING_SECONDS - now
         if shown is not None and all(map(ORDINARY_WAIT.search, (shown.reason, machine.reason))):
-            left = max(since + NEXT_WAIT_SECONDS - now, self._delay_in_burst(order))
-        else:
-            left = since + PENDING_SECONDS - now
+            left = max(left, self._delay_of_next_wait(order, since))
         if left > 0:
             return left
         await self.writer.say(claim, LAUNCHED, "Unknown", machine.reason, machine.message)
         self._pending.pop(uid, None)
         return 0.0
 
-    def _delay_in_burst(self, order: MachineOrder) -> float:
+    def _delay_of_next_wait(self, order: MachineOrder, since: float) -> float:
         created = order.claim.metadata.creation_timestamp
-        if not (ahead := [seen for seen, other in self._launches if other <= created]):
-            return 0.0
-        deadline = seconds_of(created) + (duration_of(order.instance_type.spec.launch_timeout) or self.launch_seconds)
-        return min(ahead[-1] + NEXT_WAIT_SECONDS - monotonic(), deadline - LAST_SECONDS - wall_time())
+        latest = max([since, *(seen for seen, other in self._launches if other <= created)])
+        deadline = seconds_of(created) + launch_timeout(order.instance_type, self.launch_timeout_seconds)
+        return min(latest + NEXT_WAIT_SECONDS - monotonic(), deadline - LAST_SECONDS - wall_time())
 
     async def _without_offering(self, claim: NodeClaim) -> float:
         """Choose again, unless a machine was made under the offering that has gone."""

@@ -78,9 +78,8 @@ class NodeClaimSituation(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def launch_seconds(self) -> float:
-        """How long the launch may take: as long as the type says, once the provider has chosen one."""
-        own = duration_of(self.instance_type.spec.launch_timeout) if self.instance_type is not None else None
-        return own if own is not None and own > 0 else self.deadlines.launch
+        """How long the launch may take."""
+        return launch_timeout(self.instance_type, self.deadlines.launch)
 
     def is_over(self, time: float) -> bool:
         """Whether that time has come."""
@@ -141,6 +140,12 @@ def gate_begins(claim: NodeClaim, node: Node) -> float:
     """Return since when the drivers can have published: the node is registered and ready. Seconds since 1970."""
     ready = node.ready
     return max(seconds_of(claim.since(REGISTERED)), seconds_of(ready.last_transition_time if ready is not None else ""))
+
+
+def launch_timeout(instance_type: InstanceType | None, default: float) -> float:
+    """Return the seconds from a NodeClaim's creation: as many as its type says, once the provider has chosen one."""
+    own = duration_of(instance_type.spec.launch_timeout) if instance_type is not None else None
+    return own if own is not None and own > 0 else default
 
 
 def _launching(at: NodeClaimSituation, launched: Condition | None) -> Step:

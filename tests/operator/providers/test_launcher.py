@@ -190,14 +190,20 @@ async def test_an_ordinary_wait_does_not_replace_another_soon_but_a_failure_does
 
 @pytest.mark.parametrize(
     ("launched", "timeouts", "seconds"),
-    [("n", (300, ""), 120), ("younger", (300, ""), 20), ("n", (200, ""), 65), ("n", (900, "200s"), 65)],
-    ids=["awaits its turn", "is overtaken", "nears the timeout", "nears its type's timeout"],
+    [
+        ("n", (300, ""), 120),
+        ("younger", (300, ""), 20),
+        ("n", (200, ""), 65),
+        ("n", (900, "200s"), 65),
+        ("younger", (146, ""), 10),
+    ],
+    ids=["awaits its turn", "is overtaken", "nears the timeout", "nears its type's timeout", "is overtaken near it"],
 )
 @on_virtual_clock
 async def test_an_ordinary_wait_is_not_rewritten_while_older_machines_launch(world, cloud, launched, timeouts, seconds):
     HOST.get().wall_time = lambda: EPOCH + monotonic()
     (waiting,) = {"n", "younger"} - {launched}
-    world.make_role = partial(Launcher, cloud, launch_seconds=timeouts[0])
+    world.make_role = partial(Launcher, cloud, launch_timeout_seconds=timeouts[0])
     world.instance_type(provider="paper", launchTimeout=timeouts[1])
     cloud.is_instant = False
     for age, name in enumerate(("younger", "n")):

@@ -50,7 +50,7 @@ class ClusterApiRole(Launcher):
             leadership=leadership,
             features=settings.feature_gates,
             progress=progress,
-            launch_seconds=settings.launch_timeout_seconds,
+            launch_timeout_seconds=settings.launch_timeout_seconds,
         )
 
     def problems(self) -> tuple[str, ...]:

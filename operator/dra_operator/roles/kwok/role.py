@@ -86,6 +86,7 @@ class KwokRole:
             features=settings.feature_gates,
             delay=self._launch_delay,
             progress=progress,
+            launch_timeout_seconds=settings.launch_timeout_seconds,
         )
         self._boot = NodeBoot(writer, index=index, catalogue=catalogue, pauses=pauses, recorder=recorder)
         self._drivers = Drivers(writer, index=index, catalogue=catalogue, pauses=pauses, freshness=freshness)
