@@ -78,6 +78,10 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
         """Yield the groups that pods belong to."""
         return (group for group in self.walk() if not group.children)
 
+    def above(self, leaves: Container[str]) -> Iterator["MemberGroup"]:
+        """Yield these leaves and the groups above them, parents first."""
+        return (group for group in self.walk() if any(leaf.name in leaves for leaf in group.leaves()))
+
     def lacking(self, counts: Mapping[str, int]) -> int:
         """Return the fewest further pods that meet the minimum, given the number of pods by name of leaf."""
         if not self.children:
@@ -86,8 +90,7 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
 
     def is_satisfied_above(self, leaves: Container[str], counts: Mapping[str, int]) -> bool:
         """Whether these leaves and all groups above them have their minimum, be they optional or not."""
-        above = (group for group in self.walk() if any(leaf.name in leaves for leaf in group.leaves()))
-        return all(group.is_satisfied(counts) for group in above)
+        return all(group.is_satisfied(counts) for group in self.above(leaves))
 
     def is_satisfied(self, counts: Mapping[str, int]) -> bool:
         """Whether the minimum is met, given the number of pods by name of leaf."""

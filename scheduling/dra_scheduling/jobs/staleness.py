@@ -73,8 +73,8 @@ class Losses:
             return set()
         # A rolling update may hold back all new pods until the last old one is gone.
         updated = {self._jobs.leaf_of(self._job, pod) for pod in leaving if self._jobs.is_replaced(pod)}
-        groups = (one for one in self._job.root.walk() if one.name in self.parts and one.name not in stale)
-        in_update = {one.name for one in groups if any(leaf.name in updated for leaf in one.leaves())}
+        groups = self._job.root.above(updated)
+        in_update = {one.name for one in groups if one.name in self.parts and one.name not in stale}
         return in_update | self.completed_by(leaving)
 
     def held_back(self, now: float) -> set[str]:
@@ -94,8 +94,7 @@ class Losses:
         owned = Counter(pod.metadata.controller for pod in self._members if not pod.is_finished)
         lacking = (pod for pod in self._members if jobs.lacks_pods(pod, owned[pod.metadata.controller]))
         leaves = {jobs.leaf_of(self._job, pod) for pod in lacking}
-        parts = (one for one in self._job.root.walk() if one.name in self.parts)
-        return {one.name for one in parts if any(leaf.name in leaves for leaf in one.leaves())}
+        return {one.name for one in self._job.root.above(leaves) if one.name in self.parts}
 
     def _stuck(self, now: float) -> set[str]:
         """Return the parts that need a member which outlasts its grace period, and is replaced only once it ends."""

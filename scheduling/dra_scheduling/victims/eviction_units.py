@@ -200,6 +200,7 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
     job = members[0].job
     leaves = occupants.groups[job.key]
     counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()
+    unbound = Counter({name: count for name in leaves if (count := occupants.being_bound.get((job.key, name)))})
     has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(members[0])
     for one in members if has_surplus and job.root.is_satisfied(counts) else ():
         broken = _broken_by(job.root, counts, one.leaf)
@@ -207,6 +208,8 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
             continue
         together = {one} if broken is None else {pod for leaf in broken.leaves() for pod in leaves.get(leaf.name, ())}
         if any(occupants.cluster.jobs.is_vital(other.pod) for other in together):
+            continue
+        if unbound and _relies_on_binds(job.root, counts, together - gone, unbound):
             continue
         for other in together - gone:
             counts[other.leaf] -= 1
@@ -239,6 +242,13 @@ def _is_of_minimum(one: Occupant, leaf: Iterable[Occupant], gone: set[Occupant])
         return False
     minimum = next((group.minimum for group in one.job.root.leaves() if group.name == one.leaf), 0)
     return sum(other not in gone and task_order(other.pod) <= order for other in leaf) <= minimum
+
+
+def _relies_on_binds(root: MemberGroup, counts: dict[str, int], pods: set[Occupant], unbound: Counter[str]) -> bool:
+    """Whether a group that loses the pods keeps its minimum only by members whose binds may still fail."""
+    lost = Counter(one.leaf for one in pods)
+    left = Counter(counts) - lost
+    return any(group.is_satisfied(left) and not group.is_satisfied(left - unbound) for group in root.above(lost))
 
 
 def _broken_by(root: MemberGroup, counts: dict[str, int], leaf: str) -> MemberGroup | None:

@@ -96,14 +96,14 @@ def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]
         return rest
     lost = Counter(jobs.leaf_of(job, pod) for pod in victims)
     if job.disruption is DisruptionMode.SINGLE:
-        parts = [one for one in job.root.walk() if one.is_whole and any(leaf.name in lost for leaf in one.leaves())]
-        return _members_of(cluster, job, parts, rest)
+        return _members_of(cluster, job, [one for one in job.root.above(lost) if one.is_whole], rest)
     tally = jobs.tally(job)
     before = tally.counts - tally.victims
-    after = before - lost
+    # A bind may still fail.
+    after = before - lost - tally.unbound
     if not job.root.is_satisfied(after) or any(map(jobs.is_vital, victims)):
         return rest
-    broken = [one for one in job.root.walk() if one.is_satisfied(before) and not one.is_satisfied(after)]
+    broken = [one for one in job.root.above(lost) if one.is_satisfied(before) and not one.is_satisfied(after)]
     return _members_of(cluster, job, broken, rest)
 
 

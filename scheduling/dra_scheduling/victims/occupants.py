@@ -233,6 +233,8 @@ class Occupants:
         self.by_uid: dict[str, Occupant] = {}
         self.groups: dict[JobKey, dict[str, set[Occupant]]] = {}
         """The members of each group that count towards its minimum, by leaf."""
+        self.being_bound: dict[tuple[JobKey, str], int] = {}
+        """How many of these are not bound yet, by group and leaf."""
         self.attribute_counts = Counter[VictimAttributes]()
         self.shared_pools: dict[str, frozenset[PoolKey]] = {}
         """By node, the pools that other nodes reach too. Most nodes have no entry."""
@@ -342,9 +344,14 @@ class Occupants:
             del self.by_uid[uid]
             if one.is_placed_member:
                 self.groups[one.job.key][one.leaf].remove(one)
+                self._count_bind(one, -1)
                 self._group_changed(one.job)
             add_count(self.attribute_counts, one.attributes, -1)
         return found
+
+    def _count_bind(self, member: Occupant, step: int) -> None:
+        if member.attributes.state is OccupantState.BINDING:
+            add_count(self.being_bound, (member.job.key, member.leaf), step)
 
     def _drop_entries(self, node: str) -> None:
         for table in self._tables.values():
@@ -387,6 +394,7 @@ class Occupants:
                 if one.job.key in self.groups:
                     self._group_changed(one.job)
                 self.groups.setdefault(one.job.key, {}).setdefault(one.leaf, set()).add(one)
+                self._count_bind(one, 1)
         if times := [one.overdue_at for one in found if self.now <= one.overdue_at < inf]:
             self._overdue_at[node] = min(times)
         pools = cluster.pools.on_node(cluster.nodes[node].place)

@@ -42,6 +42,11 @@ class MemberTally:
         self._members: dict[ObjectKey, CountedMember] = {}
         self._gone: dict[str, int] = {}
 
+    @property
+    def unbound(self) -> Counter[str]:
+        """By leaf, the placed members that are not bound yet."""
+        return Counter({leaf: sum(nodes.values()) for leaf, nodes in self.nodes.items()}) - Counter(self.bound_by_leaf)
+
     def counts_for(self, job: Job) -> bool:
         """Whether the members are in the same leaves of that job."""
         own = self.job
