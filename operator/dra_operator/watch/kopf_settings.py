@@ -85,7 +85,7 @@ def tune(settings: kopf.OperatorSettings) -> None:
     settings.posting.enabled = False
     settings.scanning.disabled = True
     settings.peering.standalone = True
-    watching.streaming_block = _never_paused
+    watching.streaming_block = _never_paused  # type: ignore[assignment]
     settings.queueing.idle_timeout = IDLE_SECONDS
     settings.queueing.exit_timeout = 1.0
     # The session counts on a list before each watch.

@@ -78,15 +78,23 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
         """Yield the groups that pods belong to."""
         return (group for group in self.walk() if not group.children)
 
-    def above(self, leaves: Container[str]) -> Iterator["MemberGroup"]:
-        """Yield these leaves and the groups above them, parents first."""
-        return (group for group in self.walk() if any(leaf.name in leaves for leaf in group.leaves()))
+    def above(self, leaves: Container[str]) -> list["MemberGroup"]:
+        """Return these leaves and the groups above them, parents first."""
+        if not self.children:
+            return [self] if self.name in leaves else []
+        below = [group for child in self.children for group in child.above(leaves)]
+        return [self, *below] if below else []
 
     def lacking(self, counts: Mapping[str, int]) -> int:
         """Return the fewest further pods that meet the minimum, given the number of pods by name of leaf."""
         if not self.children:
             return max(self.minimum - counts.get(self.name, 0), 0)
         return sum(sorted(child.lacking(counts) for child in self.children)[: self.minimum])
+
+    def weakened(self, counts: Mapping[str, int], lost: Mapping[str, int]) -> list["MemberGroup"]:
+        """Return the groups that lack more of their minimum after a loss of pods. Both count by name of leaf."""
+        left = {**counts, **{leaf: max(counts.get(leaf, 0) - count, 0) for leaf, count in lost.items()}}
+        return [group for group in self.above(lost) if group.lacking(left) > group.lacking(counts)]
 
     def is_satisfied_above(self, leaves: Container[str], counts: Mapping[str, int]) -> bool:
         """Whether these leaves and all groups above them have their minimum, be they optional or not."""

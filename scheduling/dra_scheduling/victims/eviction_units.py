@@ -209,7 +209,7 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
         together = {one} if broken is None else {pod for leaf in broken.leaves() for pod in leaves.get(leaf.name, ())}
         if any(occupants.cluster.jobs.is_vital(other.pod) for other in together):
             continue
-        if unbound and _relies_on_binds(job.root, counts, together - gone, unbound):
+        if unbound and _relies_on_binds(job.root, Counter(counts), together - gone, unbound):
             continue
         for other in together - gone:
             counts[other.leaf] -= 1
@@ -244,11 +244,10 @@ def _is_of_minimum(one: Occupant, leaf: Iterable[Occupant], gone: set[Occupant])
     return sum(other not in gone and task_order(other.pod) <= order for other in leaf) <= minimum
 
 
-def _relies_on_binds(root: MemberGroup, counts: dict[str, int], pods: set[Occupant], unbound: Counter[str]) -> bool:
+def _relies_on_binds(root: MemberGroup, counts: Counter[str], pods: set[Occupant], unbound: Counter[str]) -> bool:
     """Whether a group that loses the pods keeps its minimum only by members whose binds may still fail."""
     lost = Counter(one.leaf for one in pods)
-    left = Counter(counts) - lost
-    return any(group.is_satisfied(left) and not group.is_satisfied(left - unbound) for group in root.above(lost))
+    return any(group.is_satisfied(counts - lost) for group in root.weakened(counts - unbound, lost))
 
 
 def _broken_by(root: MemberGroup, counts: dict[str, int], leaf: str) -> MemberGroup | None:

@@ -84,27 +84,34 @@ def eviction_obstacle(
 
 def staying_members(cluster: Cluster, job: Job) -> list[Pod]:
     """Return the members that are bound, and neither terminating nor the victims of a promise."""
-    at = cluster.placements
-    return [pod for pod, _ in cluster.jobs.places(job) if pod.spec.node_name and not at.is_victim(pod.metadata.uid)]
+    return [pod for pod in _placed_members(cluster, job) if pod.spec.node_name]
+
+
+def _placed_members(cluster: Cluster, job: Job) -> list[Pod]:
+    return [pod for pod, _ in cluster.jobs.places(job) if not cluster.placements.is_victim(pod.metadata.uid)]
 
 
 def left_behind(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> list[Pod]:
-    """Return the members that would have to go with these victims."""
+    """Return the members, bound or being bound, that would have to go with these victims."""
     jobs, gone = cluster.jobs, {pod.key for pod in victims}
-    rest = [pod for pod in staying_members(cluster, job) if pod.key not in gone]
+    rest = [pod for pod in _placed_members(cluster, job) if pod.key not in gone]
     if not rest or job.disruption is DisruptionMode.ALL:
         return rest
     lost = Counter(jobs.leaf_of(job, pod) for pod in victims)
     if job.disruption is DisruptionMode.SINGLE:
         return _members_of(cluster, job, [one for one in job.root.above(lost) if one.is_whole], rest)
-    tally = jobs.tally(job)
-    before = tally.counts - tally.victims
-    # A bind may still fail.
-    after = before - lost - tally.unbound
-    if not job.root.is_satisfied(after) or any(map(jobs.is_vital, victims)):
+    if not _keeps_minimum(cluster, job, victims) or any(map(jobs.is_vital, victims)):
         return rest
-    broken = [one for one in job.root.above(lost) if one.is_satisfied(before) and not one.is_satisfied(after)]
-    return _members_of(cluster, job, broken, rest)
+    tally = jobs.tally(job)
+    placed = tally.counts - tally.victims
+    # The binds under way may succeed or fail.
+    weakened = job.root.weakened(placed, lost) + job.root.weakened(placed - tally.unbound, lost)
+    return _members_of(cluster, job, [one for one in weakened if one.is_satisfied(placed)], rest)
+
+
+def _keeps_minimum(cluster: Cluster, job: Job, victims: Sequence[Pod]) -> bool:
+    tally, lost = cluster.jobs.tally(job), Counter(cluster.jobs.leaf_of(job, pod) for pod in victims)
+    return job.root.is_satisfied(tally.counts - tally.victims - lost)
 
 
 def below_minimum(cluster: Cluster, job: Job, pods: Sequence[Pod], counts: Mapping[str, int]) -> list[Pod]:
@@ -224,7 +231,12 @@ def _units(occupants: Occupants, rights: Rights, found: Victims, victims: Sequen
         if (members := tuple(one for one in occupants.of(one.pod for one in unit.occupants) if one in tiers))
     ]
     listed = set(occupants_of(units))
-    return units + [Unit((one,), tier) for one, tier in tiers.items() if one not in listed]
+    units += [Unit((one,), tier) for one, tier in tiers.items() if one not in listed]
+    # What was surplus is none if other members have ended since.
+    stopped = {unit.job.key for unit in units if not unit.is_surplus}
+    shrunk = _by_job(one for one in victims if one.pod.spec.node_name and one.job.key not in stopped)
+    short = {job.key for job, pods in shrunk if not _keeps_minimum(occupants.cluster, job, pods)}
+    return [replace(unit, is_surplus=False) if unit.job.key in short else unit for unit in units]
 
 
 def _by_job(victims: Iterable[Occupant]) -> Iterable[tuple[Job, list[Pod]]]:

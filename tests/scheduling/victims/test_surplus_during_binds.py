@@ -17,6 +17,7 @@ NEEDED = {
 SPARE = {
     "flat": (ONE, "g g g"),
     "sibling": ({"minGroups": 1, "subgroups": {"x": ONE, "y": TWO}}, "g/x g/y g/x g/y"),
+    "required sibling": ({"minGroups": 2, "subgroups": {"x": ONE, "y": ONE}}, "g/x g/y g/x"),
 }
 
 
@@ -64,4 +65,4 @@ def test_the_final_check_does_not_count_on_the_bind_either(name):
     cluster = during_a_bind(*NEEDED[name]).scheduler.cluster
     victim = cluster.pod(ObjectKey("default", "victim"))
 
-    assert [pod.key.name for pod in left_behind(cluster, cluster.jobs.job_of(victim), [victim])] == ["other-0"]
+    assert {pod.key.name for pod in left_behind(cluster, cluster.jobs.job_of(victim), [victim])} == {"late", "other-0"}

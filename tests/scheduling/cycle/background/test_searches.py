@@ -625,3 +625,42 @@ def test_a_pod_that_avoids_reserved_room_does_not_overtake_a_search() -> None:
     world.finish()
 
     assert world.placed == {"m-00": "b", "m-01": "b", "m-02": "b", "low": "a"}
+
+
+def searching_in_a_pair(minimum: int, min_runtime: str = "0s") -> BackgroundWorld:
+    """A job seeks the place of `victim`, one of a gang's two members. Later searches are short."""
+    member = {"group": "g", "started": 0}
+    pods = {"victim": {**member, "runs": "a", "gpus": 2}, "other": {**member, "runs": "a"}}
+    manifests = {
+        "quotas": {"default-queue": {"spec": {"preemptMinRuntime": min_runtime}}},
+        "nodes": {"a": {"gpus": 2}},
+        "groups": {"g": {"min": minimum}},
+        "pods": pods | {"h": {"priority": 9, "gpus": 2}},
+    }
+    world = searching(manifests, readings=1)
+    world.ports["deadlines"].readings = 999
+    return world
+
+
+def test_surplus_that_has_become_the_last_member_during_the_search_has_its_min_runtime() -> None:
+    world = searching_in_a_pair(1, "30s")
+    world.ends("other")
+
+    world.finish()
+    world.run(29)
+    assert world.victims == []
+
+    world.run(2)
+    assert world.victims == ["victim"]
+
+
+def test_a_member_that_was_placed_during_the_search_is_not_left_behind() -> None:
+    world = searching_in_a_pair(2)
+    world.add(late={"group": "g"})
+
+    world.finish()
+    assert (list(world.placed), world.victims) == (["late"], [])
+
+    world.carry_out(world.requests["late"])
+    world.run(3)
+    assert world.victims == ["victim"]
