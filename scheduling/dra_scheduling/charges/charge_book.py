@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.device_measure import ONE_DEVICE
-from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
+from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, GuessedEntry, LastCharge, PodEntry
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
 from dra_scheduling.charges.restricted_nodes import BarrierSums, add_under
 from dra_scheduling.jobs.job import JobKey
@@ -36,6 +36,8 @@ class ChargeBook:
         self.users: dict[ObjectKey, dict[ClaimUser, int]] = {}
         """By claim. Equal users are a number, so that a claim of thousands of pods is as cheap as any."""
         self.last = {one.claim: one for one in last}
+        self.guesses: dict[ObjectKey, ChargeEntry] = {}
+        """The entries of claims that may be too high."""
         self.touched_pods = {*reader.sources.placements.pods, *(one.key for one in reader.sources.holds or ())}
         self.touched_claims = {*self.last, *(one.key for one in reader.sources.claims.values())}
         self.touched_queues = TouchedQueues()
@@ -132,6 +134,7 @@ class ChargeBook:
         now = self.reader.of_claim(key, self.users.get(key, ()), self.last.get(key))
         if not self._journal.is_open:
             exchange(self.last, key, now.last if now else None)
+        exchange(self.guesses, key, now.own if isinstance(now, GuessedEntry) else None)
         before = exchange(self.claims, key, now)
         for one in before.inputs if before else ():
             move_member(self._by_input, key, one, None)

@@ -89,6 +89,11 @@ class ClusterCharges:
         """Return what the queue holds once terminating pods and victims are gone and promises are kept."""
         return self._figure(queue, Figure.STAYING)
 
+    def guessed(self) -> dict[str, Amounts]:
+        """Return, by the claims' own queue, the part of `staying` that may be too high because slices are missing."""
+        book = self.book()
+        return _staying_by_queue(book.guesses.values() if book else ())
+
     def leaving(self, queue: str) -> Amounts:
         """Return what terminating pods and victims hold, and claims whose pods are gone."""
         return self._figure(queue, Figure.LEAVING)
@@ -133,11 +138,7 @@ class ClusterCharges:
 
     def freed_by(self, pods: Iterable[Pod]) -> dict[str, Amounts]:
         """Return, by queue, what evicting these pods takes off `staying`: a claim only with its last staying user."""
-        freed: dict[str, Amounts] = {}
-        for one in self._entries_of(pods, are_last_users=True):
-            if one.payer.stage <= Stage.PROMISED:
-                freed[one.payer.queue] = plus(freed.get(one.payer.queue, {}), one.demand.expected)
-        return freed
+        return _staying_by_queue(self._entries_of(pods, are_last_users=True))
 
     @property
     def state(self) -> tuple[LastCharge, ...]:
@@ -275,3 +276,11 @@ class ClusterCharges:
         self._capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes)
         estimator = Estimator(measure, sources.classes, self._capacity, sources.instance_types)
         return EntryReader(sources, measure, estimator)
+
+
+def _staying_by_queue(entries: Iterable[ChargeEntry]) -> dict[str, Amounts]:
+    found: dict[str, Amounts] = {}
+    for one in entries:
+        if one.payer.stage <= Stage.PROMISED:
+            found[one.payer.queue] = plus(found.get(one.payer.queue, {}), one.demand.expected)
+    return found

@@ -81,6 +81,7 @@ class LastCharge(Value, frozen=True):
     uid: str
     queue: str
     amounts: dict[str, int]
+    is_guess: bool = False
 
 
 class ClaimEntry(OldTuple, frozen=True):
@@ -89,6 +90,10 @@ class ClaimEntry(OldTuple, frozen=True):
     own: ChargeEntry
     inputs: frozenset[PoolKey | JobKey] = frozenset()
     last: LastCharge | None = None
+
+
+class GuessedEntry(ClaimEntry, frozen=True):
+    """The entry of a claim whose shares or partitions may have counted as whole devices, for want of their slices."""
 
 
 class EntryReader(OldTuple, frozen=True, gc=True):
@@ -152,11 +157,14 @@ class EntryReader(OldTuple, frozen=True, gc=True):
             if self.measure.has_fractions or one.consumed_capacity:
                 inputs.add(one.device_id.pool_key)
                 is_known = is_known and self._is_published(one.device_id)
-        amounts = self._amounts(held) if is_known or last is None else last.amounts
-        return ClaimEntry(
+        if is_known or last is None:
+            amounts, is_guess = self._amounts(held), not is_known and self._has_unknown_parts(held)
+        else:
+            amounts, is_guess = last.amounts, last.is_guess
+        return (GuessedEntry if is_guess else ClaimEntry)(
             ChargeEntry(payer, ChargeRange(amounts, amounts, amounts)),
             frozenset(inputs),
-            None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts)),
+            None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts), is_guess),
         )
 
     def _of_hold(self, key: ObjectKey) -> PodEntry | None:
@@ -192,6 +200,11 @@ class EntryReader(OldTuple, frozen=True, gc=True):
         return device is not None and all(
             key in counters for resource in self.measure.resources for key, _ in drawn_from_cards(resource, device)
         )
+
+    def _has_unknown_parts(self, held: ClaimResults) -> bool:
+        has_partitions = any(resource.counter for resource in self.measure.resources)
+        parts = (one for one in held.results if has_partitions or one.consumed_capacity)
+        return not all(self._is_published(one.device_id) for one in parts)
 
     def _amounts(self, held: ClaimResults) -> Amounts:
         return self.measure.of_results(held, self.sources.pools.device, self.sources.pools.counters)

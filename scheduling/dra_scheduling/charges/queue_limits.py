@@ -166,6 +166,16 @@ class QueueLimits:
         demand = self._charges.demand(pods)
         return any(one.is_exceeded_by(demand) for one in self.ceilings(pods[0], demand))
 
+    def exceeded_by_guesses(self, pods: Sequence[Pod]) -> Iterator[Ceiling]:
+        """Yield the ceilings that these pending pods of one job exceed only because of guessed charges."""
+        if not (guessed := self._charges.guessed()):
+            return
+        demand, path = self._charges.demand(pods), self._sources.tree.path
+        for one in self.ceilings(pods[0], demand):
+            doubted = sum(some.get(one.resource, 0) for leaf, some in guessed.items() if one.queue in path(leaf))
+            if one.is_exceeded_by(demand) and not one._replace(used=one.used - doubted).is_exceeded_by(demand):
+                yield one
+
     def ceilings(self, pod: Pod, amounts: Amounts, *, with_quota: bool = False) -> list[Ceiling]:
         """Return the ceilings that apply to these amounts of the pod's job, `with_quota` as if it could not borrow."""
         book = self._charges.book() if with_quota or self.has_ceiling(pod) else None

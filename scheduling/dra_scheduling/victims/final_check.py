@@ -27,7 +27,7 @@ from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, liste
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
-from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt
+from dra_scheduling.victims.reclaim import GUESSED, Reclaim, ReclaimAndPreempt
 from dra_scheduling.victims.rights import FOREIGN, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
@@ -136,6 +136,7 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
         yield f"{preemptor.job.key} is admitted by {manager}, and evicts nobody"
     rights = _rights(eviction, victims)
     yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.attributes], str))
+    yield from (f"queue {queue} {GUESSED}" for queue in _guessed_full(cluster, eviction, rights))
     units = _units(occupants, rights, found, victims)
     protections = Protections(occupants, preemptor, rights, now, brake=settings.brake)
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
@@ -148,6 +149,15 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and found.reason != CONSOLIDATE
     forced = {one.uid for one in found.violating if may_violate}
     yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in forced))
+
+
+def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights) -> Iterator[str]:
+    """Yield the preemptor's queues in which the victims may only make up for guessed charges."""
+    yield from (
+        one.queue for one in cluster.limits.exceeded_by_guesses([one.pod for one in eviction.found.assignments])
+    )
+    if isinstance(rights, ReclaimAndPreempt) and (queue := eviction.preemptor.job.queue) in cluster.charges.guessed():
+        yield queue
 
 
 def _of_stranded(cluster: Cluster, eviction: Stranded, settings: EvictionSettings, now: float) -> Iterator[str]:

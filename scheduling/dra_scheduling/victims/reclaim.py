@@ -22,6 +22,8 @@ from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState,
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 
+GUESSED = "holds parts of devices whose size is unknown until their ResourceSlices are back"
+
 
 class Reclaim(Rights):
     """The right to evict pods of other queues that hold more than they are entitled to."""
@@ -50,6 +52,8 @@ class Reclaim(Rights):
         self._rights = ReclaimRights(self._table, self._reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
         self._ranks: dict[str, int | str] = dict.fromkeys(sorted(queues - {job.queue}), self.refusal)
+        guessed = {} if self.refusal else cluster.charges.guessed()
+        self._guessed = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in guessed.items()]
         if not self.refusal:
             self._rank_queues()
         super().__init__(occupants, preemptor)
@@ -72,8 +76,8 @@ class Reclaim(Rights):
         charge = self._charge((unit,), list(pods))
         key = charge.queue, (*charge.amounts.items(),), (*charge.surplus.items(),)
         if key not in self._protections:
-            refusal = self._take(self._rights.tally(), charge)
-            self._protections[key] = "" if refusal is None else refusal.message
+            refusal = self._take(self._tally(self._rights), charge)
+            self._protections[key] = "" if refusal is None else self._message(refusal, charge)
         return self._protections[key]
 
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
@@ -91,7 +95,7 @@ class Reclaim(Rights):
 
     def is_sparing(self, units: Sequence[Unit]) -> bool:
         """Whether `SparingReclaim` would allow these victims, too."""
-        tally, paid = self._rights.tally(), [unit for unit in units if unit.tier != FREE]
+        tally, paid = self._tally(self._rights), [unit for unit in units if unit.tier != FREE]
         return not any(tally.take_sparingly(charge) for charge, _ in self._charges(paid))
 
     def _rank_queues(self) -> None:
@@ -110,19 +114,29 @@ class Reclaim(Rights):
         self._reclaimer, self._protections = replace(self._reclaimer, demand=demand), {}
         self._rights = ReclaimRights(self._table, self._reclaimer, frozenset(self._ranks))
 
+    def _message(self, refusal: Refusal, victim: VictimCharge) -> str:
+        is_guessed = any(one.queue == victim.queue for one in self._guessed)
+        return f"{refusal.message} (queue {victim.queue} also {GUESSED})" if is_guessed else refusal.message
+
+    def _tally(self, rights: ReclaimRights) -> VictimTally:
+        """Return an empty set of victims. A charge that is only guessed justifies none."""
+        tally = rights.tally()
+        tally.write_off(self._guessed)
+        return tally
+
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
         return tally.take(charge)
 
     def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
         """Judge each victim without the places that are held for other jobs' replacements, which may never come."""
-        tally, held = rights.tally(), self._held_places(units)
+        tally, held = self._tally(rights), self._held_places(units)
         tally.write_off(one for places in held.values() for one in places.values())
         refused: dict[Unit, str] = {}
         for charge, chunk in self._charges(units):
             own = [held[key] for key in {unit.job.key for unit in chunk} if key in held] if held else []
             tally.write_off((one for places in own for one in places.values()), -1)
             if refusal := self._take(tally, charge):
-                refused |= dict.fromkeys(chunk, refusal.message)
+                refused |= dict.fromkeys(chunk, self._message(refusal, charge))
             elif own:
                 for one in occupants_of(chunk):
                     held.get(one.job.key, {}).pop(one.pod.key, None)
