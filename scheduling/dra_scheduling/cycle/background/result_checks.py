@@ -154,6 +154,8 @@ def checked_victims(
     changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
     suspects = [unit for unit in units if _may_be_needless(unit, bounds, changed)]
     moves: dict[str, Assignment] = {}
+    # Sizes cannot be read while the pods are evicted by trial.
+    moved = sorted((one for one in pods if found.reason == CONSOLIDATE and not one.is_leaving), key=lambda x: -x.size)
     known = {} if settled is None else settled(preemptor, pods)
     tried = {one.node for one in found.places} - known.keys() | {one.node for one in occupants_of(suspects)}
     places = [one for one in found.places if one.node in tried]
@@ -167,7 +169,6 @@ def checked_victims(
         by_uid = {one.pod.metadata.uid: one for one in chain(*known.values(), checked)}
         assignments = tuple(by_uid[one.uid] for one in found.places)
         if found.reason == CONSOLIDATE:
-            moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
             trials.evict_only(one for one in pods if one.is_leaving)
             if len(moves := trials.move(assignments, [one.pod for one in moved])) < len(moved):
                 return None

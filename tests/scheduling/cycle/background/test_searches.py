@@ -664,3 +664,17 @@ def test_a_member_that_was_placed_during_the_search_is_not_left_behind() -> None
     world.carry_out(world.requests["late"])
     world.run(3)
     assert world.victims == ["victim"]
+
+
+def test_a_pod_that_has_changed_during_the_search_is_still_moved() -> None:
+    small = {"gpus": 1, "moves": True, "started": 1}
+    pods = {"x": {**small, "runs": "a"}, "y": {"runs": "b", "gpus": 1}, "h": {"gpus": 2}}
+    nodes = {"a": {"gpus": 2}, "b": {"gpus": 2}}
+    world = searching({"quotas": {"default-queue": 4}, "nodes": nodes, "pods": pods}, readings=1)
+    pod = world.find(Pod, "x")
+    world.put(replace(pod, metadata=replace(pod.metadata, labels={**pod.metadata.labels, "new": "label"})))
+
+    world.finish()
+
+    assert world.victims == ["x"]
+    assert "(Consolidate)" in world.says["h"]
