@@ -158,6 +158,11 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
         yield Unit(_in_order(one for pods in leaves.values() for one in pods), tier)
 
 
+def may_have_surplus(occupants: Occupants, member: Occupant) -> bool:
+    """Whether the pod's job has other members, and may shrink to its minimum."""
+    return member.job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(member)
+
+
 def beyond_surplus(occupants: Occupants, units: Sequence[Unit]) -> Iterator[Unit]:
     """Yield the surplus units that their gang cannot spare together with the earlier ones."""
     by_job: dict[JobKey, list[Unit]] = {unit.job.key: [] for unit in units if unit.is_substitute}
@@ -201,8 +206,7 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
     leaves = occupants.groups[job.key]
     counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()
     unbound = Counter({name: count for name in leaves if (count := occupants.being_bound.get((job.key, name)))})
-    has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(members[0])
-    for one in members if has_surplus and job.root.is_satisfied(counts) else ():
+    for one in members if may_have_surplus(occupants, members[0]) and job.root.is_satisfied(counts) else ():
         broken = _broken_by(job.root, counts, one.leaf)
         if one in gone or broken is job.root or (broken is None and _is_of_minimum(one, leaves[one.leaf], gone)):
             continue

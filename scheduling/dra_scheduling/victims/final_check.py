@@ -21,7 +21,7 @@ from dra_scheduling.model.device_faults import DeviceFault
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.eviction_backoff import EvictionBackoff, spared_message
-from dra_scheduling.victims.eviction_units import Tier, Unit, occupants_of
+from dra_scheduling.victims.eviction_units import Tier, Unit, may_have_surplus, occupants_of
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.mass_fault_guard import FaultWaves, MassFault, listed_faults
 from dra_scheduling.victims.occupants import Occupant, Occupants
@@ -242,10 +242,11 @@ def _units(occupants: Occupants, rights: Rights, found: Victims, victims: Sequen
     ]
     listed = set(occupants_of(units))
     units += [Unit((one,), tier) for one, tier in tiers.items() if one not in listed]
-    # What was surplus is none if other members have ended since.
+    # What was surplus is none if other members have ended since, or if its gang is one no more.
     stopped = {unit.job.key for unit in units if not unit.is_surplus}
     shrunk = _by_job(one for one in victims if one.pod.spec.node_name and one.job.key not in stopped)
     short = {job.key for job, pods in shrunk if not _keeps_minimum(occupants.cluster, job, pods)}
+    short.update(one.job.key for one in units if one.is_surplus and not may_have_surplus(occupants, one.occupants[0]))
     return [replace(unit, is_surplus=False) if unit.job.key in short else unit for unit in units]
 
 

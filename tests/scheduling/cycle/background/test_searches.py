@@ -1,72 +1,24 @@
 """Long searches leave the loop: others are decided meanwhile, and what was found is checked before it counts."""
 
-from collections.abc import Callable
-from itertools import chain, repeat
-
 import pytest
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
+from dra_cases.background_worlds import BackgroundWorld
 from dra_cases.call_counts import calls_of, calls_to
-from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.gpu_clusters import objects
 from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes
 from dra_cases.victim_fleets import full, with_gangs
-from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.cycle.background import early_checks
-from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
-from dra_scheduling.cycle.recording.file_format import event_line, read_line
-from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.search_policy import SMALL_CROWD
 from dra_scheduling.gangs.job_placement import MANY_PODS
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.victims.occupants import Occupant
-
-PATIENCE = 0.04
-
-
-class BackgroundWorld(VictimWorld):
-    """A search is long once it has looked at the clock so often. Its finding comes when the test says so."""
-
-    def __init__(self, world: Json, readings: int = 10, plan: PlanSettings | None = None) -> None:
-        self.searches = Searches()
-        self.ports = {"deadlines": Readings(readings), "background": self.searches}
-        super().__init__(objects_of(world), SchedulerSettings(patience_seconds=PATIENCE, plan=plan), **self.ports)
-
-    def add(self, **pods: Json) -> None:
-        self.put(*objects({"pods": pods}))
-        self.run()
-
-    def finish(self, *, is_lost: bool = False) -> list:
-        """Deliver the finding as a recording would have it."""
-        number, search = self.searches.started.pop()
-        event = SearchEnded(number, None if is_lost else search)
-        self.scheduler.observe(read_line(event_line(event, self.now)).content, self.now)
-        return self.run()
-
-    def gang(self) -> dict[str, str]:
-        return {name: node for name, node in self.placed.items() if name[0] in "ab"}
-
-
-class Readings:
-    def __init__(self, readings: int) -> None:
-        self.readings = readings
-
-    def start(self, seconds: float) -> Callable[[], bool]:
-        return chain([False] * self.readings, repeat(seconds <= PATIENCE)).__next__
-
-
-class Searches:
-    def __init__(self) -> None:
-        self.started: list[tuple[int, BackgroundResult | None]] = []
-        self.is_run = True
-
-    def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
-        assert not self.started, "two searches at a time"
-        self.started.append((number, search() if self.is_run else None))
 
 
 def tight_gang(priority: int = 0, fleet: str = "8:r0 8:r0 8:r0 8:r0") -> Json:
@@ -642,9 +594,10 @@ def searching_in_a_pair(minimum: int, min_runtime: str = "0s") -> BackgroundWorl
     return world
 
 
-def test_surplus_that_has_become_the_last_member_during_the_search_has_its_min_runtime() -> None:
+@pytest.mark.parametrize("gone", [(Pod, "other"), (PodGroup, "g")], ids=["last member", "no gang"])
+def test_a_pod_that_has_ceased_to_be_surplus_during_the_search_has_its_min_runtime(gone) -> None:
     world = searching_in_a_pair(1, "30s")
-    world.ends("other")
+    world.drop(*gone)
 
     world.finish()
     world.run(29)

@@ -1,0 +1,52 @@
+"""The objects of the cases with victims change or go, one at a time, while the search runs in the background."""
+
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_cases.background_worlds import BackgroundWorld
+from dra_cases.case_files import load_yaml
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.pods import Pod
+
+MOST_OBJECTS = 12
+FILES = sorted(file for file in Path(__file__).parent.glob("*.yaml") if file.stem != "wake_ups")
+CASES = [one for file in FILES for one in load_yaml(file.read_text()) if "victims" in one and "eviction" not in one]
+
+
+def relabel(world, value):
+    world.put(replace(value, metadata=replace(value.metadata, labels={**value.metadata.labels, "new": "label"})))
+
+
+def terminate(world, value):
+    world.put(replace(value, metadata=replace(value.metadata, deletion_timestamp=time_of(NOW + 30))))
+
+
+def remove(world, value):
+    (world.api.delete if isinstance(value, Pod) else world.remove)(value)
+
+
+def assert_protections_hold(case, change, value):
+    world = BackgroundWorld(case, readings=0)
+    world.run()
+    world.ports["deadlines"].readings = 99_999
+    change(world, value)
+    anew = VictimWorld(world.objects)
+
+    world.finish()
+
+    anew.run()
+    if not anew.victims and "pods that stay" in anew.says.get("h", ""):
+        assert world.victims == [], (change.__name__, value.metadata.name, anew.says["h"])
+
+
+@pytest.mark.sampled(every=10)
+@pytest.mark.parametrize("case", CASES, ids=lambda one: one["name"])
+def test_an_outdated_result_evicts_nobody_whom_a_new_search_finds_protected(case):
+    for value in objects_of(case)[-MOST_OBJECTS:]:
+        for change in (relabel, terminate, remove) if isinstance(value, Pod) else (remove,):
+            assert_protections_hold(case, change, value)
