@@ -6,7 +6,6 @@ import msgspec
 
 from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_of
@@ -19,6 +18,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT, INITIALIZED, is_own
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes, gang_of
+from dra_scheduling.provisioning.loop_guard import has_no_use_for
 
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 PRIORITY_SCALE = 2.0**25
@@ -31,7 +31,7 @@ INCOMPLETE_GANG_SECONDS = 180.0
 FAILED_LAUNCH_SECONDS = 600.0
 """The same after a failed launch. It outlasts the first back-off, since the cloud may not have this machine again."""
 OVER_LIMIT_SECONDS = 120.0
-"""So long a new node is kept for a pod that its queue refuses: victims for that are chosen once the node is there."""
+"""So long a new node is kept for a pod that cannot use it: victims for a limit are chosen once the node is there."""
 SETTLING_SECONDS = 15.0
 """So long after a pod came or went nothing is consolidated, whatever the pool says: its successor may be on its way."""
 
@@ -187,7 +187,7 @@ def awaited_use(view: DisruptionView, claim: NodeClaim, node: Node, now: float) 
     if is_being_bound_to(view, node.name):
         return "a pod is being bound to it"
     for pod in view.cluster.nominated_pods(claim):
-        if _waits_for(view.cluster, pod, claim, now):
+        if _waits_for(view, pod, claim, now):
             return f"pod {pod.key} is nominated to it"
     if view.awaits_slices(node.name):
         return "ResourceSlices are expected to be published again"
@@ -198,8 +198,9 @@ def awaited_use(view: DisruptionView, claim: NodeClaim, node: Node, now: float) 
     return next(places, "") or view.held_by_others(node.name)
 
 
-def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool:
-    """Whether a nominated pod still keeps its node. If it lacks quota or its gang other nodes, only for a while."""
+def _waits_for(view: DisruptionView, pod: Pod, claim: NodeClaim, now: float) -> bool:
+    """Whether a nominated pod still keeps its node. Only for a while if it cannot use it, or its gang lacks others."""
+    cluster = view.cluster
     if not cluster.is_pending(pod):
         return False
     gang, initialized = gang_of(cluster, pod), claim.condition(INITIALIZED)
@@ -207,7 +208,7 @@ def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool
         return True
     age = now - seconds_of(initialized.last_transition_time)
     if gang is None:
-        return age < OVER_LIMIT_SECONDS or not isinstance(cluster.limits.verdict(pod), Refusal)
+        return age < OVER_LIMIT_SECONDS or not has_no_use_for(cluster, pod, claim, view.situation, now)
     kept = FAILED_LAUNCH_SECONDS if _has_backed_off_since(cluster, claim) else INCOMPLETE_GANG_SECONDS
     return age < kept or awaits_nodes(cluster, gang)
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import msgspec
 
+from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
@@ -20,9 +21,10 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
 from dra_scheduling.provisioning.gangs.waiting import gang_of
 from dra_scheduling.provisioning.hosts.evaluation import evaluate_host
-from dra_scheduling.provisioning.hosts.existing_hosts import host_of_node
+from dra_scheduling.provisioning.hosts.existing_hosts import Hosts, host_of_node
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised, unused_nodes_for
-from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.pending_changes import PendingChanges
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.state.node_state import NodeState
 
@@ -47,6 +49,19 @@ def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanConte
         kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "its type")
         return _refusal(cluster.nodes[node.name], kind, asked, context)
     return None
+
+
+def has_no_use_for(cluster: Cluster, pod: Pod, claim: NodeClaim, situation: PendingChanges, now: float) -> bool:
+    """Whether the node made for a pending pod refuses it, and would as promised too: it guards against no loop."""
+    asked, promised, state = ask(cluster, pod), as_promised(cluster, claim), cluster.node_of(claim)
+    if isinstance(asked, Refusal):
+        return True
+    # Its affinity or spread may be met once other planned pods are bound.
+    if promised is None or state is None or (asked.domains and situation.in_flight):
+        return False
+    with cluster.statement():
+        context = Hosts(cluster, SearchBudget(), time_of(now), situation).context
+        return all(answer_of(host, asked, context) is not None for host in (promised, host_of_node(state)))
 
 
 def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Refusal | None:

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import queue
 from dra_builders.groups import pod_group
+from dra_builders.storage_manifests import ZONE, accessible_from, csi_volume, volume_claim
 from dra_cases.fleet import BORN, NOW, Fleet
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.disruption import DisruptionView, Ineligible
@@ -73,3 +74,38 @@ def test_a_pod_over_its_queues_limit_keeps_an_empty_node_for_a_while(limit: int,
     (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + age, NodeActivity())
 
     assert isinstance(found, kind)
+
+
+@pytest.mark.parametrize(
+    ("zone", "age", "kind"),
+    [
+        ("zone-b", OVER_LIMIT_SECONDS - 1, Ineligible),
+        ("zone-b", OVER_LIMIT_SECONDS, Candidate),
+        (None, OVER_LIMIT_SECONDS, Candidate),
+        ("zone-a", 86_400, Ineligible),
+    ],
+)
+def test_a_pod_whose_volume_is_elsewhere_or_gone_keeps_an_empty_node_for_a_while(zone, age, kind) -> None:
+    fleet = Fleet()
+    if zone:
+        bound = {"name": "c", "namespace": "default", "annotations": {"pv.kubernetes.io/bind-completed": "yes"}}
+        fleet.show(csi_volume("v", "", "disk", nodeAffinity=accessible_from(ZONE, zone)))
+        fleet.show(volume_claim("c", "", volumeName="v") | {"metadata": bound, "status": {"phase": "Bound"}})
+    fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    fleet.pod("one", spec={"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "c"}}]})
+
+    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + age, NodeActivity())
+
+    assert isinstance(found, kind)
+
+
+def test_a_node_that_is_not_as_promised_stays_so_that_no_other_is_launched() -> None:
+    fleet = Fleet()
+    fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    node = fleet.cluster.nodes["a"].node
+    fleet.cluster.apply(replace(node, metadata=replace(node.metadata, labels={**node.metadata.labels, ZONE: "other"})))
+    fleet.pod("one", gpus=1, spec={"nodeSelector": {ZONE: "zone-a"}})
+
+    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + 86_400, NodeActivity())
+
+    assert "pod default/one is nominated to it" in str(found)
