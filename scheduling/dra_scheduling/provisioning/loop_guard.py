@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import msgspec
 
+from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -53,15 +54,19 @@ def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanConte
 
 def has_no_use_for(cluster: Cluster, pod: Pod, claim: NodeClaim, situation: PendingChanges, now: float) -> bool:
     """Whether the node made for a pending pod refuses it, and would as promised too: it guards against no loop."""
-    asked, promised, state = ask(cluster, pod), as_promised(cluster, claim), cluster.node_of(claim)
+    asked = ask(cluster, pod, situation.replanning)
     if isinstance(asked, Refusal):
-        return True
-    # Its affinity or spread may be met once other planned pods are bound.
-    if promised is None or state is None or (asked.domains and situation.in_flight):
+        # What its ResourceClaims wait for may pass at any moment.
+        return isinstance(cluster.limits.verdict(pod), Refusal) or cluster.pod_classes.rule_refusal(pod) is not None
+    promised, state = as_promised(cluster, claim), cluster.node_of(claim)
+    if promised is None or state is None:
         return False
+    # Other hosts and their pods are left out, and with them affinity and spread.
+    alone = PendingChanges(ready=situation.ready, replanning=situation.replanning, wide=situation.wide)
     with cluster.statement():
-        context = Hosts(cluster, SearchBudget(), time_of(now), situation).context
-        return all(answer_of(host, asked, context) is not None for host in (promised, host_of_node(state)))
+        context = Hosts(cluster, SearchBudget(), time_of(now), alone).context
+        answers = (answer_of(host, asked, context) for host in (promised, host_of_node(state)))
+        return all(one is not None and one.reason != OUT_OF_BUDGET for one in answers)
 
 
 def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Refusal | None:

@@ -109,3 +109,13 @@ def test_a_node_that_is_not_as_promised_stays_so_that_no_other_is_launched() -> 
     (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + 86_400, NodeActivity())
 
     assert "pod default/one is nominated to it" in str(found)
+
+
+def test_a_pod_that_waits_for_a_resource_claim_keeps_its_node() -> None:
+    fleet = Fleet()
+    fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    fleet.pod("one", claims={"gpu": "to-come"})
+
+    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + OVER_LIMIT_SECONDS, NodeActivity())
+
+    assert "pod default/one is nominated to it" in str(found)
