@@ -10,7 +10,7 @@ from dra_scheduling.charges.capacity import Capacity, ResourceView
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
-from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge
+from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge, PodEntry
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.charges.restricted_nodes import barrier_of, is_down
 from dra_scheduling.devices.indexed_slice import Reach
@@ -89,10 +89,12 @@ class ClusterCharges:
         """Return what the queue holds once terminating pods and victims are gone and promises are kept."""
         return self._figure(queue, Figure.STAYING)
 
-    def guessed(self) -> dict[str, Amounts]:
-        """Return, by the claims' own queue, the part of `staying` that may be too high because slices are missing."""
-        book = self.book()
-        return _staying_by_queue(book.guesses.values() if book else ())
+    def guessed(self, pods: Iterable[Pod] | None = None) -> dict[str, Amounts]:
+        """Return, by queue, the part of `staying`, or of `freed_by(pods)`, that missing slices may make too high."""
+        if (book := self.book()) is None or not book.guesses:
+            return {}
+        keys = book.guesses if pods is None else _claims_of(book, _pod_entries(book, pods), are_last_users=True)
+        return _staying_by_queue(book.guesses[key] for key in keys if key in book.guesses)
 
     def leaving(self, queue: str) -> Amounts:
         """Return what terminating pods and victims hold, and claims whose pods are gone."""
@@ -208,20 +210,11 @@ class ClusterCharges:
 
     def _entries_of(self, pods: Iterable[Pod], *, are_last_users: bool = False) -> list[ChargeEntry]:
         """Return the entries of the pods and their claims, or only of the claims that no other staying pod uses."""
-        book = self.book()
-        found: list[ChargeEntry] = []
-        if book is None:
-            return found
-        staying: dict[ObjectKey, int] = {}
-        for pod in pods:
-            if (entry := book.pods.get(pod.key)) is not None:
-                found.append(entry.own)
-                for key in entry.claims:
-                    staying[key] = staying.get(key, 0) + (entry.own.payer.stage <= Stage.PROMISED)
-        for key, own in staying.items():
-            if (claim := book.claims.get(key)) and not (are_last_users and own < book.staying_users(key)):
-                found.append(claim.own)
-        return found
+        if (book := self.book()) is None:
+            return []
+        entries = _pod_entries(book, pods)
+        keys = _claims_of(book, entries, are_last_users=are_last_users)
+        return [one.own for one in entries] + [claim.own for key in keys if (claim := book.claims.get(key))]
 
     def _touch_pods(self, pods: Iterable[Pod]) -> None:
         for pod in pods:
@@ -276,6 +269,18 @@ class ClusterCharges:
         self._capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes)
         estimator = Estimator(measure, sources.classes, self._capacity, sources.instance_types)
         return EntryReader(sources, measure, estimator)
+
+
+def _pod_entries(book: ChargeBook, pods: Iterable[Pod]) -> list[PodEntry]:
+    return [entry for pod in pods if (entry := book.pods.get(pod.key)) is not None]
+
+
+def _claims_of(book: ChargeBook, pods: Iterable[PodEntry], *, are_last_users: bool) -> Iterable[ObjectKey]:
+    staying: dict[ObjectKey, int] = {}
+    for entry in pods:
+        for key in entry.claims:
+            staying[key] = staying.get(key, 0) + (entry.own.payer.stage <= Stage.PROMISED)
+    return [key for key, own in staying.items() if own >= book.staying_users(key)] if are_last_users else staying
 
 
 def _staying_by_queue(entries: Iterable[ChargeEntry]) -> dict[str, Amounts]:

@@ -93,7 +93,10 @@ class ClaimEntry(OldTuple, frozen=True):
 
 
 class GuessedEntry(ClaimEntry, frozen=True):
-    """The entry of a claim whose shares or partitions may have counted as whole devices, for want of their slices."""
+    """The entry of a claim whose shares or partitions may have counted as whole devices, for want of their slices.
+
+    It is a class and not a field, because programs unpack a `ClaimEntry` as a triple.
+    """
 
 
 class EntryReader(OldTuple, frozen=True, gc=True):

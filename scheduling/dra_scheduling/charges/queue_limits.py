@@ -170,10 +170,9 @@ class QueueLimits:
         """Yield the ceilings that these pending pods of one job exceed only because of guessed charges."""
         if not (guessed := self._charges.guessed()):
             return
-        demand, path = self._charges.demand(pods), self._sources.tree.path
+        demand = self._charges.demand(pods)
         for one in self.ceilings(pods[0], demand):
-            doubted = sum(some.get(one.resource, 0) for leaf, some in guessed.items() if one.queue in path(leaf))
-            if one.is_exceeded_by(demand) and not one._replace(used=one.used - doubted).is_exceeded_by(demand):
+            if one.is_exceeded_by(demand) and not self._less(one, guessed).is_exceeded_by(demand):
                 yield one
 
     def ceilings(self, pod: Pod, amounts: Amounts, *, with_quota: bool = False) -> list[Ceiling]:
@@ -191,8 +190,7 @@ class QueueLimits:
             used -= charges.charged(queue).get(name, 0) - charges.staying(queue).get(name, 0)
         else:
             pods = [one for one in pods if not self._sources.jobs.job_of(one).is_preemptible]
-        freed = (some for leaf, some in charges.freed_by(pods).items() if queue in self._sources.tree.path(leaf))
-        return ceiling._replace(used=used - sum(some.get(name, 0) for some in freed))
+        return self._less(ceiling._replace(used=used), charges.freed_by(pods))
 
     def may_refuse_replacements(self, hold: Hold, pods: Sequence[Pod]) -> bool:
         """Whether a reservation leaves too little room if these placed pods start anew, and none of them passes it."""
@@ -226,6 +224,10 @@ class QueueLimits:
             if key in found or claim.payer.stage is Stage.PENDING:
                 demand = ChargeRange.exactly(found[key]) if key in found else claim.demand
                 self._set_planned((ResourceClaim, key), ChargeEntry(payer, demand))
+
+    def _less(self, ceiling: Ceiling, by_queue: Mapping[str, Amounts]) -> Ceiling:
+        below = (some for leaf, some in by_queue.items() if ceiling.queue in self._sources.tree.path(leaf))
+        return ceiling._replace(used=ceiling.used - sum(some.get(ceiling.resource, 0) for some in below))
 
     def _needs_no_charges(self, pod: Pod) -> bool:
         """Whether the pod's queue takes it whatever is charged: there is no ceiling, and no queue owns its claims."""

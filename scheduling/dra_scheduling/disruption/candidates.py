@@ -18,7 +18,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT, INITIALIZED, is_own
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes, gang_of
-from dra_scheduling.provisioning.loop_guard import has_no_use_for
+from dra_scheduling.provisioning.loop_guard import may_have_use_for
 
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 PRIORITY_SCALE = 2.0**25
@@ -30,7 +30,7 @@ INCOMPLETE_GANG_SECONDS = 180.0
 """So long a new node is kept for a gang that lacks other room, such as a place that an older job has taken."""
 FAILED_LAUNCH_SECONDS = 600.0
 """The same after a failed launch. It outlasts the first back-off, since the cloud may not have this machine again."""
-OVER_LIMIT_SECONDS = 120.0
+REFUSED_POD_SECONDS = 120.0
 """So long a new node is kept for a pod that cannot use it: victims for a limit are chosen once the node is there."""
 SETTLING_SECONDS = 15.0
 """So long after a pod came or went nothing is consolidated, whatever the pool says: its successor may be on its way."""
@@ -208,7 +208,7 @@ def _waits_for(view: DisruptionView, pod: Pod, claim: NodeClaim, now: float) -> 
         return True
     age = now - seconds_of(initialized.last_transition_time)
     if gang is None:
-        return age < OVER_LIMIT_SECONDS or not has_no_use_for(cluster, pod, claim, view.situation, now)
+        return age < REFUSED_POD_SECONDS or may_have_use_for(cluster, pod, claim, view.situation, now)
     kept = FAILED_LAUNCH_SECONDS if _has_backed_off_since(cluster, claim) else INCOMPLETE_GANG_SECONDS
     return age < kept or awaits_nodes(cluster, gang)
 

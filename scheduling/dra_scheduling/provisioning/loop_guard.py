@@ -52,21 +52,21 @@ def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanConte
     return None
 
 
-def has_no_use_for(cluster: Cluster, pod: Pod, claim: NodeClaim, situation: PendingChanges, now: float) -> bool:
-    """Whether the node made for a pending pod refuses it, and would as promised too: it guards against no loop."""
+def may_have_use_for(cluster: Cluster, pod: Pod, claim: NodeClaim, situation: PendingChanges, now: float) -> bool:
+    """Whether the node made for a pending pod may take it, or would as promised, and so guards against a loop."""
     asked = ask(cluster, pod, situation.replanning)
     if isinstance(asked, Refusal):
         # What its ResourceClaims wait for may pass at any moment.
-        return isinstance(cluster.limits.verdict(pod), Refusal) or cluster.pod_classes.rule_refusal(pod) is not None
+        return not isinstance(cluster.limits.verdict(pod), Refusal) and cluster.pod_classes.rule_refusal(pod) is None
     promised, state = as_promised(cluster, claim), cluster.node_of(claim)
     if promised is None or state is None:
-        return False
+        return True
     # Other hosts and their pods are left out, and with them affinity and spread.
     alone = PendingChanges(ready=situation.ready, replanning=situation.replanning, wide=situation.wide)
     with cluster.statement():
         context = Hosts(cluster, SearchBudget(), time_of(now), alone).context
         answers = (answer_of(host, asked, context) for host in (promised, host_of_node(state)))
-        return all(one is not None and one.reason != OUT_OF_BUDGET for one in answers)
+        return any(one is None or one.reason == OUT_OF_BUDGET for one in answers)
 
 
 def answer_of(host: PlannedNode, asked: PendingPod, context: PlanContext) -> Refusal | None:

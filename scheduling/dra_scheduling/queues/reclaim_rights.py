@@ -43,6 +43,8 @@ class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
     queue: str
     amounts: Amounts
     surplus: Amounts = {}
+    guessed: Amounts = {}
+    """The part that may be too high. A `VictimTally` has written it off already."""
 
 
 class _Position(msgspec.Struct, frozen=True):
@@ -221,11 +223,12 @@ class VictimTally:
         taken, smallest = self._taken.get(payer, NO_AMOUNTS), self._smallest.setdefault(payer, {})
         refusal = self._rights.protection(victim, taken, smallest) or self._rights.own_quota(victim, self._taken)
         if refusal is None:
+            certain = plus(victim.amounts, victim.guessed, -1) if victim.guessed else victim.amounts
             for queue in self._rights.losers(victim):
-                self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), victim.amounts)
+                self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), certain)
             for name, amount in plus(victim.amounts, victim.surplus, -1).items():
                 if amount > 0:
-                    smallest[name] = min(amount, smallest.get(name, amount))
+                    smallest[name] = min(max(amount - victim.guessed.get(name, 0), 0), smallest.get(name, amount))
         return refusal
 
     def write_off(self, charges: Iterable[VictimCharge], sign: int = 1) -> None:

@@ -136,8 +136,8 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
         yield f"{preemptor.job.key} is admitted by {manager}, and evicts nobody"
     rights = _rights(eviction, victims)
     yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.attributes], str))
-    yield from (f"queue {queue} {GUESSED}" for queue in _guessed_full(cluster, eviction, rights))
     units = _units(occupants, rights, found, victims)
+    yield from (f"queue {queue} {GUESSED}" for queue in _guessed_full(cluster, eviction, rights, units))
     protections = Protections(occupants, preemptor, rights, now, brake=settings.brake)
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
@@ -151,13 +151,13 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in forced))
 
 
-def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights) -> Iterator[str]:
+def _guessed_full(cluster: Cluster, eviction: ForJob, rights: Rights, units: Sequence[Unit]) -> Iterator[str]:
     """Yield the preemptor's queues in which the victims may only make up for guessed charges."""
     yield from (
         one.queue for one in cluster.limits.exceeded_by_guesses([one.pod for one in eviction.found.assignments])
     )
-    if isinstance(rights, ReclaimAndPreempt) and (queue := eviction.preemptor.job.queue) in cluster.charges.guessed():
-        yield queue
+    if isinstance(rights, ReclaimAndPreempt) and rights.makes_up_for_guess(units):
+        yield eviction.preemptor.job.queue
 
 
 def _of_stranded(cluster: Cluster, eviction: Stranded, settings: EvictionSettings, now: float) -> Iterator[str]:

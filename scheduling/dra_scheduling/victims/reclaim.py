@@ -172,7 +172,9 @@ class Reclaim(Rights):
 
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
         if (key := (*units, *pods)) not in self._charged:
-            self._charged[key] = self._new_charge(units, pods)
+            charge = self._new_charge(units, pods)
+            guessed = self._guessed and self._cluster.charges.guessed(one.pod for one in pods).get(charge.queue)
+            self._charged[key] = replace(charge, guessed=guessed) if guessed else charge
         return self._charged[key]
 
     def _new_charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
@@ -259,6 +261,11 @@ class ReclaimAndPreempt(Reclaim):
         released = self._freed(queue, occupants_of(unit for unit in units if unit.job.queue == queue))
         queues = frozenset(unit.job.queue for unit in others)
         return self._refused(ReclaimRights(self._table, replace(self._reclaimer, released=released), queues), others)
+
+    def makes_up_for_guess(self, units: Sequence[Unit]) -> bool:
+        """Whether the queue's share calls for victims of its own, while a part of what it holds is only guessed."""
+        others = [unit for unit in units if unit.job.queue != self._job.queue]
+        return self._job.queue in self._cluster.charges.guessed() and bool(self.unjustified(others))
 
     def _queue_rank(self, attributes: VictimAttributes) -> int | str:
         is_preempted = attributes.queue == self._job.queue and attributes.priority < self._job.priority

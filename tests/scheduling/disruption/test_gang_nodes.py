@@ -10,7 +10,7 @@ from dra_cases.fleet import BORN, NOW, Fleet
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.disruption import DisruptionView, Ineligible
 from dra_scheduling.disruption.candidates import (
-    OVER_LIMIT_SECONDS,
+    REFUSED_POD_SECONDS,
     Candidate,
     NodeActivity,
     survey,
@@ -63,7 +63,7 @@ def test_a_gang_without_its_other_nodes_keeps_an_empty_one_for_a_while(backoff_e
 
 @pytest.mark.parametrize(
     ("limit", "age", "kind"),
-    [(0, OVER_LIMIT_SECONDS - 1, Ineligible), (0, OVER_LIMIT_SECONDS, Candidate), (4000, 86_400, Ineligible)],
+    [(0, REFUSED_POD_SECONDS - 1, Ineligible), (0, REFUSED_POD_SECONDS, Candidate), (4000, 86_400, Ineligible)],
 )
 def test_a_pod_over_its_queues_limit_keeps_an_empty_node_for_a_while(limit: int, age: float, kind: type) -> None:
     fleet = Fleet()
@@ -79,9 +79,9 @@ def test_a_pod_over_its_queues_limit_keeps_an_empty_node_for_a_while(limit: int,
 @pytest.mark.parametrize(
     ("zone", "age", "kind"),
     [
-        ("zone-b", OVER_LIMIT_SECONDS - 1, Ineligible),
-        ("zone-b", OVER_LIMIT_SECONDS, Candidate),
-        (None, OVER_LIMIT_SECONDS, Candidate),
+        ("zone-b", REFUSED_POD_SECONDS - 1, Ineligible),
+        ("zone-b", REFUSED_POD_SECONDS, Candidate),
+        (None, REFUSED_POD_SECONDS, Candidate),
         ("zone-a", 86_400, Ineligible),
     ],
 )
@@ -116,6 +116,6 @@ def test_a_pod_that_waits_for_a_resource_claim_keeps_its_node() -> None:
     fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
     fleet.pod("one", claims={"gpu": "to-come"})
 
-    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + OVER_LIMIT_SECONDS, NodeActivity())
+    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + REFUSED_POD_SECONDS, NodeActivity())
 
     assert "pod default/one is nominated to it" in str(found)

@@ -115,3 +115,43 @@ def test_a_reclaimer_preempts_nobody_for_a_share_that_only_the_guess_fills():
     world.put(*slices)
     world.run(3)
     assert world.victims == ["borrower"]
+
+
+@pytest.mark.parametrize("part", PARTS)
+def test_a_guess_that_decides_nothing_does_not_hold_up_reclaim_with_preemption(part):
+    world, _ = without_slices(part, 6)
+    pods = {
+        "low": {"runs": "b", "gpus": 1, "queue": "q"},
+        "borrower": {"runs": "b", "gpus": 1, "queue": "s"},
+        "h": {"gpus": 2, "queue": "q", "priority": 9, "selector": {"own": "b"}},
+    }
+
+    world.put(*objects({"nodes": {"b": {"gpus": 2, "labels": {"own": "b"}}}, "quotas": {"s": 0}, "pods": pods}))
+    world.run(1)
+
+    assert sorted(world.victims) == ["borrower", "low"]
+
+
+@pytest.mark.parametrize("part", PARTS)
+@pytest.mark.parametrize(
+    ("quotas", "victims"),
+    [
+        pytest.param({"q": 1.5, "r": 2}, ["pair", "part"], id="above its quota without it"),
+        pytest.param({"q": 2, "r": 2}, [], id="within its quota without it"),
+        pytest.param({"q": 0.5, "r": 1.9}, [], id="it may fit into the quota and reclaim in turn"),
+    ],
+)
+def test_a_victim_whose_charge_is_guessed_counts_as_nothing(part, quotas, victims):
+    has, _, gpu = PARTS[part]
+    pods = {
+        "pair": {"runs": "n", "gpus": 2, "cpu": 1, "queue": "q"},
+        "part": {"runs": "n", "wants": {"has": [has], "users": ["part"]}, "cpu": 1, "queue": "q"},
+        "h": {"gpus": 2, "cpu": 2, "queue": "r", "selector": {"own": "n"}},
+    }
+    nodes = {"n": {"gpus": 2, "cpu": 2, "labels": {"own": "n"}}, "spare": {"gpus": 1}}
+    values = objects_of({"nodes": nodes, "quotas": quotas, "pods": pods})
+    world = VictimWorld(values, replace(DEFAULT_SETTINGS, gpu=gpu))
+
+    world.run(1)
+
+    assert sorted(world.victims) == victims
