@@ -1,6 +1,7 @@
 """How long new small pods wait while the scheduler searches hard for another job."""
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 import msgspec
 
@@ -12,8 +13,10 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes, timed_line
 from dra_cases.victim_fleets import full, impossible_gang, scattered, with_gangs
 from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.settings.table import DEFAULT_RESERVATION_SECONDS
+from dra_scheduling.wire import KubernetesObject
 
 NODES = 500
 PODS_A_SECOND, MOST_SECONDS, LIFE_SECONDS = 50, 12, 1.0
@@ -48,6 +51,7 @@ SEARCHES = (
     HardSearch("hard-claim", dominoes),
     HardSearch("plan", many_new_nodes),
     HardSearch("forecast", timed_line),
+    HardSearch("victims-leave", lambda nodes: with_gangs(full(nodes), 1, max(nodes // 8, 1))),
 )
 
 
@@ -74,10 +78,13 @@ def run(search: HardSearch, nodes: int, *, in_background: bool) -> Waited:
         _warm_up(turns, said)
         began = turns.monotonic()
         turns.arrive(began, hard)
-        is_done: Callable[[], bool] = lambda: turns.decided.keys() >= names  # noqa: E731  one row has another
+        is_done: Callable[[], bool] = lambda: turns.decided.keys() >= names  # noqa: E731  some rows have another
         if search.name == "forecast":
             turns.run_until(is_done)
             began, is_done = _start_forecast(turns, hard, in_background=in_background)
+        elif search.name == "victims-leave":
+            turns.run_until(is_done)
+            began, is_done = _remove_victims(turns, there)
         for number, some in enumerate(small.values()):
             turns.arrive(began + number / PODS_A_SECOND, some)
             turns.remove_when_decided(began + number / PODS_A_SECOND + LIFE_SECONDS, some)
@@ -121,6 +128,16 @@ def _start_forecast(turns: TimedTurns, pods: Sequence[Pod], *, in_background: bo
 
     turns.sample = sample
     return line.due, lambda: any(line.reported.values())
+
+
+def _remove_victims(turns: TimedTurns, there: Sequence[KubernetesObject]) -> tuple[float, Callable[[], bool]]:
+    began, is_victim = turns.monotonic(), turns.scheduler.cluster.placements.is_victim
+    claims = {user.uid: one for one in there if isinstance(one, ResourceClaim) for user in one.status.reserved_for}
+    victims = [one for one in there if isinstance(one, Pod) and is_victim(one.metadata.uid)]
+    for number, pod in enumerate(victims):
+        for value in (pod, claims[pod.metadata.uid]):
+            turns.at(began + number / PODS_A_SECOND, partial(turns.thread.removed, value))
+    return began, lambda: turns.monotonic() > began + len(victims) / PODS_A_SECOND
 
 
 def table(results: Sequence[Waited]) -> Table:
