@@ -37,7 +37,13 @@ POD_STEPS = 5 * DEFAULT_BUDGET
 MOST_ROUNDS = 10
 """The budgets that a search in the background gets at most."""
 CALL_PART = 0.4
-"""After this part of the foreground time limit, a call of `decide` begins no further attempt."""
+"""After this part of the foreground time limit, a call of `decide` begins no further attempt, unless it is renewed."""
+MOST_RENEWALS = 20
+"""So often a call gets that time anew, if it ran out in a retry that placed nothing.
+
+In a stream of changes that job is first in the next call too, and the pods behind it would never have an attempt.
+They still have none behind more slow jobs than this, but a longer call would hold up the pods that rank first.
+"""
 GANG_PART = 0.25
 """A gang gets this part of the foreground time limit while other searches are long: hard gangs come in numbers."""
 TWINS = 3

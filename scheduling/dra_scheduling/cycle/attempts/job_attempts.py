@@ -38,7 +38,7 @@ from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.cycle.search_policy import CALL_PART, attempt_budget, foreground_deadline
+from dra_scheduling.cycle.search_policy import CALL_PART, MOST_RENEWALS, attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
@@ -151,21 +151,10 @@ class JobAttempts:
             self._pods.queue.wake(self.cluster.holds.take_freed(), now)
         self._equal.wake(now)
         outcomes: dict[str, Outcome] = {}
-        queue, spent = self._pods.queue, 0
-        is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
-        admitted = queue.admit_limited(now)
-        with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
-            for pod in pods:
-                if pod.metadata.uid not in outcomes and not self._equal.passes_over(pod):
-                    spent += max(self._attempt(pod, outcomes, now), LEAST_STEPS)
-                    self._equal.follow_holds(now)
-                    admitted += self._count_attempt(pod, outcomes.get(pod.metadata.uid), now)
-                if is_over():
-                    queue.rate_limiter.note_overrun(entry.tenant if (entry := queue.entry(pod)) else "")
-                    break
-                if spent >= steps or self._is_new_blockage(outcomes.get(pod.metadata.uid)):
-                    break
-        queue.rate_limit(one for one in admitted if one.uid not in outcomes)
+        admitted = self._pods.queue.admit_limited(now)
+        with self._reporter.timed(Phase.ALLOCATE):
+            admitted += self._attempt_in_order(outcomes, now, limit, steps)
+        self._pods.queue.rate_limit(one for one in admitted if one.uid not in outcomes)
         orders = () if self._both is None else self._both.orders(now)
         for nominated in (one for order in orders for one in order.nominated):
             outcomes.pop(nominated.pod.metadata.uid, None)
@@ -173,6 +162,34 @@ class JobAttempts:
         reported = self._considered(outcomes.values(), now)
         decisions = decided(*reported, *self._equal.retold(reported))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
+
+    def _attempt_in_order(
+        self, outcomes: dict[str, Outcome], now: float, limit: int, steps: int, renewals: int = MOST_RENEWALS
+    ) -> list[QueueEntry]:
+        """Add outcomes until a limit is reached; return the rate-limited pods that were made ready meanwhile."""
+        queue, is_renewed = self._pods.queue, False
+        is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
+        admitted: list[QueueEntry] = []
+        with closing(self._order.take(now, limit, outcomes)) as pods:
+            for pod in pods:
+                uid = pod.metadata.uid
+                if uid not in outcomes and not self._equal.passes_over(pod):
+                    steps -= max(self._attempt(pod, outcomes, now), LEAST_STEPS)
+                    self._equal.follow_holds(now)
+                    admitted += self._count_attempt(pod, outcomes.get(uid), now)
+                is_last = steps <= 0 or self._is_new_blockage(outcomes.get(uid))
+                if is_over():
+                    queue.rate_limiter.note_overrun(entry.tenant if (entry := queue.entry(pod)) else "")
+                    is_retry = entry is not None and entry.tries > 0
+                    is_renewed = is_retry and not is_last and not isinstance(outcomes.get(uid), Assignment)
+                    break
+                if is_last:
+                    break
+                limit -= 1
+        if is_renewed and renewals and limit > 0 and queue.ready:
+            # In a new order, as in a new call: the old one passes over the delayed jobs behind one that was refused.
+            admitted += self._attempt_in_order(outcomes, now, limit, steps, renewals - 1)
+        return admitted
 
     def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
         """Count the attempt towards a flood of its tenant; return the rate-limited pods that this makes ready."""
