@@ -28,7 +28,7 @@ PODS = "/api/v1/namespaces/default/pods"
 
 class Site:
     def __init__(self) -> None:
-        loop = VirtualLoop()
+        self.loop = loop = VirtualLoop()
         self.server = MemoryServer(loop.wall_time)
         self.stored = Stored(self.server, loop.wall_time)
         self.world = SoakWorld(loop, self.stored, Random(0))
@@ -181,6 +181,37 @@ def test_a_new_member_may_be_bound_alone_only_beside_the_earlier_minimum(*, is_d
     site.bind("g-1-1", "gpu-0")
 
     assert site.broken == broken
+
+
+@pytest.mark.parametrize(
+    ("decided", "lost", "has_fault", "is_right"),
+    [
+        pytest.param([0, 1], [0], True, True, id="a fault can hide the failure"),
+        pytest.param([0, 1], [0], False, False, id="the failure must be known"),
+        pytest.param([0], [0], True, False, id="the other member was never decided"),
+        pytest.param([1], [0], True, False, id="the minimum was never decided"),
+        pytest.param([0, 1], [0, 1], True, False, id="the other member is replaced too"),
+    ],
+)
+def test_a_replacement_may_count_on_a_failed_bind_only_while_that_can_be_unknown(decided, lost, has_fault, is_right):
+    site = Site()
+    gang = BatchJob(site.world, Wish("g", "Gang"))
+    gang.scale(2)
+    gang.sync()
+    names = ["g-0-0", "g-1-1"]
+    for index in decided:
+        site.world.note(Nominated(names[index], "node"))
+    if has_fault:
+        site.checker.trouble.add(0, 60)
+    site.world.note(Nominated(names[1], ""))
+    for index in lost:
+        site.world.force(site.world.pods[names[index]])
+    gang.sync()
+    site.loop.advance(30)
+    gang.sync()
+    site.bind("g-0-2", "gpu-0")
+
+    assert site.broken == ("" if is_right else "part: g-0-2 is bound, though the minimum of g was never decided")
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from http import HTTPStatus
 from math import ceil
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Member, card, has, loads
+from dra_histories.checker.books import Books, Gang, Member, card, has, loads
 from dra_histories.manifests import DRIVER
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
 from dra_soak.checker.trouble import Trouble, moments
@@ -103,8 +103,7 @@ class Safety:
             for queue in self._books.path(pod.gang.workload.queue) if pod.made.gpus else ():
                 if self._books.used(queue) > queue.limit:
                     yield "limit", f"{pod.made.pod} takes queue {queue.name} over its limit"
-            decided = {one.made.pod for one in pod.gang.members if _is_decided(one)}
-            if not any(_has_company(books, pod.made, decided) for books in self._views()):
+            if not any(_has_company(books, pod) for books in self._views()):
                 yield "part", f"{pod.made.pod} is bound, though the minimum of {pod.gang.name} was never decided"
 
     def _devices(self, pod: Member, raw: dict) -> Faults:
@@ -192,14 +191,24 @@ def _is_decided(pod: Member) -> bool:
     return pod.runs or (pod.is_nominated and not pod.node)
 
 
-def _has_company(books: Books, made: ev.Created, decided_now: set[str]) -> bool:
+def _has_company(books: Books, bound: Member) -> bool:
     """Whether the pod's gang has its minimum in this view. A decision on an old view is newer than that view."""
+    made, decided_now = bound.made, {one.made.pod for one in bound.gang.members if _is_decided(one)}
+    if (gang := books.gangs.get(made.gang)) is None:
+        return False
     if (pod := books.pods.get(made.pod)) is None:
         # A PodGroup can lag behind pods. Then a new pod is surplus, if the others have that minimum to this day.
-        gang = books.gangs.get(made.gang)
-        return bool(gang) and has([one for one in gang.members if one.made.pod in decided_now], gang.needs.minimum)
-    gang = pod.gang
+        others = [one for one in gang.members if one.made.pod in decided_now]
+        return has(others, gang.needs.minimum) or _lacks_only_failed_binds(bound.gang, gang)
     decided = [one for one in gang.members if one is pod or _is_decided(one) or one.made.pod in decided_now]
     return has(
         decided, {part: n for part, n in gang.floor.items() if part == made.part or part not in gang.needs.later}
     )
+
+
+def _lacks_only_failed_binds(gang: Gang, earlier: Gang) -> bool:
+    """Whether the minimum was decided, and still seems so while BindRequests lag behind pods."""
+    decided = [one for one in earlier.members if _is_decided(one)]
+    names = {one.made.pod for one in decided}
+    seeming = [one for one in gang.members if _is_decided(one) or (not one.node and one.made.pod in names)]
+    return has(decided, earlier.floor) and has(seeming, gang.floor)
