@@ -22,13 +22,17 @@ NODES = 500
 PODS_A_SECOND, MOST_SECONDS, LIFE_SECONDS = 50, 12, 1.0
 SPARE = {"nodes": {"spare": {"cpu": 64}}}
 
+Span = tuple[float, Callable[[], bool]]
+"""When a search begins, and whether it has ended."""
+
 
 class HardSearch(msgspec.Struct, frozen=True):
-    """A world by its number of nodes. Its pending pods arrive first."""
+    """A world by its number of nodes. Its pending pods arrive first; if it has a `then`, only that is measured."""
 
     name: str
     world: Callable[[int], Json]
     small: Json = msgspec.field(default_factory=lambda: {"cpu": "100m", "namespace": "small"})
+    then: Callable[[TimedTurns, Sequence[KubernetesObject]], Span] | None = None
 
 
 class Waited(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -43,6 +47,36 @@ class Waited(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     placed: int
 
 
+def _pending(there: Sequence[KubernetesObject]) -> list[Pod]:
+    return [one for one in there if isinstance(one, Pod) and not one.spec.node_name]
+
+
+def _start_forecast(turns: TimedTurns, there: Sequence[KubernetesObject]) -> Span:
+    cluster = turns.scheduler.cluster
+    line = QueuePositionSampler(
+        cluster, DEFAULT_RESERVATION_SECONDS, background=turns.background if turns.in_background else None
+    )
+    for pod in _pending(there):
+        line.note(cluster.jobs.job_of(pod).key, turns.monotonic(), is_waiting=True)
+
+    def sample(now: float) -> float:
+        line.run(now)
+        return line.due
+
+    turns.sample = sample
+    return line.due, lambda: any(line.reported.values())
+
+
+def _remove_victims(turns: TimedTurns, there: Sequence[KubernetesObject]) -> Span:
+    began, is_victim = turns.monotonic(), turns.scheduler.cluster.placements.is_victim
+    claims = {user.uid: one for one in there if isinstance(one, ResourceClaim) for user in one.status.reserved_for}
+    victims = [one for one in there if isinstance(one, Pod) and is_victim(one.metadata.uid)]
+    for number, pod in enumerate(victims):
+        for value in (pod, claims[pod.metadata.uid]):
+            turns.at(began + number / PODS_A_SECOND, partial(turns.thread.removed, value))
+    return began, lambda: turns.monotonic() > began + len(victims) / PODS_A_SECOND
+
+
 SEARCHES = (
     HardSearch("hard-gang", hard_gang, {"gpus": 1}),
     HardSearch("gang-reclaims-half", lambda nodes: with_gangs(full(nodes), 1, nodes // 2)),
@@ -50,8 +84,8 @@ SEARCHES = (
     HardSearch("gangs-move-pods", lambda nodes: scattered(nodes, max(nodes * 41 // 500, 1))),
     HardSearch("hard-claim", dominoes),
     HardSearch("plan", many_new_nodes),
-    HardSearch("forecast", timed_line),
-    HardSearch("victims-leave", lambda nodes: with_gangs(full(nodes), 1, max(nodes // 8, 1))),
+    HardSearch("forecast", timed_line, then=_start_forecast),
+    HardSearch("victims-leave", lambda nodes: with_gangs(full(nodes), 1, max(nodes // 8, 1)), then=_remove_victims),
 )
 
 
@@ -68,7 +102,7 @@ def run(search: HardSearch, nodes: int, *, in_background: bool) -> Waited:
     """Let small pods come and go from the arrival of the hard jobs until these are decided."""
     world = search.world(nodes)
     there = objects_of(world, SPARE)
-    hard = [one for one in there if isinstance(one, Pod) and not one.spec.node_name]
+    hard = _pending(there)
     names = {one.metadata.name for one in hard}
     others = (one for one in there if not (isinstance(one, Pod) and one.metadata.name in names))
     turns = TimedTurns(others, in_background=in_background, plans="types" in world)
@@ -79,12 +113,9 @@ def run(search: HardSearch, nodes: int, *, in_background: bool) -> Waited:
         began = turns.monotonic()
         turns.arrive(began, hard)
         is_done: Callable[[], bool] = lambda: turns.decided.keys() >= names  # noqa: E731  some rows have another
-        if search.name == "forecast":
+        if search.then is not None:
             turns.run_until(is_done)
-            began, is_done = _start_forecast(turns, hard, in_background=in_background)
-        elif search.name == "victims-leave":
-            turns.run_until(is_done)
-            began, is_done = _remove_victims(turns, there)
+            began, is_done = search.then(turns, there)
         for number, some in enumerate(small.values()):
             turns.arrive(began + number / PODS_A_SECOND, some)
             turns.remove_when_decided(began + number / PODS_A_SECOND + LIFE_SECONDS, some)
@@ -112,32 +143,6 @@ def _warm_up(turns: TimedTurns, small: Json) -> None:
     turns.run_until(lambda: turns.decided.keys() >= pods.keys())
     for value in made:
         turns.thread.removed(value)
-
-
-def _start_forecast(turns: TimedTurns, pods: Sequence[Pod], *, in_background: bool) -> tuple[float, Callable[[], bool]]:
-    cluster = turns.scheduler.cluster
-    line = QueuePositionSampler(
-        cluster, DEFAULT_RESERVATION_SECONDS, background=turns.background if in_background else None
-    )
-    for pod in pods:
-        line.note(cluster.jobs.job_of(pod).key, turns.monotonic(), is_waiting=True)
-
-    def sample(now: float) -> float:
-        line.run(now)
-        return line.due
-
-    turns.sample = sample
-    return line.due, lambda: any(line.reported.values())
-
-
-def _remove_victims(turns: TimedTurns, there: Sequence[KubernetesObject]) -> tuple[float, Callable[[], bool]]:
-    began, is_victim = turns.monotonic(), turns.scheduler.cluster.placements.is_victim
-    claims = {user.uid: one for one in there if isinstance(one, ResourceClaim) for user in one.status.reserved_for}
-    victims = [one for one in there if isinstance(one, Pod) and is_victim(one.metadata.uid)]
-    for number, pod in enumerate(victims):
-        for value in (pod, claims[pod.metadata.uid]):
-            turns.at(began + number / PODS_A_SECOND, partial(turns.thread.removed, value))
-    return began, lambda: turns.monotonic() > began + len(victims) / PODS_A_SECOND
 
 
 def table(results: Sequence[Waited]) -> Table:

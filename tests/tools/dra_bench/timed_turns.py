@@ -44,6 +44,7 @@ class TimedTurns(OperatorHost):
         self.decided: dict[str, float] = {}
         self.placed: set[str] = set()
         self.sample: Callable[[float], float] = lambda _: math.inf
+        self.in_background = in_background
         self.background = CopyBackground(lambda event: self.thread.inbox.put(event))  # noqa: PLW0108  it is made below
         settings = SchedulerSettings(gpu=gpu_resource(), plan=PlanSettings() if plans else None)
         self.scheduler = BareLoop(
