@@ -44,7 +44,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.12.8
+          image: dra-scheduler:0.12.9
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES

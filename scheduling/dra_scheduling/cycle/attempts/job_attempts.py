@@ -185,10 +185,9 @@ class JobAttempts:
                     break
                 if is_last:
                     break
-                limit -= 1
-        if is_renewed and renewals and limit > 0 and queue.ready:
+        if is_renewed and renewals and queue.ready:
             # In a new order, as in a new call: the old one passes over the delayed jobs behind one that was refused.
-            admitted += self._attempt_in_order(outcomes, now, limit, steps, renewals - 1)
+            admitted += self._attempt_in_order(outcomes, now, self._order.pods_left, steps, renewals - 1)
         return admitted
 
     def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:

@@ -42,14 +42,17 @@ class JobOrder:
         """The queues whose next job the serving order may not know."""
         self._serving: ServingOrder | None = None
         self._tree_revision = self._mark = 0
+        self.pods_left = 0
+        """What the last `take` has left of its limit. The pod at which it was closed is not counted."""
 
     def take(self, now: float, limit: int, decided: Container[str]) -> Generator[Pod]:
         """Yield up to `limit` pods; decide each before asking for the next, and close the generator to stop early.
 
         `decided` are the UIDs of the pods that have an outcome by now, such as the gang of an earlier pod.
         """
+        self.pods_left = limit
         if not (self._ready or _has_queues_or_groups(self._cluster)):
-            yield from self._in_batch(now, limit)
+            yield from self._in_batch(now)
             return
         if len(self._touched) > len(self._queue) + len(self._cluster.queues):
             # Nobody reads it while one queue at a time has pods, and labels can name any number of queues.
@@ -67,17 +70,18 @@ class JobOrder:
             if is_early and self._cluster.is_pending(entry.pod):
                 self._refused_early.add(sort_key.queue)
             else:
-                limit -= 1
-            if limit <= 0 or not self._queue.ready:
+                self.pods_left -= 1
+            if self.pods_left <= 0 or not self._queue.ready:
                 return
 
-    def _in_batch(self, now: float, limit: int) -> Iterator[Pod]:
+    def _in_batch(self, now: float) -> Iterator[Pod]:
         queue = self._queue
-        batch = sorted_pods(self._cluster, queue.take(now, limit), queue.arrival)[::-1]
+        batch = sorted_pods(self._cluster, queue.take(now, self.pods_left), queue.arrival)[::-1]
         try:
-            while batch and limit:
-                ready, limit = queue.ready, limit - 1
+            while batch and self.pods_left:
+                ready = queue.ready
                 yield batch.pop()
+                self.pods_left -= 1
                 if queue.ready > ready:
                     # The next of a set of equal jobs may rank before the rest.
                     batch += queue.take(now, queue.ready - ready)

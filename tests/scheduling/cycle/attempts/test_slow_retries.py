@@ -16,12 +16,12 @@ SMALL = {"cpu": "100m", "queue": "own"}
 class SlowGangs(VictimWorld):
     """Gangs that have had their prompt tries. An attempt of one takes longer than a call may."""
 
-    def __init__(self, gangs: int = 1, *, is_promised: bool = True) -> None:
-        self.slow_attempts = 0
+    def __init__(self, gangs: int = 1, *, is_promised: bool = True, **given) -> None:
+        self.slow_attempts, self.slow_prefix = 0, "g"
         said = with_gangs(full(2 * gangs), gangs, 2)
         for one in () if is_promised else said["pods"].values():
             one["is"] = "non-preemptible"
-        settings = SchedulerSettings(patience_seconds=1.0)
+        settings = SchedulerSettings(patience_seconds=1.0, **given)
         super().__init__(objects_of(said), settings, deadlines=self)
         self.run()
         for slot in range(PROMPT_TRIES):
@@ -30,7 +30,7 @@ class SlowGangs(VictimWorld):
         assert (bool(self.victims), self.placed) == (is_promised, {})
 
     def allocating(self, pod) -> None:
-        self.slow_attempts += pod.key.name.startswith("g")
+        self.slow_attempts += pod.key.name.startswith(self.slow_prefix)
 
     def start(self, seconds: float):
         before = self.slow_attempts
@@ -57,6 +57,16 @@ def test_the_steps_of_a_call_are_not_renewed() -> None:
     world = SlowGangs()
 
     assert (world.one_call(steps=1, small=SMALL), world.slow_attempts) == ([], 1)
+
+
+@pytest.mark.parametrize(("cycle_pods", "placed"), [(1, ["s1"]), (2, ["s1", "s2"])])
+def test_a_refusal_ahead_of_its_time_takes_none_of_the_pods_of_a_renewed_call(cycle_pods, placed) -> None:
+    world = SlowGangs(cycle_pods=cycle_pods)
+    world.slow_prefix = "large"
+    world.put(*objects({"pods": {"large": {"gpus": 2, "queue": "own"}}}))
+    world.run()
+
+    assert (world.one_call(s1=SMALL, s2=SMALL, s3=SMALL), world.slow_attempts) == (placed, 1)
 
 
 def test_a_slow_first_attempt_ends_the_call() -> None:
