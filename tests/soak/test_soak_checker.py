@@ -183,35 +183,55 @@ def test_a_new_member_may_be_bound_alone_only_beside_the_earlier_minimum(*, is_d
     assert site.broken == broken
 
 
-@pytest.mark.parametrize(
-    ("decided", "lost", "has_fault", "is_right"),
-    [
-        pytest.param([0, 1], [0], True, True, id="a fault can hide the failure"),
-        pytest.param([0, 1], [0], False, False, id="the failure must be known"),
-        pytest.param([0], [0], True, False, id="the other member was never decided"),
-        pytest.param([1], [0], True, False, id="the minimum was never decided"),
-        pytest.param([0, 1], [0, 1], True, False, id="the other member is replaced too"),
-    ],
-)
-def test_a_replacement_may_count_on_a_failed_bind_only_while_that_can_be_unknown(decided, lost, has_fault, is_right):
+def replaced_beside_a_failure(*, decided=(0, 1), lost=(0,), end="failed", has_fault=True, **spec) -> str:
+    """The second member's request ends, and the first one's replacement is bound. Return what that breaks."""
     site = Site()
     gang = BatchJob(site.world, Wish("g", "Gang"))
     gang.scale(2)
     gang.sync()
     names = ["g-0-0", "g-1-1"]
-    for index in decided:
-        site.world.note(Nominated(names[index], "node"))
+    for name in (names[index] for index in decided):
+        pod = site.stored.get("Pod", "default", name)
+        spec |= {"podName": name, "podUID": pod["metadata"]["uid"], "selectedNode": "node"}
+        request = manifest("scheduling.run.ai/v1alpha2", "BindRequest", name, {"namespace": "default"}, spec=dict(spec))
+        site.stored.create(request)
     if has_fault:
         site.checker.trouble.add(0, 60)
-    site.world.note(Nominated(names[1], ""))
+    if end == "withdrawn":
+        site.stored.delete(request)
+    else:
+        site.stored.patch(request, {"status": {"phase": "Failed"}}, "status")
+    if end == "reported":
+        condition = {"type": "PodScheduled", "status": "False", "reason": "BindFailed"}
+        site.stored.patch(pod, {"status": {"conditions": [condition]}}, "status")
     for index in lost:
         site.world.force(site.world.pods[names[index]])
     gang.sync()
     site.loop.advance(30)
     gang.sync()
     site.bind("g-0-2", "gpu-0")
+    return site.broken
 
-    assert site.broken == ("" if is_right else "part: g-0-2 is bound, though the minimum of g was never decided")
+
+def test_a_replacement_may_count_on_a_bind_whose_failure_a_fault_can_hide() -> None:
+    assert replaced_beside_a_failure() == ""
+
+
+@pytest.mark.parametrize(
+    "story",
+    [
+        {"has_fault": False},
+        {"end": "reported"},
+        {"end": "withdrawn"},
+        {"promise": {"reason": "Preempt", "expires": "2030-01-01T00:00:00Z"}},
+        {"decided": [0]},
+        {"decided": [1]},
+        {"lost": [0, 1]},
+    ],
+    ids=str,
+)
+def test_a_replacement_may_count_on_no_other_member_without_a_decision(story: dict) -> None:
+    assert replaced_beside_a_failure(**story) == "part: g-0-2 is bound, though the minimum of g was never decided"
 
 
 @pytest.mark.parametrize(

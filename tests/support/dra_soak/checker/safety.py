@@ -28,6 +28,8 @@ class Safety:
         self._plugin_gpus: dict[str, int] = {}
         self._to_undo: dict[str, set[str]] = {}
         """By a claim's UID, the pods whose Binding was refused while it was reserved for them, as it is still."""
+        self._unreported: set[str] = set()
+        """The pods whose bind has failed, until the scheduler shows that it knows."""
         world.evicted = self._evicted
         self.add({"Pod": self._pod, "ResourceClaim": self._claim, "NodeClaim": self._node_claim})
         self._stored.listen("BindRequest", self._request)
@@ -68,7 +70,10 @@ class Safety:
         if pod and raw and not pod.node and pod.is_nominated != holds:
             self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if holds else ""))
         has_failed = old and new and not has_ended(old) and not is_open and new["status"]["phase"] == "Failed"
+        if new is None or is_open:
+            self._unreported.discard(spec["podName"])
         if has_failed and pod and raw and not pod.node and "promise" not in spec:
+            self._unreported.add(spec["podName"])
             for meta in (one["metadata"] for one in self._stored.claims_of(raw) if one):
                 if spec["podUID"] in self._to_undo.get(meta["uid"], ()) and "deletionTimestamp" not in meta:
                     self._broken("leak", f"the bind of {spec['podName']} has failed, and keeps claim {meta['name']}")
@@ -96,6 +101,8 @@ class Safety:
         return claim is None or "deletionTimestamp" in claim["metadata"]
 
     def _pod(self, old: dict | None, new: dict | None) -> Faults:
+        if old and new and _bind_failure(new) not in (None, _bind_failure(old)):
+            self._unreported.discard(new["metadata"]["name"])
         if is_binding(old, new):
             self._counts["binds"] += 1
             pod = self._books.pods[new["metadata"]["name"]]
@@ -103,7 +110,7 @@ class Safety:
             for queue in self._books.path(pod.gang.workload.queue) if pod.made.gpus else ():
                 if self._books.used(queue) > queue.limit:
                     yield "limit", f"{pod.made.pod} takes queue {queue.name} over its limit"
-            if not any(_has_company(books, pod) for books in self._views()):
+            if not any(_has_company(books, pod, self._unreported) for books in self._views()):
                 yield "part", f"{pod.made.pod} is bound, though the minimum of {pod.gang.name} was never decided"
 
     def _devices(self, pod: Member, raw: dict) -> Faults:
@@ -172,6 +179,10 @@ def _is_reserved(claim: dict, pod: dict) -> bool:
     return any(one["uid"] == pod["metadata"]["uid"] for one in claim.get("status", {}).get("reservedFor", ()))
 
 
+def _bind_failure(pod: dict) -> dict | None:
+    return next((one for one in pod.get("status", {}).get("conditions", ()) if one.get("reason") == "BindFailed"), None)
+
+
 def _replaced_by(claim: dict) -> list[str]:
     """A replacement is created before the nodes that it stands for are deleted, and takes their place in the limit."""
     text = claim["metadata"].get("annotations", {}).get("dra-scheduler.dev/replaces")
@@ -191,7 +202,7 @@ def _is_decided(pod: Member) -> bool:
     return pod.runs or (pod.is_nominated and not pod.node)
 
 
-def _has_company(books: Books, bound: Member) -> bool:
+def _has_company(books: Books, bound: Member, failed: set[str]) -> bool:
     """Whether the pod's gang has its minimum in this view. A decision on an old view is newer than that view."""
     made, decided_now = bound.made, {one.made.pod for one in bound.gang.members if _is_decided(one)}
     if (gang := books.gangs.get(made.gang)) is None:
@@ -199,16 +210,16 @@ def _has_company(books: Books, bound: Member) -> bool:
     if (pod := books.pods.get(made.pod)) is None:
         # A PodGroup can lag behind pods. Then a new pod is surplus, if the others have that minimum to this day.
         others = [one for one in gang.members if one.made.pod in decided_now]
-        return has(others, gang.needs.minimum) or _lacks_only_failed_binds(bound.gang, gang)
+        return has(others, gang.needs.minimum) or _lacks_only_failed_binds(bound.gang, gang, failed)
     decided = [one for one in gang.members if one is pod or _is_decided(one) or one.made.pod in decided_now]
     return has(
         decided, {part: n for part, n in gang.floor.items() if part == made.part or part not in gang.needs.later}
     )
 
 
-def _lacks_only_failed_binds(gang: Gang, earlier: Gang) -> bool:
+def _lacks_only_failed_binds(gang: Gang, earlier: Gang, failed: set[str]) -> bool:
     """Whether the minimum was decided, and still seems so while BindRequests lag behind pods."""
     decided = [one for one in earlier.members if _is_decided(one)]
-    names = {one.made.pod for one in decided}
+    names = failed & {one.made.pod for one in decided}
     seeming = [one for one in gang.members if _is_decided(one) or (not one.node and one.made.pod in names)]
     return has(decided, earlier.floor) and has(seeming, gang.floor)
