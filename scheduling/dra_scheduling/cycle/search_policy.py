@@ -39,7 +39,7 @@ MOST_ROUNDS = 10
 CALL_PART = 0.4
 """After this part of the foreground time limit, a call of `decide` begins no further attempt, unless it is renewed."""
 MOST_RENEWALS = 20
-"""So often a call gets that time anew, if it ran out in a retry that placed nothing.
+"""How many times a call's deadline restarts after it expires in a retry that placed nothing.
 
 In a stream of changes that job is first in the next call too, and the pods behind it would never have an attempt.
 They still have none behind more slow jobs than this, but a longer call would hold up the pods that rank first.

@@ -142,7 +142,7 @@ class JobAttempts:
                 found[uid] = replace(known[uid], pod=pod)
 
     def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
-        """Return what becomes of up to `limit` ready pods and of their gangs, as far as the steps suffice."""
+        """Return what becomes of up to `limit` ready pods, their gangs and slow retries, while the steps suffice."""
         due = self._pods.queue.next_time()
         if due is None or due > now:
             return NO_DECISIONS

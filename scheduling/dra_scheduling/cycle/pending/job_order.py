@@ -17,7 +17,7 @@ from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import ServingOrder
 
 EARLY_REFUSALS = 20
-"""After so many pods were tried ahead of their time and refused, a call tries no more of them."""
+"""After so many pods were tried ahead of their time and refused, one `take` tries no more of them."""
 
 _Heap = list[tuple[JobSortKey, int, QueueEntry]]
 
