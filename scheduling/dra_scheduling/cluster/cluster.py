@@ -151,6 +151,7 @@ class Cluster:
         self.holds = HoldBook(self.journal)
         self.placements.is_in_cooldown = self.holds.has_cooldown
         self.placements.awaits_detach = self.volumes.attachments.awaits_detach
+        self.volumes.unbound_users = self.placements.unbound_users
         self._held_room = HeldRoom(self.holds, self.nodes, self.claims, self.topology, self.changes, self.placements)
         self.stored_holds = StoredHolds(self.holds)
         self.jobs = JobIndex(self.placements, grouping, unread_kinds)

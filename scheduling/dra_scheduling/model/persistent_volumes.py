@@ -16,6 +16,7 @@ BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller"
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
 BETA_STORAGE_CLASS = "volume.beta.kubernetes.io/storage-class"
 READ_WRITE_ONCE_POD = "ReadWriteOncePod"
+MULTI_NODE_MODES = frozenset({"ReadWriteMany", "ReadOnlyMany"})
 FILESYSTEM = "Filesystem"
 STORAGE = "storage"
 AVAILABLE = "Available"

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable
 
 import msgspec
 
+from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.crds.bindrequests import (
     FAILED,
@@ -24,6 +25,7 @@ from dra_scheduling.model.crds.bindrequests import (
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.revocations import is_withdrawn
+from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_key
 from dra_scheduling.state.assignments import Assignment, Promise, VolumeUse
 from dra_scheduling.state.change_log import ChangeLog
@@ -64,6 +66,8 @@ class Commitments:
         self.pods: dict[ObjectKey, Pod] = {}
         self.unbound: dict[ObjectKey, Pod] = {}
         """Those of the `pods` whose spec names no node, in no order."""
+        self.unbound_users: dict[ObjectKey, int] = {}
+        """How many of these pods name each PersistentVolumeClaim."""
         self.pod_watchers: list[Callable[[ObjectKey], object]] = []
         """Each is called with a pod that has changed in any way, also by trial."""
         self._topology = topology
@@ -190,7 +194,7 @@ class Commitments:
         pod = self.pods.pop(key, None)
         if pod is None:
             return ClusterEvent.NOTHING
-        self.unbound.pop(key, None)
+        self._set_unbound(key, None)
         self.plans.set(pod.metadata.uid, None)
         return self._settle(key)
 
@@ -288,10 +292,16 @@ class Commitments:
         before = self.pods.get(key)
         self.pods[key] = pod
         if not pod.spec.node_name:
-            self.unbound[key] = pod
+            self._set_unbound(key, pod)
         elif before is not None:
-            self.unbound.pop(key, None)
+            self._set_unbound(key, None)
         return before
+
+    def _set_unbound(self, key: ObjectKey, pod: Pod | None) -> None:
+        for user, step in ((exchange(self.unbound, key, pod), -1), (pod, 1)):
+            if user is not None and user.spec.volumes:
+                for claim in {one.key for one in volume_claims(user)}:
+                    add_count(self.unbound_users, claim, step)
 
     def assumed(self) -> tuple[Assignment, ...]:
         """Return the placements that the API does not show yet."""

@@ -4,7 +4,7 @@ Everything derived is a function of the current objects and uses, recomputed for
 That makes it independent of the order of events, and undoing a use restores it.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -59,6 +59,8 @@ class VolumeBook:
         self.nodes = AccessingNodes()
         self.on_nodes = NodeVolumes(changes)
         self.attachments = Attachments(self, changes, self._may_help)
+        self.unbound_users: Mapping[ObjectKey, int] = {}
+        """A live view of how many unbound pods name each claim."""
         self._changes = changes
         self._wake = ClusterEvent.NOTHING
         self._drivers: dict[str, storage.CSIDriverSpec] = {}

@@ -27,7 +27,7 @@ from dra_scheduling.volumes.pod_volumes import (
     volume_refusal,
     volume_title,
 )
-from dra_scheduling.volumes.topology import Access, Labels, access_text, is_accessible
+from dra_scheduling.volumes.topology import Access, Labels, access_text, breadth, is_accessible
 from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
 
 KEPT_REFUSALS = 1024
@@ -112,7 +112,11 @@ def match_volumes(claims: PodVolumes, offers: Iterable[SegmentOffer], site: Volu
     """Return the volumes that the claims get on the node, or the reasons of both the bound and the delayed ones."""
     found: VolumeMatch | Refusal = NOTHING_TO_BIND
     if claims.delayed:
-        found = _match_delayed(claims.delayed, [one for one in offers if site.can_access(one.access)], site)
+        accessible = [one for one in offers if site.can_access(one.access)]
+        found = _match_delayed(claims.delayed, accessible, site)
+        if isinstance(found, Refusal) and any(one.is_shared for one in claims.delayed[:-1]):
+            # The widest volume may be the only one for a later claim.
+            found = _match_delayed([one._replace(is_shared=False) for one in claims.delayed], accessible, site)
     for claim in claims.bound:
         access = claim.migrated if claim.plugin in site.migrated else claim.access
         if not site.can_access(access):
@@ -194,6 +198,9 @@ def _static_volume(
 ) -> OfferedVolume | ReservedVolume | None:
     if claim.reserved is not None:
         return claim.reserved if site.can_access(claim.reserved.access) else None
+    if claim.is_shared:
+        # Kubernetes leaves the choice among volumes of one size open, and the other pods may need other nodes.
+        offers = sorted(offers, key=lambda one: breadth(one.access), reverse=True)
     matching = (
         one for offer in offers for one in offer.volumes if claim.volume in one.matches and one.name not in taken
     )

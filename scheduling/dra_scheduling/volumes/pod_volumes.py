@@ -12,6 +12,7 @@ from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.persistent_volumes import (
     LOST,
+    MULTI_NODE_MODES,
     STORAGE,
     PersistentVolume,
     PersistentVolumeClaim,
@@ -63,6 +64,8 @@ class DelayedClaim(NamedTuple):
     needs_capacity: bool
     selected_node: str
     reserved: ReservedVolume | None = None
+    is_shared: bool = False
+    """Whether several pods wait for it, and may use it on several nodes."""
 
     def can_use(self, volume: PersistentVolume) -> bool:
         """Return whether the volume meets the conditions that even a reserved one must."""
@@ -210,6 +213,7 @@ def unbound_claim(book: VolumeBook, name: str, claim: PersistentVolumeClaim) -> 
         provisionable=() if assumed else class_access(storage_class),
         needs_capacity=STORAGE in spec.resources.requests and book.driver(storage_class.provisioner).storage_capacity,
         selected_node="" if hold.provisioning is None else hold.selected_node,
+        is_shared=book.unbound_users.get(claim.key, 0) > 1 and not MULTI_NODE_MODES.isdisjoint(spec.access_modes),
     )
     volume = next(filter(shape.can_use, assumed or book.reserved_for(claim)), None)
     if volume is None or shape.selected_node:

@@ -14,6 +14,17 @@ Access = tuple[NodeSelectorTerm, ...] | None
 
 ZONE_LABELS = (requirements.BETA_ZONE, requirements.BETA_REGION, requirements.ZONE_LABEL, requirements.REGION_LABEL)
 ZONE_SEPARATOR = "__"
+HOST, RACK, ZONE, REGION, MOST_NODES, ANYWHERE = range(6)
+LEVELS = {
+    "hostname": HOST,
+    "node": HOST,
+    "nodename": HOST,
+    "zone": ZONE,
+    "region": REGION,
+    "os": MOST_NODES,
+    "arch": MOST_NODES,
+}
+"""By the name after a label's prefix, since CSI drivers have their own. Any other label counts as a rack."""
 
 
 def is_accessible(access: Access, labels: Labels) -> bool:
@@ -82,6 +93,22 @@ def anchors(access: Access) -> frozenset[tuple[str, str]] | None:
         narrowest = min(listed, key=lambda one: (one.key != requirements.HOSTNAME_LABEL, one.key in ZONE_LABELS))
         found.update((narrowest.key, value) for value in narrowest.values)
     return frozenset(found)
+
+
+def breadth(access: Access) -> tuple[int, int]:
+    """Return the widest level of topology that has access, and how many of its domains.
+
+    Nodes are not counted: they may not exist yet, and a cached verdict must not change with other nodes.
+    """
+    terms = [(ANYWHERE, 1)] if access is None else [_term_breadth(term) for term in access]
+    widest = max((level for level, _ in terms), default=HOST)
+    return widest, sum(count for level, count in terms if level == widest)
+
+
+def _term_breadth(term: NodeSelectorTerm) -> tuple[int, int]:
+    listed = (one for one in term.match_expressions if one.operator == "In")
+    levels = ((LEVELS.get(one.key.rpartition("/")[2], RACK), len(one.values)) for one in listed)
+    return min(levels, default=(MOST_NODES, 0))
 
 
 class AccessingNodes:

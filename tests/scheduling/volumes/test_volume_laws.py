@@ -29,15 +29,15 @@ def random_objects(random: Random) -> Json:
     node, size = pick(list(NODES)), pick(["1Gi", "2Gi", "3Gi"])
     at = pick([{"host": node}, {"zone": "z0"}, {"zone": "z1"}])
     states: list[Json] = [{}, {"size": size}, {"node": node}, {"pv": pick(VOLUMES)}, {"modes": ["ReadWriteOncePod"]}]
+    states.append({"modes": ["ReadWriteMany"]})
+    volume = {"size": size, "modes": ["ReadWriteOnce", "ReadWriteMany"]}
     return {
         "nodes": {node: {"labels": {"host": node, "zone": pick(["z0", "z1"])}}},
         "storageClasses": {"std": pick([{"static": False}, {"static": True}, {"at": at}])},
         "csiDrivers": {"csi": {"capacity": random.random() < 0.7}},
         "csiNodes": {node: {"limits": {"csi": pick([1, 2])}}},
         "capacities": {pick("abc"): {"size": size, "at": at}},
-        "pvs": {
-            pick(VOLUMES): {"size": size} | pick([{"at": at}, {"at": at}, {"labels": at}, {"claim": pick(CLAIMS)}])
-        },
+        "pvs": {pick(VOLUMES): volume | pick([{"at": at}, {"at": at}, {"labels": at}, {"claim": pick(CLAIMS)}])},
         "pvcs": {pick(CLAIMS): pick(states)},
         "attachments": {pick(VOLUMES): {"node": node}},
     }
@@ -103,6 +103,7 @@ class History:
         fresh = Cluster()
         for value in values:
             fresh.apply(value)
+        assert self.cluster.volumes.unbound_users == fresh.volumes.unbound_users
         for pod in self.cluster.pending():
             fresh.forget_answers()
             assert decide(self.cluster, pod.metadata.name) == decide(fresh, pod.metadata.name)

@@ -1,7 +1,7 @@
 """A gang whose members use up attachments, volumes or storage is told so."""
 
 import random
-from itertools import cycle
+from itertools import combinations, cycle
 
 import pytest
 
@@ -102,3 +102,50 @@ def test_the_member_for_which_no_storage_is_left_names_the_reason(reason, storag
     (first, *_), _ = decided([None] * 4, in_one_zone, 3, **unbound | storage)
 
     assert first.message.endswith(f"with 2 of its pods placed, no node takes pod p2 (limited by {reason})")
+
+
+REACHES = [
+    {"host": "n0"},
+    {"rack": "r"},
+    {"zone": "z"},
+    {"topology.kubernetes.io/region": "e"},
+    {"kubernetes.io/os": "x"},
+    {},
+]
+
+
+def volumes_on_two_nodes(claims, mode, narrow, wide):
+    """Return the volumes of two members on a node each. Only the first node can access the narrow volume."""
+    nodes = {"n0": {"host": "n0"} | narrow | wide, "n1": {"host": "n1"} | wide}
+    outcomes, _ = decided(
+        [],
+        [using(one) | {"cpu": 3} for one in claims],
+        2,
+        nodes={name: {"cpu": 4, "labels": labels} for name, labels in nodes.items()},
+        storageClasses={"std": {"static": True}},
+        pvcs={one: {"modes": [mode]} for one in claims},
+        pvs={"narrow": {"modes": [mode], "at": narrow}, "wide": {"modes": [mode]} | ({"at": wide} if wide else {})},
+    )
+    return [one.volumes[0].volume_name for one in outcomes if isinstance(one, Assignment)]
+
+
+@pytest.mark.parametrize("mode", ["ReadWriteMany", "ReadOnlyMany"])
+@pytest.mark.parametrize(("narrow", "wide"), list(combinations(REACHES, 2)), ids=str)
+def test_a_shared_claim_gets_the_volume_that_the_other_members_can_access(mode, narrow, wide):
+    assert volumes_on_two_nodes("ss", mode, narrow, wide) == ["wide", "wide"]
+
+
+@pytest.mark.parametrize("wide", REACHES[1:], ids=str)
+@pytest.mark.parametrize("mode", ["ReadWriteOnce", "ReadWriteMany"])
+def test_the_claim_of_one_member_takes_the_local_volume(mode, wide):
+    assert volumes_on_two_nodes("ab", mode, REACHES[0], wide) == ["narrow", "wide"]
+
+
+def test_a_shared_claim_leaves_the_only_volume_of_another_claim():
+    many = {"modes": ["ReadWriteMany"]}
+    volumes = {"local": many | {"at": {"host": "n0"}}, "wide": {"modes": ["ReadWriteMany", "ReadWriteOnce"]}}
+    storage = {"storageClasses": {"std": {"static": True}}, "pvcs": {"s": many, "a": {}}, "pvs": volumes}
+
+    outcomes, _ = decided([None] * 2, [using("s", "a"), using("s")], 2, **storage)
+
+    assert {one.claim_name: one.volume_name for pod in outcomes for one in pod.volumes} == {"s": "local", "a": "wide"}
