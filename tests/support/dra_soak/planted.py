@@ -134,7 +134,12 @@ PLANTED = {
         },
     ),
     "late-request": Plant(
-        "the binder carries out a BindRequest that is revoked", {"dra_binder.plan.is_revoked": _nothing}
+        "the binder carries out a BindRequest that is revoked, or from an earlier term",
+        # After a takeover, either of the two is enough to refuse it.
+        {
+            "dra_binder.plan.is_revoked": _nothing,
+            "dra_operator.roles.binder.late_write_fences.SchedulerTerms.is_late": _nothing,
+        },
     ),
     "late-machine": Plant(
         "a NodeClaim is launched whatever else is stored",
