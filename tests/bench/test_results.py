@@ -82,12 +82,15 @@ def test_a_section_has_the_columns_that_the_page_shows(mark) -> None:
 def test_the_readme_repeats_only_figures_of_the_page() -> None:
     tables = "".join(re.findall(r"^\|.*", page.PAGE.read_text(), re.MULTILINE))
     figures = {float(one.replace(",", "")) for one in re.findall(r"\d[\d,]*\.?\d*", tables)}
-    quoted = re.findall(
-        r"(\d[\d,]*\.?\d*)\s(?:%|times|MiB|seconds\sto|to\s\S+\stimes)", (ROOT / "README.md").read_text()
-    )
+    readme = (ROOT / "README.md").read_text()
+    with_units = re.findall(r"(\d[\d,]*\.?\d*)\s(?:%|times|MiB|seconds\sto|to\s\S+\stimes)", readme)
+    # Elsewhere, a decimal without a unit is a version.
+    (headline,) = (paragraph for paragraph in readme.split("\n\n") if "has the methods" in paragraph)
+    decimals = re.findall(r"\d+\.\d+", headline)
 
-    assert quoted
-    assert {float(one.replace(",", "")) for one in quoted} <= figures
+    assert with_units
+    assert decimals
+    assert {float(one.replace(",", "")) for one in with_units + decimals} <= figures
 
 
 class Runs:
