@@ -91,6 +91,9 @@ def test_the_readme_repeats_only_figures_of_the_page() -> None:
     assert with_units
     assert decimals
     assert {float(one.replace(",", "")) for one in with_units + decimals} <= figures
+    # An outdated ratio can be the end of a new range.
+    ratios = re.findall(r"\| [\d,]+ \w+ \| dra-scheduler \| \d+ \| ([\d.]+)", tables)
+    assert decimals[-len(ratios) :] == ratios
 
 
 class Runs:
