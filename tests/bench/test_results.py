@@ -84,16 +84,12 @@ def test_the_readme_repeats_only_figures_of_the_page() -> None:
     figures = {float(one.replace(",", "")) for one in re.findall(r"\d[\d,]*\.?\d*", tables)}
     readme = (ROOT / "README.md").read_text()
     with_units = re.findall(r"(\d[\d,]*\.?\d*)\s(?:%|times|MiB|seconds\sto|to\s\S+\stimes)", readme)
-    # Elsewhere, a decimal without a unit is a version.
-    (headline,) = (paragraph for paragraph in readme.split("\n\n") if "has the methods" in paragraph)
-    decimals = re.findall(r"\d+\.\d+", headline)
+    ratios = re.findall(r"\| [\d,]+ \w+ \| dra-scheduler \| \d+ \| ([\d.]+)", tables)
 
     assert with_units
-    assert decimals
-    assert {float(one.replace(",", "")) for one in with_units + decimals} <= figures
-    # An outdated ratio can be the end of a new range.
-    ratios = re.findall(r"\| [\d,]+ \w+ \| dra-scheduler \| \d+ \| ([\d.]+)", tables)
-    assert decimals[-len(ratios) :] == ratios
+    assert {float(one.replace(",", "")) for one in with_units} <= figures
+    assert ratios
+    assert re.findall(r"\| ([\d.]+) \|$", readme, re.MULTILINE) == ratios
 
 
 class Runs:
