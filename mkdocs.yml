@@ -40,6 +40,7 @@ nav:
   - Operate:
       - operate/install.md
       - operate/opt-in.md
+      - operate/kube-scheduler.md
       - operate/upgrading.md
       - operate/tenants.md
       - operate/sole-scheduler.md

@@ -676,7 +676,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.12.9
+          image: dra-scheduler:0.13.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -769,7 +769,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.12.9
+          image: dra-scheduler:0.13.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -862,7 +862,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.12.9
+          image: dra-scheduler:0.13.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
@@ -955,7 +955,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.12.9
+          image: dra-scheduler:0.13.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
