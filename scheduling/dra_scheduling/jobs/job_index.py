@@ -24,6 +24,7 @@ from dra_scheduling.jobs.members.membership import (
     gang_by_owners,
     has_completed,
     is_relay,
+    is_under_kueue,
     lone_job,
     member_rank,
     membership_of,
@@ -54,7 +55,7 @@ from dra_scheduling.jobs.sources.other_podgroups import job_of_other_group
 from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
-from dra_scheduling.model.crds.kueue import POD_SET_LABEL, KueueWorkload
+from dra_scheduling.model.crds.kueue import KueueWorkload
 from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, OtherPodGroup, VolcanoPodGroup
 from dra_scheduling.model.crds.podgroups import GroupObject, JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.ids import ObjectKey
@@ -145,7 +146,7 @@ class JobIndex:
 
     def manager_of(self, pod: Pod) -> str:
         """Return the `manager` of the pod's job by the pod's own marks, for a pod that may be gone."""
-        return KUEUE if POD_SET_LABEL in pod.metadata.labels else ""
+        return KUEUE if is_under_kueue(pod.metadata) else ""
 
     def is_stopped(self, pod: Pod) -> bool:
         """Whether the pod's manager has taken its job back, so that no pod replaces it."""
@@ -256,7 +257,7 @@ class JobIndex:
         """Whether the pod is of an earlier run of its workload, so that it no longer counts towards the minimum."""
         member = self._memberships.get(pod.key)
         if member is not None and member.source is GroupSource.ADMISSION:
-            # The minimum has left out those that finished before the admission, and those that Kueue has reclaimed.
+            # The minimum has left out those that finished before the admission, and those that are not replaced.
             job = self._jobs.get(member.job) if pod.is_finished else None
             return job is not None and (
                 "" < pod.status.start_time < job.last_start or self.kueue.is_reclaiming(pod.key)
@@ -529,6 +530,7 @@ class JobIndex:
 
     def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
         self._follow_counts(self._lifecycles.set_batch_job(key, job), is_by_job=True)
+        self._settle_each(self.kueue.set_batch_job(key, job))
         if job is None:
             self.set_owner(BatchJob, key, None)
             return

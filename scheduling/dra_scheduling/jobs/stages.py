@@ -146,6 +146,8 @@ class _Resolution:
         state, nothing = self._state(part.name), replace(leaf, minimum=0)
         if state in {PartState.FINISHED, PartState.NOT_DUE}:
             return nothing, nothing
+        if part.most_pods is not None:
+            leaf = replace(leaf, minimum=min(leaf.minimum, part.most_pods))
         if self._has_started and part.running_minimum is not None:
             leaf = replace(leaf, minimum=min(leaf.minimum, part.running_minimum))
         now = whole = self._in_replicas(leaf, part) if part.hosts > 1 else leaf

@@ -143,6 +143,8 @@ class BatchJobStatus(Value, frozen=True):
     conditions: tuple[object, ...] = ()
     """As they were written: one that cannot be read holds nothing, and does not make the Job unusable."""
     start_time: str = ""
+    failed_indexes: str = ""
+    """Those that are not tried again, as in `1,3-5`."""
 
     def holds(self, *types: str) -> bool:
         """Whether a condition of one of these types is true."""

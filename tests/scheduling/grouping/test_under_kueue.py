@@ -76,6 +76,58 @@ def test_the_minimum_is_what_is_admitted_and_has_not_finished(pod_set, finished,
     assert len(site.run()) == needed
 
 
+@with_restarts
+@pytest.mark.parametrize(
+    ("completions", "status", "reclaimed", "needed"),
+    [
+        (4, {"failedIndexes": "1"}, 0, 3),
+        (4, {"failedIndexes": "1"}, 1, 3),
+        (4, {"failedIndexes": "1", "succeeded": 1}, 1, 2),
+        (7, {"failedIndexes": "0,2-4,6-9,12"}, 0, 2),
+        (7, {"failedIndexes": "0-2"}, 0, 4),
+        (4, {"failedIndexes": "x,3-1,-"}, 0, 4),
+        (None, {"succeeded": 1}, 1, 1),
+    ],
+    ids=["Kueue 0.17", "Kueue 0.19", "one succeeded", "ranges", "more to do", "unreadable", "work queue"],
+)
+def test_no_pod_is_awaited_that_its_job_will_not_create(restarts, completions, status, reclaimed, needed):
+    for created, bound in ((needed - 1, 0), (needed, needed)):
+        site = ForeignSite(8, restarts=restarts)
+        job = manifest("batch/v1", "Job", "j", spec={"parallelism": 4, "completions": completions})
+        site.save(job)
+        site.save(kueue_workload("w", {"main": 4}, status={"reclaimablePods": [{"name": "main", "count": reclaimed}]}))
+        site.pods(" ".join("abcd"[:created]), MARKS, owner="Job/j")
+        site.run()
+        site.save(job | {"status": status})
+
+        assert len(site.run()) == bound
+
+
+def test_a_success_that_only_the_job_has_counted_is_not_counted_twice():
+    site, job = ForeignSite(3), manifest("batch/v1", "Job", "j", spec={"parallelism": 3, "completions": 3})
+    site.save(job)
+    site.save(kueue_workload("w", {"main": 3}))
+    site.pods("a b c", MARKS, owner="Job/j")
+    site.run()
+    site.api.finish(site.find(Pod, "a"), "Succeeded")
+    site.save(job | {"status": {"succeeded": 1}})
+    site.end("b c")
+    site.pods("d", MARKS, owner="Job/j")
+
+    assert site.run() == {}
+
+
+@pytest.mark.parametrize("true", [None, ("Admitted",), EVICTED, ("Admitted", "Finished")])
+@with_queues
+def test_the_redis_cleanup_of_ray_is_a_pod_like_any_other_despite_the_marks_of_its_head(true, queues):
+    site = ForeignSite(4, queues=queues)
+    if true:
+        site.save(kueue_workload("w", {"main": 2}, true=true))
+    site.pods("cleanup", merged(merged(MARKS, TEAM), {"labels": {"ray.io/node-type": "redis-cleanup"}}))
+
+    assert (site.run().keys(), bool(site.cluster.charges.charged("team"))) == ({"cleanup"}, bool(queues))
+
+
 def test_pods_that_succeeded_in_an_earlier_admission_do_not_count():
     site = ForeignSite(2)
     site.save(kueue_workload("w", {"main": 2}))

@@ -149,6 +149,21 @@ a cluster without a minimum starts with all workers, each time:
     - {tree: "2(1 0)"}
     - {pods: {gone: head g-0-0 g-1-0, pending: head g-2-0}, tree: "2(1 2)", binds: ""}
     - {pods: {pending: redis-cleanup}, binds: redis-cleanup}
+under Kueue, no pods are awaited of a suspended group or beyond maxReplicas:
+  of: *ray
+  spec:
+    enableInTreeAutoscaling: true
+    workerGroupSpecs: [{groupName: g, replicas: 9, maxReplicas: 2}, {groupName: h, replicas: 3, suspend: true}]
+  also:
+    apiVersion: kueue.x-k8s.io/v1beta2
+    kind: Workload
+    metadata: {name: w, namespace: default}
+    spec: {podSets: [{name: head}, {name: g, count: 9}, {name: h, count: 3}]}
+    status: {admission: {clusterQueue: all}, conditions: [{type: Admitted, status: "True"}]}
+  steps:
+    - {pods: {pending: head}, labels: {kueue.x-k8s.io/podset: head}, notes: &admitted {kueue.x-k8s.io/workload: w}, binds: ""}
+    - {pods: {pending: g-0-0}, labels: {kueue.x-k8s.io/podset: g}, notes: *admitted, tree: "3(1 2 0)", binds: ""}
+    - {pods: {pending: g-1-0}, labels: {kueue.x-k8s.io/podset: g}, notes: *admitted, binds: g-0-0 g-1-0 head}
 halves of two replicas are no replica:
   of: *ray
   cpu: 4
@@ -196,3 +211,11 @@ no launcher is expected of a job that has failed:
   steps:
     - {pods: {running: worker-0}, later: {launcher: 1}}
     - {edit: {status: {conditions: [{type: Failed, status: "True"}]}}, later: {}}
+
+an index that has failed for good is not awaited:
+  of: *jobset
+  spec: {replicatedJobs: [{name: a, template: {spec: &sweep {parallelism: 3, completions: 3, backoffLimitPerIndex: 1}}}]}
+  steps:
+    - {jobs: {a-0: {spec: *sweep}}, pods: {pending: a-0-0 a-0-1 a-0-2}, binds: a-0-0 a-0-1 a-0-2}
+    - {pods: {gone: a-0-0, pending: a-0-1 a-0-2}, binds: ""}
+    - {jobs: {a-0: {spec: *sweep, status: {failedIndexes: "0"}}}, binds: a-0-1 a-0-2}

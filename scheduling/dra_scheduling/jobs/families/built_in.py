@@ -1,10 +1,12 @@
 """Kubernetes' own kinds. The rules for Jobs are those of its `pkg/controller/job`."""
 
 import math
+from functools import lru_cache
 from typing import NamedTuple
 
 from dra_scheduling.jobs.families import family
 from dra_scheduling.jobs.families.family import GroupedBy, OwnerKind, Replacement, whole_number
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.model.workloads import BatchJob, BatchJobSpec, PodFailurePolicy
 
@@ -46,6 +48,8 @@ class JobProgress(NamedTuple):
 
     succeeded: int = 0
     is_active: bool = False
+    failed_indexes: int = 0
+    """The Job goes on without them, so its gang has to."""
 
 
 def progress_of(job: BatchJob) -> JobProgress:
@@ -54,7 +58,8 @@ def progress_of(job: BatchJob) -> JobProgress:
         return JobProgress()
     if _is_complete(job):
         return JobProgress(max(job.status.succeeded, job.spec.parallelism))
-    return JobProgress(job.status.succeeded, _creates_pods(job))
+    is_active = _creates_pods(job)
+    return JobProgress(job.status.succeeded, is_active, _failed_indexes(job) if is_active else 0)
 
 
 def replacement_by(job: BatchJob, pod: Pod, *, is_lost: bool, spare: int = 0) -> Replacement:
@@ -81,11 +86,18 @@ def replacement_by(job: BatchJob, pod: Pod, *, is_lost: bool, spare: int = 0) ->
 
 
 def pods_at_a_time(job: BatchJob) -> int:
-    """Return how many pods the Job wants to run now."""
+    """Return up to how many pods the Job creates new ones now."""
     spec = job.spec
-    return (
-        spec.parallelism if spec.completions is None else min(spec.parallelism, spec.completions - job.status.succeeded)
-    )
+    if spec.completions is None:
+        return 0 if job.status.succeeded else spec.parallelism
+    return min(spec.parallelism, spec.completions - job.status.succeeded - _failed_indexes(job))
+
+
+def unreplaced_pods(job: BatchJob) -> int:
+    """Return how many pods fewer the Job keeps running than at its start."""
+    spec = job.spec
+    at_start = spec.parallelism if spec.completions is None else min(spec.parallelism, spec.completions)
+    return at_start - pods_at_a_time(job)
 
 
 def is_uncounted_loss(pod: Pod) -> bool:
@@ -136,6 +148,20 @@ def _creates_pods(job: BatchJob) -> bool:
     is_draining = job.spec.completions is None and job.status.succeeded > 0
     has_ended = _is_complete(job) or job.status.holds("Failed", "FailureTarget") or job.metadata.is_deleting
     return not (has_ended or is_draining or job.spec.suspend)
+
+
+def _failed_indexes(job: BatchJob) -> int:
+    listed = job.status.failed_indexes
+    return _count_indexes(listed, job.spec.completions or 0) if listed else 0
+
+
+@expiring
+@lru_cache(256)
+def _count_indexes(listed: str, completions: int) -> int:
+    """Count a list like `1,3-5`. After a Job has shrunk, its status may still name indexes that it no longer has."""
+    ranges = (one.split("-") for one in listed.split(","))
+    ends = ((whole_number(one[0], completions), whole_number(one[-1], -1)) for one in ranges)
+    return sum(max(min(last + 1, completions) - first, 0) for first, last in ends)
 
 
 def _failures(job: BatchJob) -> int:

@@ -148,6 +148,8 @@ class WorkloadFamily:
     """By group and kind of owner. Those of its `kinds` that are left out are jobs."""
     service_marks: ClassVar[dict[str, str]] = {}
     """Labels of which each marks a service that has no owner."""
+    cleanup_marks: ClassVar[dict[str, str]] = {}
+    """Labels of which each marks a pod that runs after its workload, with the other labels of a member."""
 
     def describe(self, given: ShapeInput) -> GangShape:
         """Return the gang of a workload. Raises `UngroupableError`."""

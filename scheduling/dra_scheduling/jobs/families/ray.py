@@ -13,7 +13,7 @@ from dra_scheduling.model.workload_specs import WorkloadPart
 
 RAY_CLUSTER, RAY_GROUP, NODE_TYPE = "ray.io/cluster", "ray.io/group", "ray.io/node-type"
 REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker-group-replica-index"
-RAY_HEAD = "headgroup"
+RAY_HEAD, REDIS_CLEANUP = "headgroup", "redis-cleanup"
 _ENDS_BY_OWNER = {"RayJob": True, "RayService": False}
 
 
@@ -28,6 +28,7 @@ class Ray(family.WorkloadFamily):
         OwnerKind("ray.io", "RayService", GroupedBy.OWNER, "rayservices"),
     )
     vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
+    cleanup_marks: ClassVar[dict[str, str]] = {NODE_TYPE: REDIS_CLEANUP}
     application_label = RAY_CLUSTER
     lifetimes = family.services("ray.io", "RayService") | {("ray.io", "RayCluster"): family.Lifetime.UNKNOWN}
 
@@ -42,9 +43,13 @@ class Ray(family.WorkloadFamily):
             is_fixed = not one.min_replicas and not spec.enable_in_tree_autoscaling
             minimum = (_replicas(one) if is_fixed else one.min_replicas) * hosts
             groups.append(SubGroup(name, "", minimum, None, family.constraint_of(terms, one.template.metadata)))
-            replicas = min(max(_replicas(one), one.min_replicas), family.MOST_SUBGROUPS) if hosts > 1 else 0
+            created = max(_replicas(one), one.min_replicas)
+            most = created * hosts if not hosts or created < (one.replicas or 0) else None
+            replicas = min(created, family.MOST_SUBGROUPS) if hosts > 1 else 0
             running = 0 if is_fixed and minimum else None
-            parts.append(DescribedPart(name, running_minimum=running, hosts=max(hosts, 1), replicas=replicas))
+            parts.append(
+                DescribedPart(name, running_minimum=running, hosts=max(hosts, 1), replicas=replicas, most_pods=most)
+            )
         owner = given.workload.metadata.controller
         description = Description(
             parts=tuple(one for one in parts if one != DescribedPart(one.name)),
@@ -58,7 +63,7 @@ class Ray(family.WorkloadFamily):
     def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:  # noqa: ARG002 - the labels say all
         """Return the pod's group. The pod that cleans Redis has the head's, but runs when the cluster is gone."""
         labels = meta.labels
-        if labels.get(NODE_TYPE) == "redis-cleanup":
+        if labels.get(NODE_TYPE) == REDIS_CLEANUP:
             return None
         # The replacement of a replica has a new name, but the same index.
         replica = labels.get(REPLICA_INDEX, labels[REPLICA_NAME]) if REPLICA_NAME in labels else ""

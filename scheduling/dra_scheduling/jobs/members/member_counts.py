@@ -100,7 +100,7 @@ class MemberCounts:
         self.indexed = Counter[str]()
         """By part, the pods whose replica has a number."""
         self.gone = Counter[str]()
-        """By subgroup, the completed pods that only the status of their Job knows of."""
+        """By subgroup, the completed pods that only the status of their Job knows of, and its failed indexes."""
         self.waiting_firsts = Counter[str]()
         self.followers = Counter[str]()
         """By subgroup, the pods that are alive, but for the first one of an exclusive subgroup."""
@@ -139,6 +139,6 @@ class MemberCounts:
         job = self.jobs.get(name)
         if job is not None and self.is_current(job.place):
             gone = max(job.progress.succeeded - self._completed[name], 0)
-            add_count(self.gone, job.place.subgroup, step * gone)
+            add_count(self.gone, job.place.subgroup, step * (gone + job.progress.failed_indexes))
             add_count(self.done, job.place.part, step * gone)
             add_count(self.active_jobs, job.place.part, step * job.progress.is_active)

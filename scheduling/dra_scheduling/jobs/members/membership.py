@@ -21,7 +21,7 @@ from dra_scheduling.jobs.job import (
 )
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
-from dra_scheduling.jobs.owners.owner_kinds import family_of, is_vital, labelled_family, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import family_of, is_cleanup, is_vital, labelled_family, owner_kind
 from dra_scheduling.jobs.priority_classes import class_name
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds import podgroups
@@ -81,7 +81,7 @@ class Membership(NamedTuple):
 def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping, *, by_name: bool = True) -> Membership | None:
     """Return the pod's group, None for a lone pod: Kueue's, else one that it names, its owner's, or Kubernetes'."""
     meta = pod.metadata
-    is_admitted = POD_SET_LABEL in meta.labels
+    is_admitted = is_under_kueue(meta)
     if by_name and not is_admitted and (named := named_membership(meta)):
         return named
     terms = lineage.terms.over(OwnerTerms.of(meta))
@@ -99,6 +99,11 @@ def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping, *, by_name: bo
     if name := pod.spec.scheduling_group.pod_group_name:
         return Membership(JobKey(meta.namespace, name, KUBERNETES_GROUP))
     return None if terms.skip == "true" else _without_gang(pod, lineage, terms)
+
+
+def is_under_kueue(meta: ObjectMeta) -> bool:
+    """Whether a pod has the mark of admitted pods. A cleanup pod only inherits it, and outlives the admission."""
+    return POD_SET_LABEL in meta.labels and not is_cleanup(meta)
 
 
 def named_group(namespace: str, labels: Mapping[str, str], annotations: Mapping[str, str]) -> JobKey | None:

@@ -34,6 +34,7 @@ _VITAL_LABELS = frozenset(label for label, _ in _VITAL)
 _APPLICATION_LABELS = tuple(one.application_label for one in FAMILIES if one.application_label)
 _LIFETIMES = dict.fromkeys(_BY_NAME, Lifetime.JOB) | dict(entry for one in FAMILIES for entry in one.lifetimes.items())
 _SERVICE_MARKS = tuple(entry for one in FAMILIES for entry in one.service_marks.items())
+_CLEANUP_MARKS = tuple(entry for one in FAMILIES for entry in one.cleanup_marks.items())
 Application = tuple[str, str, str]
 """A namespace, a family's `application_label`, and its value."""
 
@@ -71,6 +72,11 @@ def is_vital(pod: Pod) -> bool:
     """Whether the pod's workload cannot lose it: a driver, a head or a launcher."""
     labels = pod.metadata.labels
     return not _VITAL_LABELS.isdisjoint(labels) and any(labels.get(label) in values for label, values in _VITAL)
+
+
+def is_cleanup(meta: ObjectMeta) -> bool:
+    """Whether the pod cleans up after a workload that has ended."""
+    return any(meta.labels.get(label) == value for label, value in _CLEANUP_MARKS)
 
 
 def application_of(meta: ObjectMeta) -> Application | None:

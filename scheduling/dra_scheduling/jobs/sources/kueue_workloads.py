@@ -13,10 +13,11 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.jobs.families.built_in import JOB, unreplaced_pods
 from dra_scheduling.jobs.families.family import GroupedBy
 from dra_scheduling.jobs.job import KUEUE_WORKLOAD, NEVER_STALE, Job, JobKey, LaterMembers, MemberGroup
 from dra_scheduling.jobs.members.admitted_pods import AdmittedPods, PodSetKey
-from dra_scheduling.jobs.members.membership import UNNAMED, GroupSource, Membership, unread_group
+from dra_scheduling.jobs.members.membership import UNNAMED, GroupSource, Membership, is_under_kueue, unread_group
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.owners.owner_index import Lineage
 from dra_scheduling.jobs.owners.owner_kinds import owner_kind
@@ -30,6 +31,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import BatchJob
 
 KUEUE = "Kueue"
 NOT_ADMITTED = "WorkloadNotAdmitted"
@@ -50,6 +52,7 @@ class _Member(NamedTuple):
     stateful_set: str
     request: TopologyRequest
     constraint: TopologyConstraint
+    batch_job: str
 
 
 class KueueWorkloads:
@@ -68,6 +71,9 @@ class KueueWorkloads:
         self._members: dict[JobKey, Counter[_Member]] = {}
         self._jobs_of: dict[ObjectKey, Counter[JobKey]] = {}
         self._parallel: set[ObjectKey] = set()
+        self._unreplaced: dict[ObjectKey, int] = {}
+        """By Job. Before 0.18.5 and 0.19.1, Kueue goes on counting the indexes that have failed for good."""
+        self._of_batch_job: dict[ObjectKey, set[tuple[JobKey, _Member]]] = {}
         self._admitted = AdmittedPods(is_placed)
         self._may_start: set[ObjectKey] = set()
 
@@ -110,11 +116,13 @@ class KueueWorkloads:
         return sorted({name for one in assigned for name in one.flavors.values()})
 
     def is_reclaiming(self, pod: ObjectKey) -> bool:
-        """Whether Kueue takes finished pods off the count of the pod's set."""
+        """Whether finished pods are taken off the count of the pod's set."""
         pod_set = self._pod_set_of(pod)
         workload = self._workloads.get(pod_set.workload) if pod_set else None
         if pod_set is None or workload is None:
             return False
+        if ObjectKey(pod.namespace, self._joined[pod][1].batch_job) in self._unreplaced:
+            return True
         return any(one.name == pod_set.name and one.count for one in workload.status.reclaimable_pods)
 
     def set_workload(self, key: ObjectKey, workload: KueueWorkload | None) -> tuple[set[ObjectKey], set[JobKey]]:
@@ -135,6 +143,13 @@ class KueueWorkloads:
         self._parallel ^= {key}
         return {job for job, some in self._members.items() if any(one.stateful_set == key.name for one in some)}
 
+    def set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> set[JobKey]:
+        """Note how many pods a Job no longer replaces; return the jobs to settle."""
+        count = (unreplaced_pods(job) or None) if job else None
+        if exchange(self._unreplaced, key, count) == count:
+            return set()
+        return {one for one, _ in self._of_batch_job.get(key, ())}
+
     def resolved(self, pod: Pod, lineage: Lineage, membership: Membership) -> Membership:
         """Return the membership with the name of the Workload, if the pod is a member of that."""
         if membership.source is not GroupSource.ADMISSION:
@@ -145,7 +160,7 @@ class KueueWorkloads:
     def set_pod(self, pod: Pod, lineage: Lineage, job: JobKey | None) -> set[JobKey]:
         """Take over a pod with its job; return the jobs to settle."""
         meta = pod.metadata
-        if job is None or POD_SET_LABEL not in meta.labels:
+        if job is None or not is_under_kueue(meta):
             return self.remove_pod(pod.key)
         self._set_aliases(pod.key, _aliases_of_pod(meta, lineage))
         name, owner = self._name_of(pod, lineage), meta.controller
@@ -161,6 +176,7 @@ class KueueWorkloads:
             owner.name if owner and owner.kind == "StatefulSet" else "",
             _request_of(meta),
             lineage.terms.over(OwnerTerms.of(meta)).constraint,
+            owner.name if owner and owner_kind(owner) is JOB else "",
         )
         return self._set_member(pod.key, (job, member))
 
@@ -185,7 +201,10 @@ class KueueWorkloads:
         members = self._members.get(key, ())
         if workload is None or not (members or _outlasts_pods(workload)):
             return None
-        counts = _counts(workload)
+        unreplaced = Counter[str]()
+        for pod_set, name in {(one.pod_set, one.batch_job) for one in members}:
+            unreplaced[pod_set] += self._unreplaced.get(ObjectKey(key.namespace, name), 0)
+        counts = _counts(workload, unreplaced)
         if any(not self._starts_together(workload, one) for one in members):
             counts = {"": 1}
         elif len(counts) > 1 and not any(one.is_plain for one in members):
@@ -217,7 +236,7 @@ class KueueWorkloads:
             message = job.key.sentence("has pods with the marks of Kueue, but their Workload has not been seen")
             return replace(job, fault=Refusal(reason=NOT_ADMITTED, message=message, wake=ClusterEvent.POD))
         requests = dict(_open_requests(workload, self._members.get(job.key, ())))
-        root = job.root if job.key.kind == KUEUE_WORKLOAD else _raised(job.root, _counts(workload))
+        root = job.root if job.key.kind == KUEUE_WORKLOAD else _raised(job.root, _counts(workload, {}))
         for pod_set in workload.spec.pod_sets:
             root = _constrained(root, pod_set, requests.get(pod_set.name, NO_REQUEST))
         return replace(
@@ -302,6 +321,8 @@ class KueueWorkloads:
             add_count(self._jobs_of.setdefault(name, Counter()), job, step)
             if add_count(self._members.setdefault(job, Counter()), member, step) == max(step, 0):
                 changed.add(job)
+                owner = ObjectKey(job.namespace, member.batch_job) if member.batch_job else None
+                move_member(self._of_batch_job, one, owner if step < 0 else None, owner if step > 0 else None)
             if not self._members[job]:
                 del self._members[job]
             if not self._jobs_of[name]:
@@ -381,10 +402,10 @@ def pod_set_counts(workload: KueueWorkload) -> Iterator[tuple[str, int, int]]:
         yield one.name, count, one.count if one.min_count is None else count
 
 
-def _counts(workload: KueueWorkload) -> dict[str, int]:
-    """Return, by pod set, how many admitted pods have yet to finish."""
-    finished = {one.name: one.count for one in workload.status.reclaimable_pods}
-    return {name: max(min(count, size - finished.get(name, 0)), 0) for name, count, size in pod_set_counts(workload)}
+def _counts(workload: KueueWorkload, unreplaced: Mapping[str, int]) -> dict[str, int]:
+    """Return, by pod set, how many admitted pods have yet to finish, by Kueue's count or by that of their Jobs."""
+    finished = Counter({one.name: one.count for one in workload.status.reclaimable_pods}) | Counter(unreplaced)
+    return {name: max(min(count, size - finished[name]), 0) for name, count, size in pod_set_counts(workload)}
 
 
 def _limits(workload: KueueWorkload) -> dict[str, int]:

@@ -35,6 +35,8 @@ class DescribedPart(Value, frozen=True):
     """Whether the workload goes on, or starts again, if pods of this part are deleted."""
     template: MemberTemplate | None = None
     """Of the pods that are created later."""
+    most_pods: Annotated[int, Meta(ge=0)] | None = None
+    """How many pods its controller creates, if that is fewer than the replicas that are written, which Kueue counts."""
 
     @property
     def is_later(self) -> bool:
