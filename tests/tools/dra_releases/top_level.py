@@ -45,7 +45,8 @@ def modules_in(folders):
             dotted = ".".join(path.relative_to(folder).with_suffix("").parts).removesuffix(".__init__")
             module = importlib.import_module(dotted)
             names = {*defined(ast.parse(path.read_text()).body, with_imports=path.stem == "__init__")}
-            names.update(getattr(module, "__all__", ()))
+            # The `__all__` that `keep_old_names` computes has the module's imports too.
+            names.update(vars(module).get("__all__", ()))
             found[dotted] = sorted(one for one in names if not one.startswith("_") and has(module, one))
     return found
 
