@@ -7,14 +7,16 @@ server holds it after the call. Lookups in `View` are plain and cost nothing.
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import AbstractContextManager
 from enum import Enum, auto
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 import msgspec
 
 from dra_deprecated.old_ports import NO_PORT
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
+from dra_scheduling.model.ids import Account as Account  # noqa: PLC0414  exported
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
+from dra_scheduling.model.ids import Draw as Draw  # noqa: PLC0414  exported
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
@@ -142,27 +144,6 @@ class Presence(Enum):
     """Its pool is complete without it, or there is no such pool."""
     ELSEWHERE = auto()
     """Published, but not for this node."""
-
-
-class Account(NamedTuple):
-    """An amount that several claims draw from: a capacity of a device, or (without a device) a counter of a pool."""
-
-    pool: PoolKey
-    name: str
-    device: str = ""
-
-    def __str__(self) -> str:
-        if self.device:
-            return f"capacity {self.name} of device {self.pool}/{self.device}"
-        return f"counter {self.name} of pool {self.pool}"
-
-
-class Draw(NamedTuple):
-    """What an allocation draws from an account, in nano units. Draws of one part count once, whoever names it."""
-
-    account: Account
-    part: str
-    amount: int
 
 
 class View(Protocol):

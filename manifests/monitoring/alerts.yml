@@ -44,6 +44,13 @@ groups:
       severity: critical
     annotations:
       summary: Many devices turned faulty at once, so their pods are not evicted. dra devices shows the taints.
+  - alert: DraSchedulerCollisions
+    expr: sum(increase(dra_scheduler_collisions_total[1h])) > 0 or sum(dra_scheduler_colliding_pods) > 0
+    for: 0m
+    labels:
+      severity: warning
+    annotations:
+      summary: Two schedulers gave out the same device or room. The Events SchedulerCollision name the pods.
   - alert: DraSchedulerCyclesAreSlow
     expr: histogram_quantile(0.99, sum by (le) (rate(dra_scheduler_cycle_seconds_bucket[10m]))) > 3
     for: 15m

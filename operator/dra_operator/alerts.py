@@ -68,6 +68,13 @@ ALERTS = (
         summary="Many devices turned faulty at once, so their pods are not evicted. dra devices shows the taints.",
     ),
     Alert(
+        name="DraSchedulerCollisions",
+        condition="sum(increase(%collisions_total[1h])) > 0 or sum(%colliding_pods) > 0",
+        minutes=0,
+        severity="warning",
+        summary="Two schedulers gave out the same device or room. The Events SchedulerCollision name the pods.",
+    ),
+    Alert(
         name="DraSchedulerCyclesAreSlow",
         condition="histogram_quantile(0.99, sum by (le) (rate(%cycle_seconds_bucket[10m]))) > 3",
         minutes=15,

@@ -106,6 +106,10 @@ FAULTY_PODS = _gauge(
     "faulty_pods", "Running pods with a faulty device, by its cause: the key of a taint, or Unhealthy.", "cause"
 )
 FAULT_BRAKED_PODS = _gauge("fault_braked_pods", "Pods that are not evicted because many devices turned faulty at once.")
+COLLISIONS = _counter(
+    "collisions", "Bound pods that met another scheduler's, over a device, capacity, counter or node.", "over"
+)
+COLLIDING_PODS = _gauge("colliding_pods", "Bound pods whose device or room another scheduler's pod still has too.")
 EVICTIONS = _counter("evictions", "Evicted pods.", "reason")
 PLAN_SECONDS = _histogram(
     "plan_seconds",

@@ -29,9 +29,9 @@ class KubeEvictions:
         """Raise what `evict` would raise, and change nothing."""
         await self._post(pod, "?dryRun=All")
 
-    async def evict(self, pod: Pod) -> None:
-        """Evict the pod. Raises `BudgetError` if a PodDisruptionBudget forbids that."""
-        await self._post(pod, "")
+    async def evict(self, pod: Pod, version: str = "") -> None:
+        """Evict the pod, with a `version` only at that resourceVersion. Raises `BudgetError` if a budget forbids it."""
+        await self._post(pod, "", version)
 
     async def dry_run_delete(self, pod: Pod) -> None:
         """Raise what `delete` would raise, and change nothing."""
@@ -42,15 +42,15 @@ class KubeEvictions:
         """Delete the pod, whatever budgets say; it has its grace period."""
         await self._api.request("DELETE", PODS.object_path(pod.key), _only(pod))
 
-    async def _post(self, pod: Pod, query: str) -> None:
+    async def _post(self, pod: Pod, query: str, version: str = "") -> None:
         body: Json = {
             "apiVersion": "policy/v1",
             "kind": "Eviction",
             "metadata": {"name": pod.key.name, "namespace": pod.key.namespace},
-            "deleteOptions": _only(pod),
+            "deleteOptions": _only(pod, version),
         }
         await self._api.request("POST", PODS.object_path(pod.key, "eviction") + query, body)
 
 
-def _only(pod: Pod) -> Json:
-    return {"preconditions": {"uid": pod.metadata.uid}}
+def _only(pod: Pod, version: str = "") -> Json:
+    return {"preconditions": {"uid": pod.metadata.uid} | ({"resourceVersion": version} if version else {})}

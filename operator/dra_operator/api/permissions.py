@@ -118,7 +118,7 @@ def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Per
         wanted += if_watched(resource, "update status")
     wanted += _on_each((one for one in watched if issubclass(one.kind, KubernetesGroup)), "patch status")
     if settings.eviction is EvictionMode.ON and kinds.POD_GROUPS in watched:
-        wanted += _on(kinds.PODS, "create eviction")
+        wanted += _on(kinds.PODS, "get", "create eviction")
     if settings.default_queue:
         wanted += [replace(one, name=DEFAULT_QUEUE) for one in if_watched(kinds.QUEUES, "create", "patch")]
     wanted += if_watched(kinds.EVICTION_RECORDS, "create", "update", "delete")

@@ -29,6 +29,7 @@ REASONS = {
     events.STALE_EVICTED: STALE,
     events.UNREADY_EVICTED: NEVER_READY,
     events.FAULTY_EVICTED: DEVICE_FAULT,
+    events.COLLIDING_EVICTED: events.EvictionCause.COLLISION.value,
     MOVED: MOVED,
 }
 """By the reason of an Event, that of the eviction unless the message names another."""

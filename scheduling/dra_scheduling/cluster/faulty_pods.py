@@ -171,13 +171,12 @@ class FaultyPods:
 
     def _taint_faults(self, claims: Iterable[ResourceClaim]) -> Iterator[DeviceFault]:
         for claim in claims:
-            is_shared = bool(claim.reserving_group or claim.status.reserved_for[1:])
             for result in _results(claim):
                 for one in self.taints(result.device_id) if self.may_be_tainted(result.device_id.pool_key) else ():
                     # Other effects only inform: NVIDIA's driver sets them on healthy GPUs, and never removes them.
                     if is_blocking(one):
                         is_tolerated = _is_tolerated(one, claim, result)
-                        yield replace(one, is_tolerated=is_tolerated, is_claim_shared=is_shared)
+                        yield replace(one, is_tolerated=is_tolerated, is_claim_shared=claim.is_shared)
 
     def _set(self, key: ObjectKey, uid: str, faults: tuple[DeviceFault, ...], holders: set[Holder]) -> None:
         before = self._holders.get(key, set())

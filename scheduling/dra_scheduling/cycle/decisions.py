@@ -4,6 +4,7 @@ import msgspec
 
 from dra_deprecated.old_members import OldAttribute, OldKeywords
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.cluster.collisions import Collision
 from dra_scheduling.disruption import Step
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import OwnerReference
@@ -45,6 +46,8 @@ class EvictionRequest(msgspec.Struct, frozen=True, metaclass=OldKeywords):
     cause: EvictionCause = EvictionCause.STALE
     preemptor: ObjectKey | None = None
     """The lost member of another gang, if the pods make room for its spare."""
+    rivals: tuple[Pod, ...] = ()
+    """The other scheduler's pods in a collision. The eviction holds only while they stay, and ours has not started."""
 
     reason = OldAttribute("cause", str)
 
@@ -56,6 +59,20 @@ class EvictionNotice(msgspec.Struct, frozen=True):
     job: OwnerReference
     reason: str
     message: str
+
+
+class CollisionReport(msgspec.Struct, frozen=True):
+    """A new collision. Our pod gives way, unless it is `spared` for some reason or one of the pods `is_rejected`."""
+
+    collision: Collision
+    spared: str = ""
+    is_rejected: bool = False
+
+    def message_for(self, pod: Pod) -> str:
+        """Return the message of the Event on one of the pods."""
+        ours = f"pod {self.collision.ours.key}"
+        end = f"{ours} stays: {self.spared}; delete one of them" if self.spared else f"{ours} gives way"
+        return f"This pod {self.collision.text_for(pod)}; {'kubelet rejected one of them' if self.is_rejected else end}"
 
 
 class ReleaseRequest(msgspec.Struct, frozen=True):
@@ -90,6 +107,7 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     """These are created or replaced, and the `expired_records` are deleted."""
     expired_records: tuple[ObjectKey, ...] = ()
     notices: tuple[EvictionNotice, ...] = ()
+    collisions: tuple[CollisionReport, ...] = ()
 
     @property
     def victims(self) -> tuple[Victim, ...]:

@@ -47,6 +47,7 @@ STEPS = (
     steps.tidy_up,  # decides nothing: caches, background searches, ended holds
     steps.evict_stale_gangs,  # below their minimum for too long
     steps.evict_unready_gangs,  # bound, but never ready; these go out together with the stale ones
+    steps.resolve_collisions,  # bound pods whose device or room another scheduler has given out too
     steps.repair_gangs,  # a free spare, else victims, else a move, before new work takes that room
     steps.withdraw_duplicates,  # NodeClaims for pods that have an older one
     steps.await_nodes,  # wakes pods for a plan, and holds the nodes of gangs whose other nodes are still coming
@@ -74,6 +75,7 @@ class Backlog(msgspec.Struct, frozen=True, kw_only=True):
     devices: int
     reserving_jobs: int = 0
     reserved_nodes: int = 0
+    colliding: int = 0
 
 
 class Scheduler(OldScheduler):
@@ -182,6 +184,7 @@ class Scheduler(OldScheduler):
             devices=self.cluster.ledger.taken_count,
             reserving_jobs=len(self.cluster.reservations.terms),
             reserved_nodes=self.cluster.holds.count_of(RESERVATION),
+            colliding=loop.colliding.count,
         )
 
     @property

@@ -9,6 +9,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.charges.entries import LastCharge
 from dra_scheduling.cycle.attempts.mix_learning import MixState
 from dra_scheduling.cycle.background.searches import BackgroundState
+from dra_scheduling.cycle.evictions.colliding_pods import CollisionState
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
 from dra_scheduling.cycle.evictions.faulty_devices import FaultState
 from dra_scheduling.cycle.gang_health.held_replacements import ReplacementsState
@@ -47,6 +48,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     unready: UnreadyState = UnreadyState()
     evictions: DecidedState = DecidedState()
     faults: FaultState = FaultState()
+    collisions: CollisionState = CollisionState()
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     charges: tuple[tuple[DeviceID, Charge], ...] = ()
     kept_queues: dict[str, str] = field(default_factory=dict)

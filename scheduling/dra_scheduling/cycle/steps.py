@@ -111,6 +111,13 @@ def evict_unready_gangs(loop: Wiring, cycle: Cycle) -> None:
     cycle.decisions = Decisions(stale=cycle.decisions.stale + loop.unready.decide())
 
 
+@_step(lambda loop, cycle: loop.colliding.is_due(cycle.now), adds=True)
+def resolve_collisions(loop: Wiring, cycle: Cycle) -> None:
+    """Report the pods that collide with another scheduler's, and evict those that may give way."""
+    found = loop.colliding.decide(cycle.now)
+    cycle.decisions = replace(found, stale=cycle.decisions.stale + found.stale)
+
+
 @_step(lambda loop, _: loop.repair.has_work)
 def repair_gangs(loop: Wiring, cycle: Cycle) -> None:
     """Hold spares for lost members, or move their gangs."""

@@ -12,6 +12,7 @@ from dra_scheduling.cycle.attempts.mix_learning import MixLearning
 from dra_scheduling.cycle.background.searches import Background, BackgroundSearches
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event
+from dra_scheduling.cycle.evictions.colliding_pods import CollidingPods
 from dra_scheduling.cycle.evictions.detaching_volumes import DetachingVolumes
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
@@ -144,8 +145,13 @@ class Wiring:
         self.openings = cluster.topology.openings
         """How many topology domains had opened when pods were last woken for that."""
         self.leaders = Leaders(cluster, pods, observe, known.leaders, reporter=reporter, is_leading=known.is_leading)
+        self.colliding = CollidingPods(cluster, eviction, self.evictions, known.collisions, is_leading=known.is_leading)
         self.replacements = HeldReplacements(
-            cluster, settings.replacement_seconds, known.replacements, is_leading=known.is_leading
+            cluster,
+            settings.replacement_seconds,
+            known.replacements,
+            is_leading=known.is_leading,
+            colliding=self.colliding.followed,
         )
         spares = SpareSearch(cluster, preemption, makes_nodes=self.provisioner is not None)
         due = known.spares, known.gang_moves
@@ -168,6 +174,7 @@ class Wiring:
             unseen,
             DetachingVolumes(cluster, known.awaited_detaches),
             self.faults,
+            self.colliding,
             # Before `repair`, which asks it for the gangs that want a spare.
             self.replacements,
             self.repair,

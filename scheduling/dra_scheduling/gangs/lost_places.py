@@ -17,10 +17,10 @@ from dra_scheduling.gangs.stand_ins import applied, with_claims
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
-from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
+from dra_scheduling.model.claims import DeviceRequestAllocationResult
 from dra_scheduling.model.crds.holds import REPLACEMENT, Hold, whole_amounts
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import NODE_ELSEWHERE
 from dra_scheduling.model.volume_sources import Volume
 from dra_scheduling.queues.amounts import NODE_RESOURCES, Amounts
@@ -36,7 +36,7 @@ def left_place(cluster: Cluster, job: Job, pod: Pod) -> Hold:
     """
     allocations = {
         holder_of(one): only_devices((allocation,))
-        for one in _claims_of(cluster, pod)
+        for one in cluster.claims.of_pod(pod)
         # The claim of a PodGroup outlasts its pods.
         if (allocation := cluster.claims.held_allocation(one.key)) is not None and not one.reserving_group
     }
@@ -133,7 +133,7 @@ def _is_stuck(cluster: Cluster, pod: Pod, now: float) -> bool:
 
 def is_doomed(cluster: Cluster, pod: Pod) -> bool:
     """Whether Kubernetes is about to delete a bound pod: its node is gone, or a device has a taint that evicts it."""
-    allocations = filter(None, (cluster.claims.held_allocation(one.key) for one in _claims_of(cluster, pod)))
+    allocations = filter(None, (cluster.claims.held_allocation(one.key) for one in cluster.claims.of_pod(pod)))
     taints = _untolerated(cluster, only_devices(allocations).devices.results)
     is_node_gone = pod.spec.node_name not in cluster.nodes and NODE_ELSEWHERE not in pod.metadata.annotations
     return is_node_gone or any(one.effect == "NoExecute" for one in taints)
@@ -149,10 +149,6 @@ def _untolerated(cluster: Cluster, results: Iterable[DeviceRequestAllocationResu
     for result in results:
         taints = cluster.pools.taints(result.device_id)
         yield from (taint for taint in taints if not any(one.tolerates(taint) for one in result.tolerations))
-
-
-def _claims_of(cluster: Cluster, pod: Pod) -> tuple[ResourceClaim, ...]:
-    return (*filter(None, map(cluster.claims.get, claim_keys(pod).values())), *cluster.claims.special_claims_of(pod))
 
 
 def _replacement_of(pod: Pod) -> Pod:

@@ -210,6 +210,11 @@ class ResourceClaim(Value, frozen=True):
         return shared_key(self.metadata.namespace, self.metadata.name)
 
     @property
+    def is_shared(self) -> bool:
+        """Whether it is reserved for a group or for several pods, and so stays allocated when one pod goes."""
+        return bool(self.reserving_group or self.status.reserved_for[1:])
+
+    @property
     def reserving_group(self) -> str:
         """The name of a PodGroup that it is reserved for, empty if there is none."""
         for user in self.status.reserved_for:

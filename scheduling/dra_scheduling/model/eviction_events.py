@@ -14,6 +14,7 @@ EVENT_SELECTOR = "source=dra-scheduler,involvedObject.kind=Pod,reason!=Scheduled
 """A field selector cannot list several reasons, so this one leaves out the frequent ones."""
 PREEMPTED = "Preempted"
 STALE_EVICTED, UNREADY_EVICTED, FAULTY_EVICTED = "StaleGangEvicted", "UnreadyGangEvicted", "FaultyPodEvicted"
+COLLIDED, COLLIDING_EVICTED = "SchedulerCollision", "CollidingPodEvicted"
 VICTIM_NODE, VICTIM_OWNER, VICTIM_GROUP = (f"dra-scheduler.dev/{name}" for name in ("node", "owner", "pod-group"))
 _PREEMPTED_BY = re.compile(r"Preempted by .*?\bpod ([^/ ]+)/(\S+)(?: on node \S+)? \(reason: (\w+)\)")
 
@@ -30,6 +31,8 @@ class EvictionCause(StrEnum):
     NEVER_READY = "NeverReady"
     GANG_MOVED = "GangMoved"
     DEVICE_FAULT = DEVICE_FAULT
+    COLLISION = "Collision"
+    """Another scheduler has given the same device or room to one of its pods."""
     NODE_DRAINED = "NodeDrained"
     """The pod's NodeClaim is being deleted, by disruption or by anybody else."""
 

@@ -50,3 +50,24 @@ class DeviceID(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.driver}/{self.pool}/{self.device}"
+
+
+class Account(NamedTuple):
+    """An amount that several claims draw from: a capacity of a device, or (without a device) a counter of a pool."""
+
+    pool: PoolKey
+    name: str
+    device: str = ""
+
+    def __str__(self) -> str:
+        if self.device:
+            return f"capacity {self.name} of device {self.pool}/{self.device}"
+        return f"counter {self.name} of pool {self.pool}"
+
+
+class Draw(NamedTuple):
+    """What an allocation draws from an account, in nano units. Draws of one part count once, whoever names it."""
+
+    account: Account
+    part: str
+    amount: int

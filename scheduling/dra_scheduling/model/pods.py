@@ -25,6 +25,9 @@ DEFAULT_GRACE_SECONDS = 30
 DISRUPTION_TARGET = "DisruptionTarget"
 POD_READY = "Ready"
 POD_SCHEDULED = "PodScheduled"
+OUT_OF, ADMISSION_ERROR = "OutOf", "UnexpectedAdmissionError"
+REJECTED = "Pod was rejected"
+"""How kubelet begins the message of a pod that it does not admit, whatever the reason."""
 
 
 class ContainerResourceClaim(Value, frozen=True):
@@ -256,6 +259,13 @@ class PodStatus(Value, frozen=True):
     container_statuses: tuple[ContainerStatus, ...] = ()
     allocated_resources: dict[str, Quantity] | None = None
     resources: ActualResources | None = None
+    reason: str = ""
+    message: str = ""
+    """Only `REJECTED` is kept of it."""
+
+    def __post_init__(self) -> None:
+        if self.message:
+            force_setattr(self, "message", REJECTED if self.message.startswith(REJECTED) else "")
 
 
 class Pod(Value, frozen=True):
@@ -291,6 +301,24 @@ class Pod(Value, frozen=True):
         """Whether kubelet last reported a container as running, and the pod has not finished."""
         statuses = (*self.status.init_container_statuses, *self.status.container_statuses)
         return not self.is_finished and any(one.state.running is not None for one in statuses)
+
+    @property
+    def has_started(self) -> bool:
+        """Whether it is past the phase Pending, or an init container runs."""
+        return self.status.phase != "Pending" or self.has_running_containers
+
+    @property
+    def is_admitted(self) -> bool:
+        """Whether kubelet has found room for it."""
+        return (bool(self.status.start_time) or self.has_started) and not self.is_rejected
+
+    @property
+    def is_rejected(self) -> bool:
+        """Whether kubelet has failed it instead of starting it. A reason like `Evicted` also ends running pods."""
+        status = self.status
+        return status.phase == "Failed" and (
+            status.message == REJECTED or status.reason.startswith((OUT_OF, ADMISSION_ERROR))
+        )
 
     @property
     def has_claims(self) -> bool:

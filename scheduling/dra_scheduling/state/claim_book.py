@@ -16,7 +16,7 @@ from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, AllocationResul
 from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.change_log import ChangeLog
 
 NOTHING_HELD = Held("")
@@ -111,6 +111,10 @@ class ClaimBook:
         """Return the special claims that exist for exactly this pod, by name."""
         keys = self._special.get(pod.metadata.uid)
         return tuple(self._claims[key] for key in sorted(keys)) if keys else ()
+
+    def of_pod(self, pod: Pod) -> tuple[ResourceClaim, ...]:
+        """Return the pod's claims that exist, the special ones last."""
+        return (*filter(None, map(self._claims.get, claim_keys(pod).values())), *self.special_claims_of(pod))
 
     def apply(self, claim: ResourceClaim) -> ClusterEvent:
         """Take over a claim's state; return what pods it could help."""

@@ -6,11 +6,13 @@ Searches only propose. This reads the cluster again, and trusts nothing that the
 import math
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 
 import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.collisions import Collision, Contested
 from dra_scheduling.devices.taints import is_blocking
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.foreign_members import is_shared
@@ -31,6 +33,9 @@ from dra_scheduling.victims.reclaim import GUESSED, Reclaim, ReclaimAndPreempt
 from dra_scheduling.victims.rights import FOREIGN, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
+
+NOT_REPLACED = "no controller would replace it"
+CLAIM_SHARED = "its claim is shared, and would keep the device"
 
 
 class ForJob(msgspec.Struct, frozen=True):
@@ -61,21 +66,54 @@ class OnFaultyDevice(msgspec.Struct, frozen=True):
     under_way: Sequence[Pod] = ()
 
 
-def eviction_refusal(
-    cluster: Cluster, eviction: ForJob | Stranded | OnFaultyDevice, settings: EvictionSettings, now: float
-) -> str:
+class OwnerLosses:
+    """The pods that their controllers lose and may not have counted yet, in one state of the cluster."""
+
+    def __init__(self, cluster: Cluster, decided: list[Pod]) -> None:
+        self._cluster, self.decided = cluster, decided
+
+    def with_pod(self, pod: Pod) -> int:
+        """Return how many the pod's controller loses if this one goes too."""
+        lost = (pod, *self.decided, *self._leaving)
+        return len({one.metadata.uid for one in lost if one.metadata.controller == pod.metadata.controller})
+
+    @cached_property
+    def _leaving(self) -> list[Pod]:
+        at = self._cluster.placements
+        # A Job takes its finalizer off a failed pod once it has counted it.
+        return [
+            pod
+            for key, pod in at.pods.items()
+            if pod.metadata.is_deleting
+            or (pod.status.phase == "Failed" and pod.metadata.finalizers)
+            or at.is_victim(pod.metadata.uid)
+            or key in self._cluster.faults.evicting
+        ]
+
+
+class GivingWay(msgspec.Struct, frozen=True):
+    """Our pod in a collision with another scheduler's."""
+
+    collision: Collision
+    losses: OwnerLosses
+
+
+Eviction = ForJob | Stranded | OnFaultyDevice | GivingWay
+
+
+def eviction_refusal(cluster: Cluster, eviction: Eviction, settings: EvictionSettings, now: float) -> str:
     """Return why the eviction may not be carried out, empty if it may. No statement may be open."""
     return str(eviction_obstacle(cluster, eviction, settings, now))
 
 
-def eviction_obstacle(
-    cluster: Cluster, eviction: ForJob | Stranded | OnFaultyDevice, settings: EvictionSettings, now: float
-) -> str | MassFault:
+def eviction_obstacle(cluster: Cluster, eviction: Eviction, settings: EvictionSettings, now: float) -> str | MassFault:
     """Return the same, but a mass fault as a value."""
     if settings.mode is EvictionMode.OFF:
         return "eviction is off"
     if isinstance(eviction, OnFaultyDevice):
         return next(_of_faulty(cluster, eviction, settings, now), "")
+    if isinstance(eviction, GivingWay):
+        return next(_of_colliding(cluster, eviction, settings, now), "")
     if isinstance(eviction, Stranded):
         return next(_of_stranded(cluster, eviction, settings, now), "")
     with victims_staying(cluster, evicting_nominees(cluster, (one.pod for one in eviction.found.pods))):
@@ -188,13 +226,40 @@ def _of_faulty(
         yield FOREIGN
     yield from _of_taints(listed_faults(cluster.faults.of(pod), settings), eviction.waves)
     if not cluster.jobs.is_replaced(pod):
-        yield "no controller would replace it"
+        yield NOT_REPLACED
     owner, retries = pod.metadata.controller, cluster.jobs.retries_left(pod)
     if owner is not None and retries < math.inf and (lost := eviction.waves.losses[owner.uid]) > retries:
         yield f"its Job would fail: it has {retries:g} retries for {lost} faulty pods, and no podFailurePolicy for that"
+    yield from _of_one_pod(cluster, pod, eviction.under_way, settings, now)
+
+
+def _of_colliding(cluster: Cluster, eviction: GivingWay, settings: EvictionSettings, now: float) -> Iterator[str]:
+    pod, is_of_node = eviction.collision.ours, eviction.collision.kind is Contested.NODE
+    if pod.spec.scheduler_name not in cluster.scheduler_names:
+        yield FOREIGN
+    if pod.has_started:
+        yield "it has started"
+    if is_of_node and pod.is_admitted:
+        # It would keep its room while it terminates, so kubelet rejects the other pod either way.
+        yield "kubelet has admitted it"
+    if not cluster.jobs.is_replaced(pod):
+        yield NOT_REPLACED
+    if eviction.collision.is_claim_shared:
+        yield CLAIM_SHARED
+    job = cluster.jobs.job_of(pod)
+    if job.disruption is not DisruptionMode.MINIMUM and left_behind(cluster, job, (pod,)):
+        yield "its group may be evicted only as a whole"
+    if (retries := cluster.jobs.retries_left(pod)) < math.inf and eviction.losses.with_pod(pod) > retries:
+        yield "its Job would fail"
+    yield from _of_one_pod(cluster, pod, (), settings, now)
+
+
+def _of_one_pod(
+    cluster: Cluster, pod: Pod, under_way: Sequence[Pod], settings: EvictionSettings, now: float
+) -> Iterator[str]:
     if settings.brake and (until := EvictionBackoff(cluster, now).spared_until((pod,))):
         yield spared_message(until)
-    if cluster.budgets and (refusal := budgets_left(cluster).refusals((*eviction.under_way, pod)).get(pod.key)):
+    if cluster.budgets and (refusal := budgets_left(cluster).refusals((*under_way, pod)).get(pod.key)):
         yield str(refusal)
     if settings.mode is EvictionMode.REPORT:
         yield "evictions are only reported"
@@ -210,7 +275,7 @@ def _of_taints(faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str
     if not (faults := [one for one in faults if not one.is_tolerated]):
         yield "its claim tolerates the taint"
     if not (faults := [one for one in faults if not one.is_claim_shared]):
-        yield "its claim is shared, and would keep the device"
+        yield CLAIM_SHARED
     if all(found := list(map(waves.mass_fault, faults))):
         yield from filter(None, found)
 

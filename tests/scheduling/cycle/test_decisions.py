@@ -14,7 +14,10 @@ from dra_scheduling.model.eviction_events import EvictionCause
 
 LEFT_OUT = {
     "dra_operator.roles.scheduler": {},
-    "dra_cli.simulation": {"notices": "they become Events, which a simulation does not have"},
+    "dra_cli.simulation": {
+        "collisions": "Events; the evictions for them are in `stale`",
+        "notices": "they become Events, which a simulation does not have",
+    },
 }
 """By the package that carries decisions out, the fields that it ignores, and why."""
 THROUGH_PROPERTIES = {"outcomes": {"bind_groups", "conditions"}, "assignments": {"bind_groups"}}

@@ -9,15 +9,14 @@ from dra_binder.claim_queries import consumer_keys, devices_of
 from dra_binder.gang_barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence
+from dra_deprecated.old_places import keep_old_names
 from dra_operator.roles.binder.other_schedulers import Rivals
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex, T
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.requirements import matches
 from dra_scheduling.devices import INCOMPLETE, NodePlace, PoolIndex, PoolProblem
-from dra_scheduling.devices.consumable_capacity import room
-from dra_scheduling.devices.ledger import held_by
-from dra_scheduling.devices.partitionable_devices import charge_of
+from dra_scheduling.devices.accounts import Accounts
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
@@ -28,52 +27,9 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.volumes.in_tree import may_access
 from dra_scheduling.wire import KubernetesObject
 
-SEPARATOR = " of counter set "
 CONTENDED_SECONDS = 600.0
 MAX_REMEMBERED = 10_000
 _Indexed = TypeVar("_Indexed", BindRequest, ResourceClaim)
-
-
-class Accounts:
-    """What there is according to the published slices, and what allocations draw from it, in nano units."""
-
-    def __init__(self, pools: PoolIndex) -> None:
-        self._pools = pools
-
-    def draws(self, allocation: AllocationResult) -> Iterator[Draw]:
-        """Yield what the allocation draws, as far as its devices are published; nothing for amounts of zero.
-
-        A share draws from the capacities of its device, a device from the counters of its pool, shared or not.
-        """
-        held = held_by("", allocation)
-        for share in held.shares:
-            for name, amount in share.consumed:
-                if amount > 0:
-                    account = Account(share.device.pool_key, name, share.device.device)
-                    yield Draw(account, share.share_id, amount)
-        for device in dict.fromkeys(held.everything):
-            published = self._pools.device(device)
-            for (counters, name), amount in charge_of(published) if published is not None else ():
-                yield Draw(Account(device.pool_key, f"{name}{SEPARATOR}{counters}"), device.device, amount)
-
-    def limit(self, account: Account) -> int | None:
-        """Return how much is published to be drawn."""
-        if account.device:
-            published = self._pools.device(DeviceID(*account.pool, account.device))
-            return room(published, account.pool.driver, {}).get(account.name) if published is not None else None
-        pool = self._pools.find(account.pool)
-        name, _, counters = account.name.partition(SEPARATOR)
-        return pool.totals.get((counters, name)) if pool is not None else None
-
-    def drawers(self, account: Account) -> Iterator[DeviceID]:
-        """Yield the published devices that may draw from the account: of a counter, those that name its counter set."""
-        if account.device:
-            yield DeviceID(*account.pool, account.device)
-            return
-        pool = self._pools.find(account.pool)
-        counters = account.name.partition(SEPARATOR)[2]
-        for name in pool.current.drawing_from(counters) if pool is not None else ():
-            yield DeviceID(*account.pool, name)
 
 
 class ClusterView:
@@ -314,3 +270,6 @@ def _asked_for(request: BindRequest) -> Iterator[DeviceID]:
     extended = request.spec.extended_resource_claim_allocation
     if extended is not None:
         yield from devices_of(extended.allocation)
+
+
+keep_old_names(__name__)

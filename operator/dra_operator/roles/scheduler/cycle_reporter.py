@@ -92,6 +92,7 @@ def measure(backlog: Backlog) -> None:
     metrics.IN_FLIGHT.set(backlog.in_flight)
     metrics.RESERVING_JOBS.set(backlog.reserving_jobs)
     metrics.RESERVED_NODES.set(backlog.reserved_nodes)
+    metrics.COLLIDING_PODS.set(backlog.colliding)
 
 
 def measure_waits(placed: Sequence[BindGroup], now: float) -> None:

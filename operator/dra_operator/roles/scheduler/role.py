@@ -27,6 +27,7 @@ from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionS
 from dra_operator.roles.scheduler.samplers.queues import QueueSampler
 from dra_operator.roles.scheduler.scheduling_thread import Calls, CaughtUp, SchedulingThread, Stop
 from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter
+from dra_operator.roles.scheduler.writers.collisions import report_collisions
 from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWriter
 from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
 from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
@@ -126,7 +127,7 @@ class SchedulerRole:
         self._catch_up_wanted = asyncio.Event()
         self._scheduler_names = settings.scheduler_name
         self._leadership = leadership
-        self._cache = cache
+        self._cache, self._report_event = cache, recorder.report
         self._takeover = Takeover(settings, api, cache, leadership, progress, served)
         self._term = Term(leadership)
         self._loop = asyncio.get_running_loop()
@@ -346,6 +347,7 @@ class SchedulerRole:
     def _decided(self, decisions: Decisions, unmarked: frozenset[str], reasons: Mapping[str, str]) -> None:
         measure_waits(decisions.bind_groups, wall_time())
         self._evictions.submit(decisions)
+        report_collisions(decisions.collisions, self._report_event)
         self._groups.evict(decisions.stale)
         self._groups.request_releases(decisions.releases)
         self._groups.refused(decisions.conditions)

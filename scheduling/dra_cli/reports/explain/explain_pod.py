@@ -25,6 +25,7 @@ from dra_cli.reports.volume_claims import VolumeRow, volume_rows
 from dra_scheduling.basics.refusals import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.collisions import Collisions
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
@@ -290,6 +291,7 @@ def state_text(cluster: Cluster, pod: Pod) -> str:
         return f"has finished ({pod.status.phase})"
     if pod.spec.node_name:
         faults = f", and {faults_text(cluster, pod)}" if cluster.faults.of(pod) else ""
+        faults += f", and {collision.text_for(pod)}" if (collision := Collisions(cluster).of(pod)) else ""
         return f"is bound to node {pod.spec.node_name}{faults}"
     if pod.metadata.is_deleting:
         return "is being deleted"

@@ -10,7 +10,7 @@ member.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -44,6 +44,7 @@ from dra_scheduling.victims.promises import is_leaving
 
 SLACK_SECONDS = 5.0
 """The end of a hold moves by no less, or each member of a large gang would have all HoldSets written again."""
+TO_BE_REPLACED = frozenset({EvictionCause.DEVICE_FAULT, EvictionCause.COLLISION})
 EVICTED = frozenset({"EvictionByEvictionAPI", "PreemptionByScheduler"})
 
 
@@ -62,7 +63,17 @@ class ReplacementsState(Value, frozen=True):
 class HeldReplacements(LoopPart):
     """The holds for replacements: they last `seconds` beyond the last loss and the owner's back-off; 0 is for none."""
 
-    def __init__(self, cluster: Cluster, seconds: float, state: ReplacementsState, *, is_leading: bool) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        seconds: float,
+        state: ReplacementsState,
+        *,
+        is_leading: bool,
+        colliding: Container[str] = (),
+    ) -> None:
+        """`colliding` is a live view of the UIDs of the pods whose place another scheduler's pod has too."""
+        self._colliding = colliding
         self._cluster, self._book, self._seconds = cluster, cluster.holds, seconds
         self._changed = set(state.changed)
         self._evicted = set(state.evicted)
@@ -189,7 +200,7 @@ class HeldReplacements(LoopPart):
     def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
         """Let the holds of a stale gang go with it."""
         jobs = self._cluster.jobs
-        for gang in (one for one in decisions.stale if one.cause != EvictionCause.DEVICE_FAULT):
+        for gang in (one for one in decisions.stale if one.cause not in TO_BE_REPLACED):
             self._evicted.update(pod.metadata.uid for pod in gang.pods)
             if (job := jobs.get(gang.job)) is not None:
                 leaves = {jobs.leaf_of(job, pod) for pod in gang.pods}
@@ -223,6 +234,8 @@ class HeldReplacements(LoopPart):
                 self._hold(replace(hold, charge=charge_for(self._cluster, pod)))
         elif not is_victim and self._is_held_for(job, pod):
             hold = left_place(self._cluster, job, pod)
+            if hold.id in self._colliding:
+                self._lose_place(hold)
             # Until it terminates, the member pays itself.
             self._hold(replace(hold, charge=None) if still_runs else hold)
 

@@ -17,6 +17,7 @@ from dra_operator.api.object_requests import patch_status
 from dra_operator.concurrency import run_all
 from dra_operator.host import wall_time
 from dra_operator.rate_limiting import timestamp
+from dra_operator.roles.scheduler.writers.collisions import version_giving_way
 from dra_operator.roles.scheduler.writers.queues import WRITE_PAUSE
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.desired_state import DesiredState
@@ -60,6 +61,7 @@ EVENT_REASONS = {
     EvictionCause.STALE: eviction_events.STALE_EVICTED,
     EvictionCause.NEVER_READY: eviction_events.UNREADY_EVICTED,
     EvictionCause.DEVICE_FAULT: eviction_events.FAULTY_EVICTED,
+    EvictionCause.COLLISION: eviction_events.COLLIDING_EVICTED,
 }
 """By the cause of an eviction, the reason of its Events."""
 Group = PodGroup | KubernetesGroup
@@ -206,7 +208,10 @@ class GroupWriter(Writer):
         self._evictions.forget(key)
         pod, gang = victim
         try:
-            await KubeEvictions(self._api).evict(pod)
+            version = await version_giving_way(self._api, pod, gang.rivals) if gang.rivals else ""
+            if version is None or not self._evictions.may_write():
+                return
+            await KubeEvictions(self._api).evict(pod, version)
         except (MissingError, ConflictError):
             return
         except ApiError as error:

@@ -1,0 +1,40 @@
+"""Reports collisions with another scheduler's pods, and reads the pods again before ours gives way."""
+
+from collections.abc import Iterable, Sequence
+
+from dra_kube.api import Api
+from dra_operator.api.events import ReportEvent, warning
+from dra_operator.api.object_requests import get_or_none
+from dra_operator.api_resources import PODS
+from dra_operator.logs import log
+from dra_operator.metrics import COLLISIONS
+from dra_scheduling.cluster.collisions import Contested, is_staying
+from dra_scheduling.cycle.decisions import CollisionReport
+from dra_scheduling.model.eviction_events import COLLIDED
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import read_as
+
+_log = log("collisions")
+
+for _kind in Contested:
+    # The first value of a series is no increase, so the alert would miss it.
+    COLLISIONS.labels(_kind)
+
+
+def report_collisions(reports: Iterable[CollisionReport], report_event: ReportEvent) -> None:
+    """Count and log each, and record an Event on the pods of both schedulers."""
+    for report in reports:
+        ours = report.collision.ours
+        COLLISIONS.labels(report.collision.kind).inc()
+        _log.warning("pods of two schedulers collide", pod=str(ours.key), why=report.message_for(ours))
+        for pod in (ours, *report.collision.theirs):
+            report_event(warning(pod, COLLIDED, report.message_for(pod)))
+
+
+async def version_giving_way(api: Api, pod: Pod, rivals: Sequence[Pod]) -> str | None:
+    """Return the pod's resourceVersion, or None if one of the pods has moved on since. Raises `ApiError`."""
+    for known in (*rivals, pod):
+        raw = await get_or_none(api, PODS.object_path(known.key))
+        if raw is None or not is_staying(now := read_as(Pod, raw)) or now.metadata.uid != known.metadata.uid:
+            return None
+    return None if now.has_started or now.is_admitted != pod.is_admitted else now.metadata.resource_version
