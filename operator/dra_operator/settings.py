@@ -152,6 +152,9 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     background_searches: Annotated[
         bool, described("Run long searches in a forked copy of the process, so that other pods do not wait for them.")
     ] = True
+    mark_held_nodes: Annotated[
+        bool, described("Annotate nodes on which room is held, so that Karpenter and Cluster Autoscaler keep them.")
+    ] = True
     owner_kinds: Annotated[
         frozenset[Annotated[str, Meta(pattern=FURTHER_KIND)]],
         described(

@@ -94,7 +94,7 @@ rules:
   - apiGroups: [karpenter.sh]
     resources: [nodeclaims]
     verbs: [create, patch, delete]
-  # Nodes that are to go take no pods any more (a taint).
+  # Nodes that are to go take no pods any more (a taint), and autoscalers keep those with holds (annotations).
   - apiGroups: [""]
     resources: [nodes]
     verbs: [patch]

@@ -119,6 +119,8 @@ def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Per
     wanted += _on_each((one for one in watched if issubclass(one.kind, KubernetesGroup)), "patch status")
     if settings.eviction is EvictionMode.ON and kinds.POD_GROUPS in watched:
         wanted += _on(kinds.PODS, "get", "create eviction")
+    if settings.mark_held_nodes:
+        wanted += _on(kinds.NODES, "patch")
     if settings.default_queue:
         wanted += [replace(one, name=DEFAULT_QUEUE) for one in if_watched(kinds.QUEUES, "create", "patch")]
     wanted += if_watched(kinds.EVICTION_RECORDS, "create", "update", "delete")

@@ -6,6 +6,7 @@ the annotation is in time if it is written before the gate opens.
 
 from collections.abc import Iterable
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.delegation import GANGS, listed_in
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, KUEUE_WORKLOAD, JobKey
@@ -13,12 +14,9 @@ from dra_scheduling.jobs.members.membership import group_key, named_group
 from dra_scheduling.model.crds.kueue import WORKLOAD_ANNOTATION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
+from dra_scheduling.nodeclaims.node_marks import mark_changes
 from dra_scheduling.nodeclaims.steps import ChangeNode
 from dra_scheduling.nodeclaims.termination import is_tied_to_node
-
-PROTECTED = "dra-scheduler.dev/protected"
-"""Says that the node's `do-not-disrupt` is ours to take off."""
 
 
 def keeps_node(claim: NodeClaim, pods: Iterable[Pod]) -> bool:
@@ -44,15 +42,11 @@ def _is_of(pod: Pod, gang: str) -> bool:
 
 def protection_step(claim: NodeClaim, node: Node, *, is_needed: bool) -> ChangeNode | None:
     """Return the write that protects the node or lifts our protection. A value that others have set stays."""
-    annotations = node.metadata.annotations
-    changes: dict[str, str | None] = {}
-    if is_needed and DO_NOT_DISRUPT not in annotations:
-        changes = {DO_NOT_DISRUPT: "true", PROTECTED: "true"}
-    elif not is_needed and PROTECTED in annotations:
-        # We never write it on a NodeClaim, from where Karpenter copies it to the node.
-        is_ours = annotations.get(DO_NOT_DISRUPT) == "true" != claim.metadata.annotations.get(DO_NOT_DISRUPT)
-        changes = dict.fromkeys((PROTECTED, DO_NOT_DISRUPT) if is_ours else (PROTECTED,))
+    changes = mark_changes(node.metadata.annotations, claim, is_protected=is_needed)
     if not changes:
         return None
     meta = node.metadata
     return ChangeNode(name=meta.name, uid=meta.uid, annotations=changes, resource_version=meta.resource_version)
+
+
+keep_old_names(__name__)

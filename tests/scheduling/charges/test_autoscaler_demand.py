@@ -58,4 +58,33 @@ def test_the_next_pod_asks_once_an_earlier_one_is_gone_or_has_asked_in_vain():
     cluster.remove(Pod, gone.key)
 
     assert [stays, cluster.pending()[1]] == asking(cluster, demand, 1.0)
-    assert len(asking(cluster, demand, 1.0 + COUNTED_SECONDS)) == 4
+    assert asking(cluster, demand, 1.0 + COUNTED_SECONDS) == list(cluster.pending()[2:4])
+
+
+def test_a_large_pod_gets_a_turn_between_small_ones_whose_turns_never_end_together():
+    cluster = full_cluster({"pods": {"p": {"count": 7}, "z": {"gpus": 2}}})
+    demand = AutoscalerDemand(cluster)
+    cluster.remove(Pod, asking(cluster, demand)[0].key)
+
+    turns = [[pod.key.name[0] for pod in asking(cluster, demand, half * COUNTED_SECONDS / 2)] for half in range(1, 6)]
+
+    assert turns == [["p", "p"], ["p"], ["z"], ["z"], ["p", "p"]]
+
+
+def test_a_gang_takes_its_turn_as_a_whole_and_its_surplus_never_alone():
+    pods = {"a": {"count": 3, "group": "g"}, "z": {"count": 2}}
+    cluster = full_cluster({"groups": {"g": {"min": 2, "queue": "q"}}, "pods": pods})
+    demand = AutoscalerDemand(cluster)
+
+    turns = ["".join(pod.key.name[0] for pod in asking(cluster, demand, turn * COUNTED_SECONDS)) for turn in range(4)]
+
+    assert sorted(turns) == ["aa", "aa", "zz", "zz"]
+
+
+def test_the_missing_member_of_a_running_gang_does_not_wait_for_a_turn():
+    pods = {"a": {"count": 2}, "runs": {"group": "g", "gpus": 0, "runs": "n"}, "z": {"group": "g"}}
+    cluster = full_cluster({"groups": {"g": {"min": 2, "queue": "q"}}, "pods": pods})
+    demand = AutoscalerDemand(cluster)
+    assert not demand.beyond_limits([one for one in decide_pods(cluster).outcomes if one.pod.key.name != "z"], 0.0)
+
+    assert sorted(pod.key.name[0] for pod in asking(cluster, demand, 1.0)) == ["a", "z"]

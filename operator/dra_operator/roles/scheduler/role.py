@@ -20,6 +20,7 @@ from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter, measure
 from dra_operator.roles.scheduler.leadership.takeover import Takeover
 from dra_operator.roles.scheduler.leadership.term import Term
 from dra_operator.roles.scheduler.recordings import RecordingFiles
+from dra_operator.roles.scheduler.samplers.demand import DemandSampler
 from dra_operator.roles.scheduler.samplers.faults import FaultSampler
 from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
@@ -34,6 +35,7 @@ from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
 from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
+from dra_operator.roles.scheduler.writers.node_marks import HeldNodeSampler, NodeMarkWriter
 from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter
 from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
@@ -48,7 +50,6 @@ from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, NodeClaimWrite, WriteResult
-from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
 from dra_scheduling.cycle.scheduler import Scheduler, SchedulingLoop
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings, scheduler_settings
@@ -137,8 +138,9 @@ class SchedulerRole:
         loop = _loop(_loop_settings(settings, served, unread), self._reporter, self._background, self._recording)
         self._cluster, self._creates = loop.cluster, settings.nodeclaims.creates
         self._is_beside_karpenter = False
-        self._autoscalers = AutoscalerDemand(loop.cluster)
         self._build_writers(settings, api, recorder, clock, served)
+        self._demand = DemandSampler(loop.cluster, self._term, partial(self._call, self._status.take_turns))
+        self._held_nodes = HeldNodeSampler(loop.cluster.holds, partial(self._call, self._marks.submit))
         self._stored_holds = loop.cluster.stored_holds
         self._stores_holds = HOLD_SETS in served
         if not self._stores_holds:
@@ -188,6 +190,7 @@ class SchedulerRole:
         self._queues = QueueWriter(api, cache, report, may_write=term.has_taken_over, record=record)
         self._groups = GroupWriter(api, cache, report, served=served, may_write=term.has_taken_over)
         self._holds = HoldWriter(api, cache, may_write=term.is_leading, shard=settings.shard)
+        self._marks = NodeMarkWriter(settings, api, cache, may_write=term.has_taken_over)
         default_queue = settings.default_queue if settings.is_in_default_shard else ""
         self._default_queue = DefaultQueueWriter(api, default_queue, may_write=term.is_leading)
         has_usage = DEVICE_USAGES in served
@@ -203,6 +206,7 @@ class SchedulerRole:
             self._queues,
             self._groups,
             self._holds,
+            self._marks,
             self._default_queue,
             self._usage,
             self._templates,
@@ -221,6 +225,7 @@ class SchedulerRole:
         self._thread.changed(value)
         self._status.changed(value)
         self._templates.changed(value)
+        self._marks.changed(value)
         if isinstance(value, BindRequest) and value.phase == FAILED:
             self._bind_failed(value)
 
@@ -311,6 +316,7 @@ class SchedulerRole:
     def _sample(self, now: float) -> float:
         """Read on the scheduling thread what is written besides decisions; return when to do so again."""
         self._fault_sampler.run(is_leading=self._term.has_taken_over())
+        self._held_nodes.run()
         if (outdated := self._stored_holds.take_outdated()) and self._stores_holds:
             self._call(self._holds.submit, outdated)
         self._has_lists = self._has_lists or (self._is_listed() and self._thread.inbox.empty())
@@ -318,7 +324,9 @@ class SchedulerRole:
             # Figures of half a cluster mean nothing. Once read, they are kept current, which slows each event.
             return now + LIST_POLL_SECONDS
         self._is_loaded = self._is_loaded or (self._leadership.is_leading and self._thread.inbox.empty())
-        return min(self._queue_sampler.run(now), self._usage_sampler.run(now), self._group_sampler.run(now))
+        return min(
+            one.run(now) for one in (self._queue_sampler, self._usage_sampler, self._group_sampler, self._demand)
+        )
 
     def _deliver_usage(self, in_use: DevicesInUse, now: float) -> None:
         # Pods that the thread has not taken in yet after a start would lose the time of the restart.
@@ -329,9 +337,9 @@ class SchedulerRole:
         """Hand decisions from the scheduling thread to the event loop."""
         other_shard = no_other_shard if self._scope is None else self._scope.other_shard_of
         decisions = with_short_messages(self._cluster, decisions, other_shard)
-        beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, monotonic())
-        unmarked = self._group_sampler.unmarked(decisions) | beyond_limits
-        self._call(self._decided, decisions, unmarked, self._reasons(decisions))
+        reasons, unmarked = self._reasons(decisions), self._group_sampler.unmarked(decisions)
+        ignored = unmarked.union(uid for uid, one in reasons.items() if one not in {UNSCHEDULABLE, WAITING_FOR_NODE})
+        self._call(self._decided, decisions, unmarked | self._demand.beyond_limits(decisions, ignored), reasons)
         self._group_sampler.decided(decisions)
         self._gang_jobs.decided(decisions)
 

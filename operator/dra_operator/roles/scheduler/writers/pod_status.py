@@ -8,7 +8,7 @@ wait for a claim that is made from a template, is not written at once, and repor
 import asyncio
 import heapq
 import math
-from collections.abc import Callable, Container
+from collections.abc import Callable, Container, Mapping
 
 import msgspec
 
@@ -25,7 +25,7 @@ from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.writer import Writer
 from dra_scheduling.basics.short_texts import shortened
-from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
+from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES, queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
 from dra_scheduling.cycle.status.wait_messages import LONGEST_MESSAGE
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
@@ -46,6 +46,7 @@ EVENT_PAUSES = Backoff(10.0, 300.0)
 WRITES_PER_SECOND = 20.0
 WRITES_AT_ONCE = 50.0
 LONG_LINE, EVENTS_PER_SECOND = 200, 10.0
+_OVER_LIMITS = OF_QUEUES | {NOT_MARKED}
 _Tenant = tuple[str, str]
 
 _log = log("status")
@@ -70,6 +71,8 @@ class _PodReport(msgspec.Struct, eq=False):
     events: int = 0
     event_after: float = 0.0
     has_event_to_come: bool = False
+    may_ask: bool = False
+    """Whether its reason depends on its turn to ask autoscalers."""
 
 
 def _has_left(report: _PodReport, pod: Pod) -> bool:
@@ -111,10 +114,20 @@ class PodStatusWriter(Writer):
         if isinstance(outcome, Waiting):
             self.waits(outcome.pod, reason, outcome.message)
         else:
-            if shown == UNSCHEDULABLE and outcome.pod.metadata.uid in unmarked:
+            shown = queue_reason(outcome) or shown
+            if (may_ask := shown == UNSCHEDULABLE) and outcome.pod.metadata.uid in unmarked:
                 shown = NOT_MARKED
-            report = self._report(outcome.pod, queue_reason(outcome) or shown, outcome.message, summary=reason)
+            report = self._report(outcome.pod, shown, outcome.message, summary=reason)
+            report.may_ask = may_ask
             self._event(report)
+
+    def take_turns(self, asks: Mapping[str, bool]) -> None:
+        """Let refused pods, by UID, begin or cease to ask autoscalers for a node."""
+        for uid, is_asking in asks.items():
+            report, reason = self._reports.get(uid), UNSCHEDULABLE if is_asking else NOT_MARKED
+            if report is not None and report.may_ask and report.reason != reason:
+                report.reason, report.writes = reason, 0
+                self._hurry(report)
 
     def waits(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod that it waits for somebody else's work, unless that passes in a moment."""
@@ -154,6 +167,9 @@ class PodStatusWriter(Writer):
         elif shown != report.node and (report.node or shown == report.former_node):
             # The cache was behind when the nomination changed.
             self._hurry(report)
+        elif report.may_ask or report.reason in OF_QUEUES:
+            # Its turn may have ended or begun while the opposite was being written.
+            self._enqueue(report)
 
     def removed(self, value: object) -> None:
         """Take note of a pod that is gone."""
@@ -209,9 +225,10 @@ class PodStatusWriter(Writer):
             PENDING.labels(report.summary).dec()
         PENDING.labels(summary).inc()
         changes_hands = {report.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
+        changes_hands |= report.reason == UNSCHEDULABLE and reason in _OVER_LIMITS
         report.pod, report.reason, report.summary = pod, reason, summary
         report.message = shortened(message, LONGEST_MESSAGE)
-        report.has_event_to_come = False
+        report.has_event_to_come = report.may_ask = False
         if has_moved := node != report.node:
             report.former_node, report.node = report.node, node
         if has_moved or changes_hands:
@@ -221,7 +238,8 @@ class PodStatusWriter(Writer):
 
     def _hurry(self, report: _PodReport) -> None:
         """Write without the pause of the messages, because autoscalers read the nomination and the reason."""
-        report.write_after = self._clock()
+        # Pods cease to ask before the next ones begin.
+        report.write_after = -math.inf if report.reason in _OVER_LIMITS else self._clock()
         self._queued.discard(report.pod.metadata.uid)
         self._enqueue(report)
 

@@ -1,0 +1,39 @@
+"""Passes on whose turn it is to ask autoscalers for nodes. Turns also change while nothing is decided."""
+
+from collections.abc import Callable, Container, Mapping
+from math import inf
+
+from dra_operator.host import monotonic
+from dra_operator.roles.scheduler.leadership.term import Term
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
+
+
+class DemandSampler:
+    """The sampler of the demand, on the scheduling thread. In each term it begins with the first decisions."""
+
+    def __init__(self, cluster: Cluster, term: Term, deliver: Callable[[Mapping[str, bool]], None]) -> None:
+        self._demand, self._term, self._deliver = AutoscalerDemand(cluster), term, deliver
+        self._is_in_term: Callable[[], bool] = lambda: False
+
+    def beyond_limits(self, decisions: Decisions, ignored: Container[str]) -> frozenset[str]:
+        """Return the UIDs of the refused pods that have to wait for their turn."""
+        if not self._is_in_term():
+            self._is_in_term = self._term.of_decisions()
+            self._demand.take_over(monotonic())
+        beyond = self._demand.beyond_limits(decisions.conditions, monotonic(), ignored)
+        self._deliver_changes()
+        return beyond
+
+    def run(self, now: float) -> float:
+        """Review the turns, and return when to do so again."""
+        if not self._is_in_term():
+            return inf
+        pause = self._demand.review(monotonic()) - monotonic()
+        self._deliver_changes()
+        return now + max(pause, 0.001)
+
+    def _deliver_changes(self) -> None:
+        if changes := self._demand.take_changes():
+            self._deliver(changes)

@@ -1,0 +1,59 @@
+"""What an autoscaler reads on the pods of a queue with a limit of 8 GPUs, while no node comes."""
+
+from asyncio import sleep
+
+from dra_histories.manifests import manifest
+from dra_soak.small_site import SmallSite
+
+
+def set_limit(site: SmallSite, gpus: int) -> None:
+    spec = {"resources": {"gpu": {"quota": gpus, "limit": gpus, "overQuotaWeight": 1}}}
+    site.server.put(manifest("scheduling.run.ai/v2", "Queue", "default-queue", spec=spec))
+
+
+def backlog() -> SmallSite:
+    site = SmallSite(gpus=1, DRA_LEASE_SECONDS="90")
+    set_limit(site, 8)
+    for name in "abcdef":
+        site.add_pod(name, 4)
+    return site
+
+
+def asking(site: SmallSite) -> str:
+    pods = sorted(site.server.objects("pods").items())
+    reasons = ((name, one.get("reason")) for (_, name), pod in pods for one in pod["status"].get("conditions", ()))
+    return "".join(name for name, reason in reasons if reason == "Unschedulable")
+
+
+def test_pods_take_turns_and_at_no_moment_ask_for_more_than_the_limit_even_across_a_crash() -> None:
+    async def story(site: SmallSite) -> None:
+        seen = set()
+        site.server.store.listeners.append(lambda _: seen.add(asking(site)))
+        await sleep(10)
+        for turn in ("ab", "cd", "ef", "ab"):
+            assert asking(site) == turn
+            await sleep(900)
+        site.replicas[0].kill()
+        await sleep(200)
+        assert asking(site) == "cd"
+        await sleep(900)
+        assert asking(site) == "ab"
+        assert max(map(len, seen)) == 2
+
+    backlog().run(story)
+
+
+def test_the_demand_follows_the_limit_and_what_the_queue_runs() -> None:
+    async def story(site: SmallSite) -> None:
+        for act, pods in (
+            (lambda: None, 2),
+            (lambda: set_limit(site, 4), 1),
+            (lambda: set_limit(site, 12), 3),
+            (lambda: site.add_pod("small", 1), 2),
+            (lambda: site.remove_pod("a"), 2),
+        ):
+            act()
+            await sleep(5)
+            assert len(asking(site)) == pods
+
+    backlog().run(story)

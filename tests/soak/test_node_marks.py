@@ -1,0 +1,83 @@
+"""The annotations that keep autoscalers from removing a node, here one that is reserved for the pod `large`."""
+
+from asyncio import sleep
+
+import pytest
+
+from dra_kube.api import MERGE_PATCH, Json
+from dra_soak.small_site import SmallSite
+
+KARPENTER, AUTOSCALER = "karpenter.sh/do-not-disrupt", "cluster-autoscaler.kubernetes.io/scale-down-disabled"
+HELD, PROTECTED = "dra-scheduler.dev/held", "dra-scheduler.dev/protected"
+MARKED = {KARPENTER: "true", AUTOSCALER: "true", HELD: f"{AUTOSCALER},{KARPENTER}"}
+
+
+def annotations(site: SmallSite) -> Json:
+    return site.server.objects("nodes")["", "node"]["metadata"].get("annotations", {})
+
+
+def annotate(site: SmallSite, changes: Json) -> None:
+    site.server.call("PATCH", "/api/v1/nodes/node", {"metadata": {"annotations": changes}}, MERGE_PATCH)
+
+
+async def reserve(site: SmallSite) -> None:
+    site.add_pod("small", 1, activeDeadlineSeconds=3000, restartPolicy="Never")
+    await sleep(5)
+    site.start_pod("small")
+    site.add_pod("large", 4)
+    await sleep(60)
+    assert site.server.objects("holdsets")
+
+
+def play(story, **settings: str) -> None:
+    SmallSite(DRA_RESERVATION_SECONDS="30", **settings).run(story)
+
+
+@pytest.mark.parametrize(
+    ("before", "meanwhile", "left"),
+    [
+        ({}, {}, {}),
+        ({KARPENTER: "true"}, {}, {KARPENTER: "true"}),
+        ({AUTOSCALER: "false"}, {}, {AUTOSCALER: "false"}),
+        ({}, {KARPENTER: "false"}, {KARPENTER: "false"}),
+        ({}, {AUTOSCALER: None}, {}),
+        ({}, {HELD: None}, {KARPENTER: "true", AUTOSCALER: "true"}),
+        ({KARPENTER: "true", PROTECTED: "true"}, {}, {KARPENTER: "true", PROTECTED: "true"}),
+    ],
+)
+def test_marks_last_as_long_as_the_hold_and_those_of_others_stay(before: Json, meanwhile: Json, left: Json) -> None:
+    async def story(site: SmallSite) -> None:
+        annotate(site, before)
+        await reserve(site)
+        annotate(site, meanwhile)
+        await sleep(1)
+        assert annotations(site) | {HELD: ""} == MARKED | left | {HELD: ""}
+        site.remove_pod("large")
+        await sleep(15)
+        assert annotations(site) == left
+
+    play(story)
+
+
+@pytest.mark.parametrize("is_over", [False, True])
+def test_the_next_leader_keeps_the_marks_without_a_gap_or_ends_them(*, is_over: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        await reserve(site)
+        seen = [annotations(site)]
+        site.server.store.listeners.append(lambda one: one.kind.kind == "Node" and seen.append(annotations(site)))
+        site.replicas[0].kill()
+        if is_over:
+            site.remove_pod("large")
+        await sleep(60)
+        assert seen == ([MARKED, {}] if is_over else [MARKED])
+
+    play(story)
+
+
+def test_marks_end_when_their_settings_are_turned_off() -> None:
+    async def story(site: SmallSite) -> None:
+        annotate(site, MARKED | {PROTECTED: "true"})
+        await reserve(site)
+        assert annotations(site) == {}
+
+    play(story, DRA_MARK_HELD_NODES="false", DRA_NODECLAIMS="off")
