@@ -172,6 +172,11 @@ flowSchema:
   enabled: true
   priorityLevel: leader-election
 
+# `helm uninstall` ends with a Job that takes our marks off the nodes. Turn it on beside an autoscaler.
+# Helm waits for the Job, and reports an error if its pod cannot run.
+uninstallHook:
+  enabled: false
+
 # A headless Service for /metrics of all replicas.
 service:
   enabled: true

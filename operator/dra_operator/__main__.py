@@ -1,6 +1,7 @@
 """`dra-operator`: the operator as a program, with its own signals and exit code."""
 
 import argparse
+import asyncio
 import gc
 import os
 import sys
@@ -12,6 +13,7 @@ from dra_scheduling import __version__
 from dra_scheduling.settings.setting import SettingsError, flag_of
 
 USAGE_ERROR = 2
+UNMARK = "--unmark-nodes"
 DEFAULTS = PROGRAM_DEFAULTS
 EXAMPLES = """\
 examples:
@@ -26,11 +28,17 @@ dra doctor checks the cluster, and /readyz says what a running process waits for
 
 def main(arguments: Sequence[str] | None = None, *, provider: MachineProvider | None = None) -> int:
     """Run until SIGTERM or SIGINT; 0 after a clean stop, 1 after a failure, 2 for settings that cannot be used."""
+    flags = dict(_flags(arguments))
+    unmarks = flags.pop(UNMARK, "")
     try:
-        settings = Settings.from_environment({**DEFAULTS, **os.environ}, _flags(arguments))
+        settings = Settings.from_environment({**DEFAULTS, **os.environ}, flags)
     except SettingsError as error:
         print(error, file=sys.stderr)  # noqa: T201  before there is a log
         return USAGE_ERROR
+    if unmarks:
+        from dra_operator.unmark_program import unmark_nodes  # noqa: PLC0415  as below
+
+        return asyncio.run(unmark_nodes(settings))
     # Only now, since Kopf takes a second to import. A quarter of that would go into looking for garbage.
     gc.disable()
     from dra_operator.program import run  # noqa: PLC0415
@@ -48,6 +56,8 @@ def _flags(arguments: Sequence[str] | None) -> Mapping[str, str]:
         epilog=EXAMPLES,
     )
     parser.add_argument("--version", action="version", version=f"%(prog)s {__version__}")
+    meaning = "After uninstalling: remove the annotations, taints and cordons that are left on nodes, and exit."
+    parser.add_argument(UNMARK, dest=UNMARK, action="store_const", const="true", help=meaning)
     advanced = parser.add_argument_group("advanced settings")
     for setting in SETTINGS:
         default = DEFAULTS.get(setting.variable, setting.default)

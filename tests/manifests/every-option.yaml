@@ -35,6 +35,7 @@ defaultQueue: {enabled: true, resources: {gpu: {quota: 2}}}
 priorityClasses: {enabled: true}
 soleScheduler: {enabled: true, nodeName: control-plane-1}
 tenants: {enabled: true, sharedQueues: []}
+uninstallHook: {enabled: true}
 queueReaders: [system:authenticated]
 view:
   enabled: true

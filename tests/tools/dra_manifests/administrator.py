@@ -18,6 +18,7 @@ PAGE = ROOT / "docs/operate/install.md"
 REGISTRY = "registry.example.com"
 HANG_SECONDS = 200
 DRA = f'dra() {{ "{sys.executable}" -m dra_cli "$@"; }}\n'
+DRA += f'dra-operator() {{ "{sys.executable}" -m dra_operator "$@"; }}\n'
 
 
 def documented(words: str) -> str:

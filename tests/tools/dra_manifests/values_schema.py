@@ -105,6 +105,7 @@ def values_schema() -> Json:
             resources=of_shard["resources"],
             pod=_defined("pod"),
         ),
+        uninstallHook=_object(enabled=FLAG),
         flowSchema=_object(enabled=FLAG, priorityLevel=NAME),
         service=_object(enabled=FLAG, annotations=LABELS),
         monitoring=_object(

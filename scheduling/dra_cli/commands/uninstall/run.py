@@ -19,7 +19,8 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS
+from dra_operator.api.leftover_marks import unmarking_patch
+from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS, NODES
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 
@@ -35,6 +36,7 @@ BESIDE_KARPENTER = (
     "these have or may launch machines. Keep Karpenter's with `dra uninstall --without karpenter`. End ours while the "
     "operator runs, by name and not with --all, or keep the nodes (docs/operate/install.md)"
 )
+UNMARK = "Once the operator is gone, run `dra-operator --unmark-nodes`"
 FINALIZERS = "deleting the CRDs would wait for these finalizers. Delete the objects while their controller runs"
 
 
@@ -66,7 +68,18 @@ async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[
         advice = MACHINES if all(map(_is_own, others)) else BESIDE_KARPENTER
     problems = _problems(contents, set(map(_name, machines)), advice)
     raise_if_any((*problems, *await _helm_problems(cluster, installed)))
+    await _warn_of_marks(cluster)
     return installed
+
+
+async def _warn_of_marks(cluster: ExaminedCluster) -> None:
+    try:
+        marked = [one["metadata"]["name"] for one in await _items(cluster, NODES.path) if unmarking_patch(one)]
+    except ApiError as error:
+        sys.stderr.write(f"warning: could not check the nodes for our marks ({error}). {UNMARK}\n")
+        return
+    if marked:
+        sys.stderr.write(f"warning: our marks keep autoscalers or pods away from {some_of(marked)}. {UNMARK}\n")
 
 
 def _problems(contents: Iterable[Json], machines: set[str], advice: str) -> Iterator[InputProblem]:
