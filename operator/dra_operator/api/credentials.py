@@ -31,7 +31,14 @@ class Opener(Protocol):
     """Opens a session for Kopf."""
 
     def __call__(
-        self, headers: Mapping[str, str], tls: None, accepted: Callable[[], None], /, *, connection: Connection
+        self,
+        headers: Mapping[str, str],
+        tls: None,
+        accepted: Callable[[], None],
+        /,
+        *,
+        connection: Connection,
+        tolerates_refusal: Callable[[], bool],
     ) -> aiohttp.ClientSession:
         """Return a session that follows the connection; `accepted` is to be called when the server has let it in."""
 
@@ -115,26 +122,32 @@ class Access:
             self._connection.close()
 
     async def log_in(self) -> kopf.AiohttpSession | None:
-        """Return a session for Kopf, at first and whenever the server refused the last one; None to give up."""
+        """Return a session for Kopf, at first and whenever it has closed the last one; None to give up."""
         if self._logins and not await self.refused():
             return None
         self._logins += 1
-        session = self._open_session({}, None, self.accepted, connection=self.connection)
+        session = self._open_session(
+            {}, None, self.accepted, connection=self.connection, tolerates_refusal=self.tolerates_refusal
+        )
         return kopf.AiohttpSession(server=self.connection.origin, aiohttp_session=session)
 
     async def refused(self) -> bool:
         """Pause after a refusal, longer each time, and read the credentials again; False if it is no use any more."""
-        now = self._clock()
-        if self._refused_since is None:
-            self._refused_since = now
-        elif now - self._refused_since > REFUSED_SECONDS:
-            _log.error("the API server refuses our credentials", seconds=round(now - self._refused_since))
+        if not self.tolerates_refusal():
+            _log.error("the API server refuses our credentials", seconds=REFUSED_SECONDS)
             return False
         _log.warning("the API server refused our credentials; reading them again", turn=self._refusals + 1)
         await asyncio.sleep(REFUSALS.pause(self._refusals + 1))
         self._refusals += 1
         await self.refresh()
         return True
+
+    def tolerates_refusal(self) -> bool:
+        """Record a refusal, and return whether the server is to be asked again."""
+        now = self._clock()
+        if self._refused_since is None:
+            self._refused_since = now
+        return now - self._refused_since <= REFUSED_SECONDS
 
     def adopt(self, session: aiohttp.ClientSession) -> None:
         """Keep the token of a session fresh that does not follow the connection itself."""

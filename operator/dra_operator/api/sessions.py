@@ -2,6 +2,7 @@
 
 import asyncio
 import ssl
+from collections.abc import Callable
 from http import HTTPStatus
 from typing import Any
 
@@ -19,16 +20,23 @@ SEND_AGAIN = frozenset({HTTPStatus.TEMPORARY_REDIRECT, HTTPStatus.PERMANENT_REDI
 """The redirects that ask for the same request at another URL. After others a write may be applied, or become a GET."""
 
 
-def new_session(connection: Connection, *, limit: int, **options: Any) -> aiohttp.ClientSession:  # noqa: ANN401  aiohttp's
+def new_session(
+    connection: Connection,
+    *,
+    limit: int,
+    tolerates_refusal: Callable[[], bool] = lambda: False,
+    **options: Any,  # noqa: ANN401  aiohttp's
+) -> aiohttp.ClientSession:
     """Return a session with at most `limit` connections of its own, 0 for any number.
 
     It takes URLs below `connection.origin`, so paths are the API's own also where the server has a prefix.
+    While it `tolerates_refusal`, a 401 is raised like a broken connection, and the next try has new credentials.
     """
     proxy = connection.proxy
     return aiohttp.ClientSession(
         connector=_SocksConnector(proxy, limit) if proxy and proxy.is_socks else aiohttp.TCPConnector(limit=limit),
         cookie_jar=aiohttp.DummyCookieJar(),
-        middlewares=(_Route(connection),),
+        middlewares=(_Route(connection, tolerates_refusal),),
         **options,
     )
 
@@ -45,8 +53,8 @@ async def current_credentials(connection: Connection) -> Credentials:
 class _Route:
     """Prepares every request, also those that Kopf makes."""
 
-    def __init__(self, connection: Connection) -> None:
-        self._connection = connection
+    def __init__(self, connection: Connection, tolerates_refusal: Callable[[], bool]) -> None:
+        self._connection, self._tolerates_refusal = connection, tolerates_refusal
         server, proxy = URL(connection.server), connection.proxy
         self._origin = (server.scheme, server.raw_host, server.port)
         self._prefix = server.raw_path.rstrip("/")
@@ -61,7 +69,7 @@ class _Route:
         except ConnectionError as error:
             raise aiohttp.ClientConnectionError(str(error)) from None
         if request.session.closed:
-            # Kopf closes it after a 401, and aiohttp would fail an assertion that ends the process.
+            # Kopf closes it to log in anew, and aiohttp would fail an assertion that ends the process.
             raise aiohttp.ClientConnectionError("the session was closed while its credentials were read")
         if self._prefix:
             request.url = url.with_path(self._prefix + url.raw_path, encoded=True, keep_query=True)
@@ -76,6 +84,10 @@ class _Route:
         response = await _send_once(request, send)
         if response.status == HTTPStatus.UNAUTHORIZED:
             connection.refused(credentials)
+            if self._tolerates_refusal():
+                # Kopf would close the session under all other requests, and not every one of them survives that.
+                response.close()
+                raise aiohttp.ClientConnectionError("the API server refused our credentials (401)")
         return response
 
 

@@ -7,7 +7,8 @@ noted on the way. A list is taken in a page at a time: Kopf would start a task f
 
 import asyncio
 import ssl
-from collections.abc import AsyncIterator, Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from contextlib import contextmanager
 from http import HTTPStatus
 from types import SimpleNamespace
 from typing import Any
@@ -64,6 +65,7 @@ def open_session(
     accepted: Callable[[], None],
     *,
     connection: ApiConnection | None = None,
+    tolerates_refusal: Callable[[], bool] = lambda: False,
 ) -> aiohttp.ClientSession:
     """Return a session for Kopf's lists and watches; `accepted` is called when the server has taken the credentials.
 
@@ -86,8 +88,20 @@ def open_session(
     trace.on_request_start.append(requested)
     options: dict[str, Any] = {"headers": headers, "response_class": ObservedResponse, "trace_configs": [trace]}
     if connection is not None:
-        return new_session(connection, limit=0, **options)
+        return new_session(connection, limit=0, tolerates_refusal=tolerates_refusal, **options)
     return aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=0, ssl=tls or True), **options)
+
+
+@contextmanager
+def _reading() -> Iterator[None]:
+    """Let a connection that was closed between two reads count as broken. Kopf would end the process."""
+    try:
+        yield
+    except RuntimeError as error:
+        # aiohttp has no class for this.
+        if str(error) != "Connection closed.":
+            raise
+        raise aiohttp.ClientConnectionError(str(error)) from error
 
 
 class _Response(aiohttp.ClientResponse):
@@ -121,6 +135,10 @@ class _Response(aiohttp.ClientResponse):
         self.status = HTTPStatus.OK
         self.content = _Expired(self.content)  # type: ignore[assignment]
         return self
+
+    async def read(self) -> bytes:
+        with _reading():
+            return await super().read()
 
     async def json(self, **options: Any) -> Any:  # noqa: ANN401  the signature of aiohttp
         watch = self._watch()
@@ -184,8 +202,9 @@ class WatchStream:
     async def iter_chunked(self, size: int) -> AsyncIterator[bytes]:
         """Yield the lines that Kopf has to read."""
         try:
-            async for lines in self._lines(size):
-                yield lines
+            with _reading():
+                async for lines in self._lines(size):
+                    yield lines
         except aiohttp.ClientError:
             if not self._observed.is_mute:
                 raise

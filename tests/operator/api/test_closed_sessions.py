@@ -1,4 +1,4 @@
-"""Kopf closes its session after a 401, while other requests still wait for new credentials."""
+"""Kopf closes its session to log in anew, while other requests still wait for new credentials."""
 
 import asyncio
 import threading
