@@ -81,6 +81,7 @@ from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.held_room import HeldRoom
 from dra_scheduling.state.hold_book import HoldBook
+from dra_scheduling.state.kubelet_rejections import KubeletRejections
 from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.state.refused_evictions import RefusedEvictions
@@ -188,6 +189,8 @@ class Cluster:
         view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)
         self.failed_starts = FailedStarts(self.jobs)
         view = view._replace(waste=self.waste, reservations=self.reservations, failed_starts=self.failed_starts)
+        self.rejections = KubeletRejections()
+        view = view._replace(rejections=self.rejections)
         self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
@@ -380,6 +383,7 @@ class Cluster:
             self.placements.let_go(key.name)
             self._images.remove(key.name)
             self.waste.forget_node(key.name)
+            self.rejections.forget_node(key.name)
             self.node_signatures.forget_node(key.name)
             self.pools.forget_node(key.name)
             self.changes.changed(key.name)
@@ -444,6 +448,8 @@ class Cluster:
         change = self._foreign.add(pod) if self.is_bound_by_others(pod) else None
         if change is None:
             change = self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)
+            if pod.is_rejected and pod.spec.scheduler_name in self.scheduler_names:
+                self.rejections.add(pod)
         self.faults.pod_changed(pod.key, pod)
         return change
 

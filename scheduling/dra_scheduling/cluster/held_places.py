@@ -16,9 +16,11 @@ LONGEST_ANNOTATION = 256
 
 
 def is_usable(cluster: Cluster, node: str, pod: Pod) -> bool:
-    """Whether the node is there, and not cordoned, tainted or labeled against such a pod."""
+    """Whether the node is there, is not cordoned, tainted or labeled against such a pod, and does not reject it."""
     state = cluster.nodes.get(node)
-    return state is not None and static_refusal(pod, state.node) is None
+    return (
+        state is not None and static_refusal(pod, state.node) is None and node not in cluster.rejections.avoided_by(pod)
+    )
 
 
 def controller_of(pod: Pod) -> Beneficiary:

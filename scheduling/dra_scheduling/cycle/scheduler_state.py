@@ -33,6 +33,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.provisioning.pending_changes import VanishedPool
 from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.state.kubelet_rejections import KubeletRejection
 
 
 class SchedulerState(Value, frozen=True, kw_only=True):
@@ -49,6 +50,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     evictions: DecidedState = DecidedState()
     faults: FaultState = FaultState()
     collisions: CollisionState = CollisionState()
+    rejections: tuple[KubeletRejection, ...] = ()
+    rejections_time: float | None = None
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     charges: tuple[tuple[DeviceID, Charge], ...] = ()
     kept_queues: dict[str, str] = field(default_factory=dict)

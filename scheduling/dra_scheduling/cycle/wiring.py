@@ -35,6 +35,7 @@ from dra_scheduling.cycle.part import LoopParts
 from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
 from dra_scheduling.cycle.pending.new_eviction_rights import ShareChanges, VictimChanges
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
+from dra_scheduling.cycle.pending.rejection_expiry import RejectionExpiry
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
@@ -175,6 +176,7 @@ class Wiring:
             DetachingVolumes(cluster, known.awaited_detaches),
             self.faults,
             self.colliding,
+            RejectionExpiry(cluster.rejections, known.rejections, known.rejections_time),
             # Before `repair`, which asks it for the gangs that want a spare.
             self.replacements,
             self.repair,

@@ -27,6 +27,7 @@ from dra_scheduling.jobs.ready_backoff import FailedStarts
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort
+from dra_scheduling.state.kubelet_rejections import KubeletRejections
 from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.topology.domains import Domains, DomainScore
@@ -79,6 +80,7 @@ class RuleView(NamedTuple):
     waste: DeviceWaste | None = None
     reservations: ReservedNodes | None = None
     failed_starts: FailedStarts | None = None
+    rejections: KubeletRejections | None = None
 
 
 class OnlyRequests:

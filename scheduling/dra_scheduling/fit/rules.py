@@ -37,6 +37,7 @@ from dra_scheduling.fit.plugins.node_unschedulable import NodeInitialized, NodeU
 from dra_scheduling.fit.plugins.node_volume_limits import NodeVolumeLimits
 from dra_scheduling.fit.plugins.pod_topology_spread import PodTopologySpread
 from dra_scheduling.fit.plugins.queue_limits import QueueLimitsRule
+from dra_scheduling.fit.plugins.rejecting_nodes import RejectingNodes
 from dra_scheduling.fit.plugins.reservation import Reservation
 from dra_scheduling.fit.plugins.taint_toleration import TaintToleration
 from dra_scheduling.fit.plugins.unready_nodes import UnreadyNodes
@@ -67,6 +68,7 @@ RULES: tuple[Rule[Any], ...] = (
     *NODE_RULES,
     HeldForGang(),
     UnreadyNodes(),
+    RejectingNodes(),
     NodePorts(),
     VolumeRestrictions(),
     NodeVolumeLimits(),

@@ -189,6 +189,7 @@ def as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None]
     before, held_nodes = cluster.reservations.now, cluster.gang_nodes.holds
     expired = [one for one in cluster.holds if one.until is not None and one.until <= now]
     cluster.holds.lift(expired)
+    rejections_time, cluster.rejections.now = cluster.rejections.now, now
     cluster.reservations.now, cluster.reservations.is_protected = now, partial(is_protected, cluster)
     try:
         with standing_in(cluster, filter(cluster.is_pending, [pod])):
@@ -198,7 +199,7 @@ def as_the_loop_has_it(cluster: Cluster, pod: Pod, now: float) -> Iterator[None]
     finally:
         cluster.gang_nodes.update(held_nodes)
         cluster.holds.put(*expired)
-        cluster.reservations.now = before
+        cluster.reservations.now, cluster.rejections.now = before, rejections_time
 
 
 def _with_supply(cluster: Cluster, explanation: Explanation, now: str) -> Explanation:

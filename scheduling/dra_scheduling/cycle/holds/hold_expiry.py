@@ -8,7 +8,7 @@ from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.cycle.holds.held_moves import needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.crds.holds import QUOTA, Hold, upgraded
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import Node, Pod
 
 
 class HoldEnds(LoopPart):
@@ -24,8 +24,11 @@ class HoldEnds(LoopPart):
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent:
         """End the holds of places that a node no longer offers; return whom it could help that holds have ended."""
-        if self._book and isinstance(change.value, Node) and (wake or change.is_removed):
-            self._end_unusable(self._book.on(change.value.name))
+        if self._book:
+            if isinstance(value := change.value, Node) and (wake or change.is_removed):
+                self._end_unusable(self._book.on(value.name))
+            elif isinstance(value, Pod) and value.is_rejected:
+                self._end_unusable(self._book.on(value.spec.node_name))
         return self._book.take_freed()
 
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol

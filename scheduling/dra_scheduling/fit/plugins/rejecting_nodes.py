@@ -1,0 +1,35 @@
+"""Keeps pods off the nodes whose kubelet keeps rejecting pods like them."""
+
+from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.kubelet_rejections import Avoidance
+
+
+class RejectingNodes(Rule[dict[str, Refusal]]):
+    """Refuses these nodes. A score would not do: each rejected pod leaves its room free for the next."""
+
+    name = "RejectingNodes"
+    part_of = "NodeAffinity"
+
+    def signature(self, pod: Pod, view: RuleView) -> dict[str, Avoidance] | None:
+        """Return the avoided nodes, None if there are none."""
+        return (view.rejections.avoided_by(pod) or None) if view.rejections else None
+
+    def prepare(self, wanted: Wanted, view: RuleView) -> dict[str, Refusal] | None:
+        """Return the refusal of each avoided node."""
+        avoided = self.signature(wanted.pod, view)
+        return None if avoided is None else {node: _refusal(one) for node, one in avoided.items()}
+
+    def filter(self, prepared: dict[str, Refusal], host: Host) -> Refusal | None:
+        """Return the refusal of an avoided node."""
+        return prepared.get(host.node.name)
+
+
+def _refusal(avoidance: Avoidance) -> Refusal:
+    reason = f" ({avoidance.reason})" if avoidance.reason else ""
+    return refused(
+        "NodeRejectsPods", f"kubelet keeps rejecting pods{reason}", f", next try at {time_of(avoidance.until)}"
+    )

@@ -1,0 +1,136 @@
+"""The pods of ours that kubelets have rejected lately, and the nodes that pods like them avoid for a while.
+
+Most of kubelet's reasons depend on the pod, such as a forbidden sysctl or NUMA alignment, and so concern only its
+controller. A lack of some resource and a failed device plugin concern all pods of the namespace that ask for it. Other
+namespaces follow once two were hit: by `spec.nodeName`, any tenant can have its own pods rejected anywhere.
+
+A rejection outlasts its pod, which a StatefulSet deletes at once, but then not a restart.
+"""
+
+from collections.abc import Iterable, Iterator
+from math import inf
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
+from dra_scheduling.state.node_state import charge_of
+
+MOST_REJECTIONS = 3
+AVOID_SECONDS = 300.0
+WINDOW_SECONDS = 900.0
+"""Longer than a node is avoided, so that one more rejection closes it again."""
+
+
+class Concerned(NamedTuple):
+    """The pods of a controller, or those that ask for a resource. Without a namespace, of all namespaces."""
+
+    namespace: str
+    controller: str = ""
+    resource: str = ""
+
+
+class KubeletRejection(Value, frozen=True):
+    """One rejected pod."""
+
+    time: float
+    uid: str
+    node: str
+    reason: str
+    namespace: str
+    concerned: tuple[Concerned, ...]
+
+
+class Avoidance(NamedTuple):
+    """Until when a node is avoided, and kubelet's last reason."""
+
+    until: float
+    reason: str
+
+
+class KubeletRejections:
+    """The rejections by node. No node is avoided until somebody sets the time, `now`."""
+
+    def __init__(self) -> None:
+        self.now = inf
+        self._by_node: dict[str, dict[str, KubeletRejection]] = {}
+        self._avoided: dict[str, dict[Concerned, Avoidance]] = {}
+        self._nodes_of: dict[Concerned, set[str]] = {}
+        self._outdated: set[str] = set()
+
+    def __bool__(self) -> bool:
+        return bool(self._by_node)
+
+    def __iter__(self) -> Iterator[KubeletRejection]:
+        return (one for some in self._by_node.values() for one in some.values())
+
+    def add(self, pod: Pod) -> None:
+        """Take note of a rejected pod. kubelet gives it a start time, but by the node's clock."""
+        meta, status = pod.metadata, pod.status
+        time = min(max(seconds_of(status.start_time), seconds_of(meta.creation_timestamp)), self.now)
+        if status.reason == ADMISSION_ERROR:
+            resources = charge_of(pod).from_plugin
+        else:
+            resources = (status.reason.removeprefix(OUT_OF),) if status.reason.startswith(OUT_OF) else ()
+        concerned = _concerned(pod, resources)
+        self._put(KubeletRejection(time, meta.uid, pod.spec.node_name, status.reason, meta.namespace, concerned))
+
+    def keep_only(self, rejections: Iterable[KubeletRejection]) -> None:
+        """Know these rejections and no others."""
+        kept = list(rejections)
+        self._outdated.update(self._by_node)
+        self._by_node.clear()
+        for one in kept:
+            self._put(one)
+
+    def forget_node(self, name: str) -> None:
+        """Give the next node of that name a fresh start."""
+        if self._by_node.pop(name, None):
+            self._outdated.add(name)
+
+    def avoided_by(self, pod: Pod) -> dict[str, Avoidance]:
+        """Return the nodes that the pod avoids now, by name. The pod of a DaemonSet has no other, and avoids none."""
+        self._update()
+        if not self._nodes_of or (charge := charge_of(pod)).is_daemon:
+            return {}
+        asked = _concerned(pod, [name for name, amount in charge.amounts.items() if amount])
+        found = sorted((node, self._avoided[node][one]) for one in asked for node in self._nodes_of.get(one, ()))
+        return {node: one for node, one in found if one.until > self.now}
+
+    def next_end(self) -> float | None:
+        """Return when the first avoided node opens to some pods again."""
+        self._update()
+        ends = (one.until for some in self._avoided.values() for one in some.values())
+        return min((end for end in ends if end > self.now), default=None)
+
+    def _put(self, rejection: KubeletRejection) -> None:
+        self._by_node.setdefault(rejection.node, {}).setdefault(rejection.uid, rejection)
+        self._outdated.add(rejection.node)
+
+    def _update(self) -> None:
+        while self._outdated:
+            node = self._outdated.pop()
+            for concerned in self._avoided.pop(node, ()):
+                move_member(self._nodes_of, node, concerned, None)
+            for concerned, avoidance in _avoidances(self._by_node.get(node, {}).values()):
+                self._avoided.setdefault(node, {})[concerned] = avoidance
+                move_member(self._nodes_of, node, None, concerned)
+
+
+def _concerned(pod: Pod, resources: Iterable[str]) -> tuple[Concerned, ...]:
+    """Controllers count by name, since a JobSet makes its Jobs anew. Pods without one count together."""
+    namespace, owner = pod.metadata.namespace, pod.metadata.controller
+    of_resources = (Concerned(where, resource=name) for name in resources for where in dict.fromkeys((namespace, "")))
+    return Concerned(namespace, f"{owner.kind}/{owner.name}" if owner else ""), *of_resources
+
+
+def _avoidances(rejections: Iterable[KubeletRejection]) -> Iterator[tuple[Concerned, Avoidance]]:
+    found: dict[Concerned, list[KubeletRejection]] = {}
+    for one in sorted(rejections, key=lambda one: (one.time, one.uid)):
+        for concerned in one.concerned:
+            found.setdefault(concerned, []).append(one)
+    for concerned, some in found.items():
+        recent = [one for one in some if one.time >= some[-1].time - WINDOW_SECONDS]
+        if len(recent) >= MOST_REJECTIONS and (concerned.namespace or len({one.namespace for one in recent}) > 1):
+            yield concerned, Avoidance(recent[-1].time + AVOID_SECONDS, recent[-1].reason)
