@@ -11,10 +11,11 @@ from dra_binder.gang_barrier import RECHECK_SECONDS, Member
 from dra_binder.outcomes import GiveUp, Retry, Stop
 from dra_binder.plan import Bound, Plan, binding_state, make_plan
 from dra_binder.ports import Ports
-from dra_binder.prechecks import Taken, is_contended, is_written, left_to_others, refusal
+from dra_binder.prechecks import Taken, is_contended, is_written, left_to_others, refusal, unwritten_devices
 from dra_binder.progress import Progress
 from dra_binder.rollback import find_claim
 from dra_binder.volume_steps import check_volumes, volume_readiness, write_volumes
+from dra_binder.yielding import Yield
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
@@ -28,7 +29,7 @@ QUIET_SECONDS = 5.0
 class BindAttempt:
     """One attempt, which adds what is missing of a bind and undoes nothing."""
 
-    __slots__ = ("has_waited", "ports", "progress", "request", "turns")
+    __slots__ = ("has_waited", "ports", "progress", "request", "turns", "yielding")
 
     def __init__(self, progress: Progress, turns: ClaimLocks) -> None:
         self.progress = progress
@@ -36,6 +37,7 @@ class BindAttempt:
         self.request = progress.request
         self.turns = turns
         self.has_waited = False
+        self.yielding = Yield(progress)
 
     async def run(self) -> Bound | Stop:
         """Return that the pod is bound, or why it is not. Raises `ApiError`."""
@@ -48,12 +50,26 @@ class BindAttempt:
             return plan
         return (
             await self._write_claims(plan)
-            or await steps.settle(self.ports, self.progress.claims, self.progress.settings)
+            or await self._until_devices_are_safe(plan)
             or await self._write_volumes(plan)
             or await self._until_ready(plan)
             or await self._until_gang_is_prepared(plan)
+            or await self._until_room_is_free(plan)
             or await steps.bind(self.ports, self.request, plan)
         )
+
+    async def _until_devices_are_safe(self, plan: Plan) -> Bound | Stop | None:
+        claims, settings = self.progress.claims, self.progress.settings
+        devices = {device for claim in claims for device in devices_of(claim.status.allocation)}
+        stop = await steps.settle(self.ports, claims, settings) or await self.yielding.after_writing(plan, devices)
+        return stop or (await steps.settle(self.ports, claims, settings) if self.yielding.has_waited else None)
+
+    async def _until_room_is_free(self, plan: Plan) -> Bound | Stop | None:
+        """Wait for the pods of other schedulers. What was prepared must hold afterwards."""
+        while (stop := await self.yielding.before_binding(plan)) is None and self.yielding.has_waited:
+            if (lost := await self._lost(plan)) is not None:
+                return lost
+        return stop
 
     async def _write_volumes(self, plan: Plan) -> Bound | Stop | None:
         """Write the volumes, which may be irreversible, if the pod still wants them now that its devices are safe."""
@@ -96,12 +112,8 @@ class BindAttempt:
 
     async def _seconds_at_barrier(self, plan: Plan, member: Member, quiet_until: float) -> float | GiveUp | None:
         """The wait ends because every other member has its own limits. What was prepared must hold meanwhile."""
-        lost = await self._readiness(plan)
-        if lost is not None:
-            return lost if isinstance(lost, GiveUp) else GiveUp(f"no longer prepared: {lost.reason}")
-        conflict = find_conflict(self.progress.claims, self.ports.view, self.progress.settings.scheduler_names)
-        if conflict is not None and conflict.is_lost:
-            return GiveUp(f"{conflict}, which has precedence")
+        if (lost := await self._lost(plan)) is not None:
+            return lost
         if member.arrive():
             return None
         if not self.progress.waits_for:
@@ -110,6 +122,14 @@ class BindAttempt:
             self.progress.waits_for = WAITING_FOR_GANG
             await self.progress.record(WAITING_FOR_GANG, PREPARED)
         return RECHECK_SECONDS
+
+    async def _lost(self, plan: Plan) -> GiveUp | None:
+        """Return why what was prepared holds no longer."""
+        lost = await self._readiness(plan)
+        if lost is not None:
+            return lost if isinstance(lost, GiveUp) else GiveUp(f"no longer prepared: {lost.reason}")
+        conflict = find_conflict(self.progress.claims, self.ports.view, self.progress.settings.scheduler_names)
+        return GiveUp(f"{conflict}, which has precedence") if conflict is not None and conflict.is_lost else None
 
     def _keys(self, plan: Plan) -> set[ObjectKey]:
         return plan.volume_keys | {claim.key for claim in self.progress.claims}
@@ -137,12 +157,7 @@ class BindAttempt:
 
     async def _write_claims(self, plan: Plan) -> Bound | Stop | None:
         ports = self.ports
-        known = await self._read_claims(plan)
-        if isinstance(known, dict) and is_contended(plan, known, ports.view):
-            # kube-scheduler remembers a device once, however many claims hold it: when one of two claims lets go, it
-            # gives the device out again. So what it has decided already shall be seen before anything is written.
-            await ports.clock.sleep(self.progress.settings.stand_back_seconds)
-            known = await self._read_claims(plan)
+        known = await self._uncontested_claims(plan)
         if not isinstance(known, dict):
             return known
         if self.progress.waits_for and not is_written(plan, known, ports.view):
@@ -161,6 +176,23 @@ class BindAttempt:
         self.progress.claims = tuple(written)
         stopped = None if special is None else await steps.show_in_pod(ports, self.request, plan, special)
         return stopped or await steps.show_taken_of_node(ports, self.request, plan, special)
+
+    async def _uncontested_claims(self, plan: Plan) -> dict[ObjectKey, ResourceClaim] | Bound | Stop:
+        """Read the claims once what other schedulers have decided can be seen.
+
+        kube-scheduler remembers a device once, however many claims hold it: when one of two claims lets go, it gives
+        the device out again. So undoing a write is not as good as not making it.
+        """
+        ports, known = self.ports, await self._read_claims(plan)
+        if ports.other_schedulers is None and isinstance(known, dict) and is_contended(plan, known, ports.view):
+            await ports.clock.sleep(self.progress.settings.stand_back_seconds)
+            return await self._read_claims(plan)
+        while isinstance(known, dict):
+            stop = await self.yielding.before_writing(plan, unwritten_devices(plan, known, ports.view))
+            if stop or not self.yielding.has_waited:
+                return stop or known
+            known = await self._read_claims(plan)
+        return known
 
     async def _read_claims(self, plan: Plan) -> dict[ObjectKey, ResourceClaim] | Stop:
         """Return the regular claims by key if the plan may be carried out on them."""

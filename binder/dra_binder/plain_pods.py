@@ -10,7 +10,7 @@ import msgspec
 
 from dra_binder.outcomes import GiveUp, Gone, Retry, Stop, stop_after
 from dra_binder.plan import Bound
-from dra_binder.ports import PodBindings
+from dra_binder.ports import OtherSchedulers, PodBindings
 from dra_binder.rollback import MAX_CONFLICTS
 from dra_binder.settings import ATTEMPTS
 from dra_binder.steps import Unbound, post_binding, read_pod
@@ -31,6 +31,7 @@ class DirectPorts(msgspec.Struct, frozen=True, kw_only=True):
     sleep: Sleep
     may_write: Callable[[], bool]
     unsettled: Callable[[str], None]
+    other_schedulers: OtherSchedulers | None = None
 
 
 class DirectBind:
@@ -65,6 +66,10 @@ class DirectBind:
         for _ in range(MAX_CONFLICTS):
             if not self._ports.may_write():
                 return Gone("this replica does not lead any more")
+            others = self._ports.other_schedulers
+            if others is not None and (obstacle := others.for_room(self._pod, self._node)) is not None:
+                # Deciding again costs no write. An earlier Binding has to be revoked first.
+                return GiveUp(obstacle.reason) if self._is_in_doubt else Gone(obstacle.reason)
             before = with_kept_queue(self._pod, self._queue)
             try:
                 end = await post_binding(self._ports.pods, before, self._node, before.metadata.resource_version)

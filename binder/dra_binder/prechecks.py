@@ -24,7 +24,7 @@ from dra_scheduling.model.claims import (
     ResourceClaim,
 )
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.metadata.fractions import FRACTION_TYPES, INSTEAD, asks_for_fraction, fraction_problem
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Node, Pod, claim_keys
@@ -99,10 +99,14 @@ def is_written(plan: Plan, claims: Mapping[ObjectKey, ResourceClaim], view: View
     return not _unwritten(plan, claims, view)
 
 
+def unwritten_devices(plan: Plan, claims: Mapping[ObjectKey, ResourceClaim], view: View) -> set[DeviceID]:
+    """Return the devices that the plan would add to claims."""
+    return {device for _, allocation in _unwritten(plan, claims, view) for device in devices_of(allocation)}
+
+
 def is_contended(plan: Plan, claims: Mapping[ObjectKey, ResourceClaim], view: View) -> bool:
     """Whether another scheduler may be giving out the devices that the plan would add to claims."""
-    unwritten = _unwritten(plan, claims, view)
-    pools = {device.pool_key for _, allocation in unwritten for device in devices_of(allocation)}
+    pools = {device.pool_key for device in unwritten_devices(plan, claims, view)}
     if not pools:
         return False
     classes = {name for claim in claims.values() for name in classes_of(claim.spec.devices.requests)}

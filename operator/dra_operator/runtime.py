@@ -118,6 +118,7 @@ class Runtime:
             progress=partial(self._progress, ResourceClaim),
             clock=self._clock,
             features=settings.feature_gates,
+            yield_seconds=settings.yield_seconds if {Role.SCHEDULER, Role.BINDER}.intersection(settings.roles) else 0,
         )
         read = partial(open_connection, settings.kubeconfig, settings.context)
         self.access = Access(partial(open_session, self.watches), clock=self._clock, read=read)
@@ -301,6 +302,7 @@ class Runtime:
                 scope=self._scope,
                 unread=frozenset(KIND_NAMES[one.kind] for one in self._unread),
                 is_listed=self._synced.is_set,
+                room=self.view.room,
             )
         if role is Role.BINDER:
             report = EventReport(recorder)

@@ -181,6 +181,16 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     backoff_limit: Annotated[
         int, whole_number("Failed attempts to bind before the pod is scheduled again (spec.backoffLimit).", 0, 1_000)
     ] = DEFAULT_BACKOFF_LIMIT
+    yield_seconds: Annotated[
+        float,
+        duration(
+            "Leave room to a pod of another scheduler that may be on its way to it, until that scheduler has "
+            "made no progress for this long. off or 0: never yield.",
+            0,
+            3_600,
+            off=0,
+        ),
+    ] = 30.0
     settle_seconds: Annotated[
         float,
         duration(

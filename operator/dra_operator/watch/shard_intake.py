@@ -157,7 +157,18 @@ class ShardIntake(Intake):
             if self._leaves_out(kind, raw):
                 return Novelty.NOTHING
             self._left_out.forget(kind, raw_key(raw), raw["metadata"]["uid"])
-        return super()._take(kind, event, raw)
+        known = self._cache.get(Pod, raw_key(raw)) if kind is Pod else None
+        novelty = super()._take(kind, event, raw)
+        if known is not None and not known.spec.node_name and novelty is Novelty.NEWS:
+            self._leave_out_if_bound_elsewhere(raw)
+        return novelty
+
+    def _leave_out_if_bound_elsewhere(self, pod: Raw) -> None:
+        """Let go of a pod of another scheduler, which was needed only while it could have come to the shard's nodes."""
+        is_foreign = not self._scope.schedules(pod["spec"].get("schedulerName", ""))
+        if is_foreign and (places := self._needs.places_elsewhere(Pod, pod)) is not None:
+            self._forget(Pod, raw_key(pod), pod["metadata"]["uid"])
+            self._left_out.note(Pod, raw_key(pod), Omission(pod["metadata"]["uid"], places))
 
     def _keep(self, value: KubernetesObject, event: str | None) -> Novelty:
         kind, key = name = type(value), key_of(value)

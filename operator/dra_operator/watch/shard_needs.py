@@ -92,6 +92,9 @@ class ShardNeeds:
                 return None
             places += map(speaker_place, speakers)
             places += () if spec.get("nodeName") else (SHARD_PLACE + shard,)
+        elif not spec.get("nodeName"):
+            # It may be on its way to a node of any shard.
+            return None
         if self._shard.is_default and any(
             share_named(one.get("resourceClaimTemplateName") or "") for one in spec.get("resourceClaims") or ()
         ):

@@ -33,6 +33,7 @@ from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.backfill import ReservedNodes
+from dra_scheduling.fit.contested_room import ContestedRoom
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClassCache
 from dra_scheduling.fit.ranking.node_signatures import SignatureIndex
@@ -41,6 +42,7 @@ from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.scoring.device_waste import DeviceWaste
 from dra_scheduling.fit.scoring.profiles import PACK, Profile
+from dra_scheduling.inbound.inbound_pods import InboundPods
 from dra_scheduling.inventory import Inventory, nominees_of
 from dra_scheduling.inventory.replacements import without_our_cordon
 from dra_scheduling.jobs.broken_gangs import Repairs
@@ -128,6 +130,7 @@ class Cluster:
         delegates: bool = False,
         close_attributes: CloseAttributes = DEFAULT_CLOSE,
         unread_kinds: frozenset[str] = frozenset(),
+        yield_seconds: float = 0.0,
     ) -> None:
         self.scheduler_names = as_names(scheduler_names)
         self.journal = Journal()
@@ -191,7 +194,10 @@ class Cluster:
         view = view._replace(waste=self.waste, reservations=self.reservations, failed_starts=self.failed_starts)
         self.rejections = KubeletRejections()
         view = view._replace(rejections=self.rejections)
-        self._rulebook = Rulebook(rules, view, profile)
+        names, self.contested = self.scheduler_names, ContestedRoom()
+        self.inbound = InboundPods(names, yield_seconds, self.pools, self.classes) if yield_seconds else None
+        """The unbound pods of other schedulers, where we yield to them."""
+        self._rulebook = Rulebook(rules, view._replace(contested=self.contested), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
         self.runs = Runs(self.node_signatures)
@@ -207,12 +213,16 @@ class Cluster:
 
     def apply(self, value: KubernetesObject) -> ClusterEvent:
         """Add an object or take over its new state; return what kind of pending pods this could help."""
+        if self.inbound is not None:
+            self.inbound.apply(value)
         change = self._handlers(type(value)).apply(value)
         is_charged = self.queues.revision or type(value) is ResourceSlice
         return change | self.charges.observed(type(value), value) if is_charged else change
 
     def remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object; return what kind of pending pods this could help."""
+        if self.inbound is not None:
+            self.inbound.remove(kind, key)
         if kind is Pod:
             # Its claims stay charged to its queue until they are deallocated.
             self.charges.book()

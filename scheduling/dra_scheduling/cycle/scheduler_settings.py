@@ -57,6 +57,8 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     patience_seconds: float | None = None
     unread_kinds: frozenset[str] = frozenset()
     """The kinds of groups, as in a `JobKey`, of which the cluster may have objects that this scheduler is not shown."""
+    yield_seconds: float = 0.0
+    """How long a pod of another scheduler may be on its way without a sign of progress; 0 where none is at work."""
 
     def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
         """Return an empty cluster with these settings."""
@@ -73,6 +75,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
             delegates=self.delegates,
             close_attributes=self.close_attributes,
             unread_kinds=self.unread_kinds,
+            yield_seconds=self.yield_seconds,
         )
         self.configure(cluster)
         return cluster

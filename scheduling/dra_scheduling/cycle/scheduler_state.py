@@ -7,7 +7,9 @@ from msgspec import field
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.charges.entries import LastCharge
+from dra_scheduling.cycle.attempts.lost_room import LostState
 from dra_scheduling.cycle.attempts.mix_learning import MixState
+from dra_scheduling.cycle.attempts.yielding import YieldState
 from dra_scheduling.cycle.background.searches import BackgroundState
 from dra_scheduling.cycle.evictions.colliding_pods import CollisionState
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
@@ -82,6 +84,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     node_claims: tuple[NodeClaim, ...] = ()
     mix: MixState = MixState()
     background: BackgroundState = BackgroundState()
+    yielding: YieldState | None = None
+    lost_room: LostState = LostState()
 
 
 keep_old_names(__name__)

@@ -8,7 +8,9 @@ from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import StatementDecisions
 from dra_scheduling.cycle.attempts.job_attempts import JobAttempts
+from dra_scheduling.cycle.attempts.lost_room import LostRoom
 from dra_scheduling.cycle.attempts.mix_learning import MixLearning
+from dra_scheduling.cycle.attempts.yielding import Yielding
 from dra_scheduling.cycle.background.searches import Background, BackgroundSearches
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event
@@ -127,6 +129,10 @@ class Wiring:
             removes_nodes=self.provisioner is not None and self.disruptor is not None,
             eviction=eviction,
         )
+        yielding = lost = None
+        if cluster.inbound is not None:
+            yielding = Yielding(cluster, cluster.inbound, pods.queue, known.yielding)
+            lost = LostRoom(cluster, cluster.inbound, pods.queue, known.lost_room)
         self.attempts = JobAttempts(
             cluster,
             pods,
@@ -135,6 +141,8 @@ class Wiring:
             self.preemption,
             reservations=self.reservations,
             searches=self.searches,
+            yielding=yielding,
+            lost=lost,
             deadlines=deadlines,
             reporter=reporter,
         )
@@ -167,6 +175,8 @@ class Wiring:
         self.hooks = LoopParts(
             # First, so that a pod is in the queue before another part wakes it.
             pods,
+            yielding,
+            lost,
             self.stale,
             self.unready,
             self.victims,

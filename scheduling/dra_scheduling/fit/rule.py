@@ -17,6 +17,7 @@ from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, ReasonFacts, 
 from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.charges.queue_limits import Headroom
 from dra_scheduling.fit.backfill import ReservedNodes
+from dra_scheduling.fit.contested_room import ContestedRoom
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking.node_ranking import OnlyNodes
@@ -81,6 +82,7 @@ class RuleView(NamedTuple):
     reservations: ReservedNodes | None = None
     failed_starts: FailedStarts | None = None
     rejections: KubeletRejections | None = None
+    contested: ContestedRoom | None = None
 
 
 class OnlyRequests:

@@ -35,6 +35,7 @@ from dra_scheduling.fit.plugins.node_ports import NodePorts
 from dra_scheduling.fit.plugins.node_resources_fit import NodeResourcesFit
 from dra_scheduling.fit.plugins.node_unschedulable import NodeInitialized, NodeUnschedulable
 from dra_scheduling.fit.plugins.node_volume_limits import NodeVolumeLimits
+from dra_scheduling.fit.plugins.other_schedulers import OtherSchedulers
 from dra_scheduling.fit.plugins.pod_topology_spread import PodTopologySpread
 from dra_scheduling.fit.plugins.queue_limits import QueueLimitsRule
 from dra_scheduling.fit.plugins.rejecting_nodes import RejectingNodes
@@ -75,6 +76,7 @@ RULES: tuple[Rule[Any], ...] = (
     VolumeBindingRule(),
     VolumeZone(),
     Reservation(),
+    OtherSchedulers(),
     PodTopologySpread(),
     InterPodAffinity(),
     AllocatedClaims(),

@@ -79,9 +79,12 @@ class PreemptionDelay(Value, frozen=True):
 
     until: float
     has_failed_binds: bool = False
+    lost_to: str = ""
+    """The scheduler that took the room of its last victims, if that is the cause."""
 
     def __str__(self) -> str:
         cause = ", because its binds keep failing" if self.has_failed_binds else ""
+        cause = f", because {self.lost_to} took the room of its last victims" if self.lost_to else cause
         return f"preemption: delayed until {time_of(self.until)}{cause}"
 
 

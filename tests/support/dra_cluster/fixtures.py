@@ -163,9 +163,9 @@ def planning(world: World) -> Iterator[Planning]:
 
 @pytest.fixture
 def contest(world: World, control_plane: ControlPlane) -> Iterator[World]:
-    """kube-scheduler is at work on the same devices: one may be given out twice, but never for good."""
+    """The stock kube-scheduler is at work on the same devices: one may be given out twice, but never for good."""
     world.is_contested = True
-    control_plane.start_scheduler()
+    control_plane.start_scheduler(is_stock=True)
     yield world
     # Whoever kills it in the middle of something leaves a claim behind that nobody looks after.
     world.mirror.until(lambda: not leftovers(world.mirror, world.namespace), "the schedulers to be at rest")

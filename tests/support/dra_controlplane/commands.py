@@ -125,12 +125,15 @@ def controller_manager_command(
     ]
 
 
-def scheduler_command(programs: Programs, kubeconfig: Path, folder: Path, gates: Sequence[str]) -> list[str]:
-    """The default profile, with a client that does not hold it back."""
+def scheduler_command(
+    programs: Programs, kubeconfig: Path, folder: Path, gates: Sequence[str], *, is_stock: bool = False
+) -> list[str]:
+    """The default profile, with a client that does not hold it back unless it `is_stock`."""
+    limits = {} if is_stock else {"qps": 5000, "burst": 10000}
     configuration = {
         "apiVersion": "kubescheduler.config.k8s.io/v1",
         "kind": "KubeSchedulerConfiguration",
-        "clientConnection": {"kubeconfig": str(kubeconfig), "qps": 5000, "burst": 10000},
+        "clientConnection": {"kubeconfig": str(kubeconfig), **limits},
         "leaderElection": {"leaderElect": False},
     }
     path = folder / "kube-scheduler.yaml"

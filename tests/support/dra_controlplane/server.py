@@ -165,10 +165,12 @@ class ControlPlane:
         self._owned.remove()
         atexit.unregister(self.stop)
 
-    def start_scheduler(self) -> Component:
+    def start_scheduler(self, *, is_stock: bool = False) -> Component:
         """The real kube-scheduler, for pods of ``default-scheduler``, with the rights it has in every cluster."""
         config = self.kubeconfig_for_user("system:kube-scheduler")
-        return self.run("kube-scheduler", scheduler_command(self._programs, config, self.folder, self._gates))
+        return self.run(
+            "kube-scheduler", scheduler_command(self._programs, config, self.folder, self._gates, is_stock=is_stock)
+        )
 
     def end(self, name: str) -> None:
         """Kills a program, which nothing waits for any more."""

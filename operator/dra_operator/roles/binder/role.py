@@ -165,6 +165,7 @@ class BinderRole:
                 dry_runs=KubeDryRuns(patient),
                 revoke=self._open.revoke,
                 is_late=self._terms.is_late,
+                other_schedulers=view.room,
             )
 
         rules = BinderSettings(

@@ -13,6 +13,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_operator.roles.binder.other_schedulers import Rivals
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex, T
+from dra_operator.watch.shared_room import SharedRoom
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.requirements import matches
 from dra_scheduling.devices import INCOMPLETE, NodePlace, PoolIndex, PoolProblem
@@ -43,6 +44,7 @@ class ClusterView:
         progress: Callable[[], int],
         clock: Callable[[], float],
         features: Features = DEFAULT_FEATURES,
+        yield_seconds: float = 0.0,
     ) -> None:
         self._cache = cache
         self.scheduler_names = scheduler_names
@@ -61,10 +63,13 @@ class ClusterView:
         # Pods of ours that went: their claims outlive them for a while, and are no sign of another scheduler.
         self._gone: OrderedDict[str, None] = OrderedDict()
         self._rivals = Rivals(cache, scheduler_names)
+        self.room = SharedRoom(cache, self._pools, scheduler_names, yield_seconds, clock) if yield_seconds else None
 
     def changed(self, value: KubernetesObject) -> None:
         """Take note of an object that is in the cache."""
         self._rivals.changed(value)
+        if self.room is not None:
+            self.room.changed(value)
         match value:
             case Pod():
                 if self._unjudged and value.has_claims and value.spec.scheduler_name in self.scheduler_names:
@@ -86,6 +91,8 @@ class ClusterView:
     def removed(self, value: KubernetesObject) -> None:
         """Take note of an object that has left the cache."""
         self._rivals.removed(value)
+        if self.room is not None:
+            self.room.removed(value)
         match value:
             case ResourceClaim():
                 self._claims_by_device.set(value.key, ())

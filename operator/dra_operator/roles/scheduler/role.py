@@ -45,6 +45,7 @@ from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
+from dra_operator.watch.shared_room import SharedRoom
 from dra_operator.watch.writer import Writer
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cluster import Cluster
@@ -123,7 +124,9 @@ class SchedulerRole:
         scope: ShardScope | None = None,
         unread: frozenset[str] = frozenset(),
         is_listed: Callable[[], bool] = lambda: True,
+        room: SharedRoom | None = None,
     ) -> None:
+        self._room = room
         self._gate, self._scope, self._is_listed = gate, scope, is_listed
         self._catch_up_wanted = asyncio.Event()
         self._scheduler_names = settings.scheduler_name
@@ -185,7 +188,7 @@ class SchedulerRole:
         self._orders = NodeClaimWriter(api, cache, orders, may_write=term.is_leading)
         self._disruptions = DisruptionWriter(api, cache, recorder, ended=self._observe, may_write=term.is_leading)
         binds = Reports(ended=self._bind_request_written, refused=self._not_bound)
-        self._plain = PlainPodBinder(settings, KubePods(api), cache, recorder, binds)
+        self._plain = PlainPodBinder(settings, KubePods(api), cache, recorder, binds, self._room)
         record = USAGE_NAME if settings.own_shard is None else settings.own_shard.record_name
         self._queues = QueueWriter(api, cache, report, may_write=term.has_taken_over, record=record)
         self._groups = GroupWriter(api, cache, report, served=served, may_write=term.has_taken_over)
@@ -416,6 +419,7 @@ def _loop(
 def _loop_settings(settings: Settings, served: tuple[Resource, ...], unread: frozenset[str]) -> SchedulerSettings:
     # Without the CRD nobody could create the groups that pods would wait for.
     found = scheduler_settings(settings, Grouping.WATCHED if POD_GROUPS in served else Grouping.OFF)
+    found = replace(found, yield_seconds=settings.yield_seconds)
     patience = FOREGROUND_SECONDS if settings.background_searches else None
     return replace(found, cache_seconds=CACHE_SECONDS, patience_seconds=patience, unread_kinds=unread)
 

@@ -31,6 +31,7 @@ REMEDIES = {
     "NodeBeingSetUp": "the node is initialized",
     "NodeAvoided": "the time is over, or the EvictionRecord of the gang is deleted",
     "NodeRejectsPods": "the time is over; the status of its failed pods says what kubelet lacks",
+    "YieldingToScheduler": "the other scheduler has bound or refused its pods",
     "NodeHeldForGang": "the gang has started or the pod has a higher priority; or the replaced node is deleted",
     "NodeReserved": "the reserving job has started, or the pod ends in time or has a higher priority in its queue",
     "NodeUnschedulable": "the node is uncordoned",

@@ -17,6 +17,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
+from dra_scheduling.cycle.attempts.lost_room import LostRoom
+from dra_scheduling.cycle.attempts.yielding import Yielding, is_yielding
 from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
 from dra_scheduling.cycle.background.plan_search import find_plan
 from dra_scheduling.cycle.background.search_results import FoundVictims
@@ -68,7 +70,10 @@ class JobAttempts:
         searches: BackgroundSearches,
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
+        yielding: Yielding | None = None,
+        lost: LostRoom | None = None,
     ) -> None:
+        self._yielding, self._lost = yielding, lost
         self.cluster = cluster
         self._pods, self._provisioner, self._forced = pods, provisioner, forced
         self._deadlines, self._reporter = deadlines, reporter
@@ -232,7 +237,7 @@ class JobAttempts:
             self._pods.queue.failed(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
-        remarks = remarks_on(self.cluster, found)
+        remarks = (*remarks_on(self.cluster, found), self._lost and self._lost.remark(found))
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             explained = self._forced.explained(outcome)
@@ -275,8 +280,9 @@ class JobAttempts:
             held = promises.valid(held, now)
         tried = promises.in_promised_subgroups(pods) if held else pods
         places = beside_promises(self.cluster, held, search or TO_THE_END, now) if held else search or TO_THE_END
+        places = places if self._yielding is None else self._yielding.around(places)
         found, steps = allocate_job(self.cluster, tried, budget, self.hints, places)
-        if held:
+        if held and not any(map(is_yielding, found)):
             found = promises.after_attempt(held, pods, found, now)
         if not found or isinstance(found[0], Assignment):
             return found, steps
@@ -284,8 +290,9 @@ class JobAttempts:
         refused = refused_among(self.cluster, found)
         if not self._may_evict(refused, now):
             return found, steps
-        if now < (end := max(self._pods.evicts_from(one.pod) for one in refused)):
-            searched, more = self._preemption.delayed(refused, end), 0
+        lost = self._lost and self._lost.delay(pods, now)
+        if now < (end := lost.until if lost else max(self._pods.evicts_from(one.pod) for one in refused)):
+            searched, more = self._preemption.delayed(refused, end, lost.lost_to if lost else ""), 0
         elif self._fits_soon(refused, budget, search or TO_THE_END):
             searched, more = self._preemption.needless(refused), 0
         else:
@@ -336,7 +343,8 @@ class JobAttempts:
                 was_promised = reported.was_promised or self._promises.is_withdrawn(reported.pod)
                 queue = self.cluster.jobs.queue_to_keep(reported.pod)
                 reported = replace(reported, queue=queue, was_promised=was_promised)
-            if reported is not None:
+            is_shown = self._yielding is None or self._yielding.is_reported(outcome, now)
+            if reported is not None and is_shown:
                 found.append(reported)
         return found
 
@@ -346,7 +354,8 @@ class JobAttempts:
         if not is_stand_in(outcome.pod):
             self._reporter.decided(outcome)
         if is_reported:
-            self._reservations.note(outcome, now)
+            if not is_yielding(outcome):
+                self._reservations.note(outcome, now)
             self._note_repair(outcome)
 
     def _is_new_blockage(self, outcome: Outcome | None) -> bool:

@@ -186,10 +186,10 @@ class Preemption(LoopPart):
         self._evictions.pass_on((one.pod for one in found.pods if not one.pod.spec.node_name), pods, now)
         self._evictions.decided(units, now, beneficiaries=pods)
 
-    def delayed(self, refused: Sequence[Refused], end: float) -> Sequence[Outcome]:
-        """Return the outcomes of a job that may not evict before `end` because of its failed binds."""
+    def delayed(self, refused: Sequence[Refused], end: float, lost_to: str = "") -> Sequence[Outcome]:
+        """Return the outcomes of a job that may not evict before `end`: its binds fail, or it `lost_to` others."""
         self.promises.retries[refused[0].pod.metadata.uid] = end
-        delay = PreemptionDelay(end, has_failed_binds=True)
+        delay = PreemptionDelay(end, has_failed_binds=not lost_to, lost_to=lost_to)
         return _as_delayed((remarked(one, RemarkKind.VICTIMS, str(delay)) for one in refused), delay)
 
     def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:

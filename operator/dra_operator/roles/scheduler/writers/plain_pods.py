@@ -21,6 +21,7 @@ from dra_operator.metrics import BIND_SECONDS, BINDS
 from dra_operator.roles.scheduler.writers.writer import QueuedWriter, Reports
 from dra_operator.settings import BindRequestsMode, Settings
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.shared_room import SharedRoom
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -35,7 +36,13 @@ class PlainPodBinder(QueuedWriter):
     """The binder of plain pods, with one task for each; `DRA_BIND_CONCURRENCY` of them are under way at a time."""
 
     def __init__(
-        self, settings: Settings, pods: PodBindings, cache: Cache, recorder: Recorder, reports: Reports[Pod]
+        self,
+        settings: Settings,
+        pods: PodBindings,
+        cache: Cache,
+        recorder: Recorder,
+        reports: Reports[Pod],
+        room: SharedRoom | None = None,
     ) -> None:
         super().__init__()
         self._mode = settings.bind_requests
@@ -46,6 +53,7 @@ class PlainPodBinder(QueuedWriter):
         self._recorder = recorder
         self._reports = reports
         self._is_stopping = False
+        self._room = room
 
     def takes(self, group: BindGroup) -> bool:
         """Whether the group is one plain pod. A pod that has a BindRequest already gets its next decision there."""
@@ -71,6 +79,8 @@ class PlainPodBinder(QueuedWriter):
         async with self._slots.taken() as slot:
             with BIND_SECONDS.time():
                 end = await self._carry_out(assignment, may_write, slot)
+        if self._room is not None and not isinstance(end, Bound):
+            self._room.forget(assignment.pod.metadata.uid)
         self._reports.ended(assignment.pod, self._report(assignment, end))
 
     async def _carry_out(
@@ -83,8 +93,12 @@ class PlainPodBinder(QueuedWriter):
             return Gone("the pod has changed since it was scheduled")
         if self._cache.get(Node, ObjectKey("", assignment.node)) is None:
             return Gone("the node no longer exists")
+        if self._room is not None:
+            self._room.expect(pod.key, pod.metadata.uid, assignment.node)
         unsettled = partial(self._unsettled, assignment)
-        ports = DirectPorts(pods=self._pods, sleep=slot.sleep, may_write=may_write, unsettled=unsettled)
+        ports = DirectPorts(
+            pods=self._pods, sleep=slot.sleep, may_write=may_write, unsettled=unsettled, other_schedulers=self._room
+        )
         return await DirectBind(ports, pod, assignment.node, assignment.queue).run(self._attempts)
 
     def _report(self, assignment: Assignment, end: Bound | GiveUp | Gone) -> WriteResult:

@@ -1,0 +1,112 @@
+"""The last look at the room of a decision, just before it is written.
+
+Another scheduler knows nothing of a decision until then. So a pod of it that has appeared meanwhile may be on its way
+to that room, or have it already.
+"""
+
+from collections.abc import Callable, Collection
+from math import inf
+
+from dra_binder.ports import Obstacle
+from dra_operator.watch.cache import Cache
+from dra_scheduling.devices import PoolIndex
+from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.inbound.contests import Contest, amount_contest, device_contest, left_with, these
+from dra_scheduling.inbound.inbound_pods import InboundPods
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.state.node_state import charge_of
+from dra_scheduling.wire import KubernetesObject, key_of
+
+DECISION_AGE = 60.0
+"""How long before it is seen here a decision may have been made."""
+
+
+class SharedRoom:
+    """`dra_binder.ports.OtherSchedulers` over the cache. Its owner keeps `pools` current."""
+
+    def __init__(
+        self, cache: Cache, pools: PoolIndex, names: frozenset[str], seconds: float, clock: Callable[[], float]
+    ) -> None:
+        self._cache, self._clock = cache, clock
+        self._classes = ClassIndex()
+        self._inbound = InboundPods(names, seconds, pools, self._classes)
+        self._decided: dict[str, dict[str, tuple[ObjectKey, float]]] = {}
+        """By node and UID, the pods that we are about to bind there, and since when."""
+        self._node_of: dict[str, str] = {}
+        self._entered: dict[str, tuple[float, str]] = {}
+        """By node, when which other scheduler was last seen to bind a pod there."""
+
+    def changed(self, value: KubernetesObject) -> None:
+        """Take note of an object that is in the cache."""
+        self._inbound.advance(self._clock())
+        if isinstance(value, Pod) and (node := value.spec.node_name):
+            self.forget(value.metadata.uid)
+            known = self._inbound.room.pods_on(node).get(value.key)
+            is_new = known is None or known.metadata.uid != value.metadata.uid
+            if is_new and self._inbound.is_foreign(value) and not value.is_finished:
+                self._entered[node] = self._inbound.now, value.spec.scheduler_name
+        elif isinstance(value, BindRequest):
+            if value.has_ended or value.spec.promise is not None:
+                self.forget(value.pod_uid)
+            else:
+                self.expect(value.pod_key, value.pod_uid, value.spec.selected_node)
+        elif isinstance(value, DeviceClass):
+            self._classes.apply(value)
+        self._inbound.apply(value)
+
+    def removed(self, value: KubernetesObject) -> None:
+        """Take note of an object that has left the cache."""
+        self._inbound.advance(self._clock())
+        self.forget(value.pod_uid if isinstance(value, BindRequest) else value.metadata.uid)
+        if isinstance(value, DeviceClass):
+            self._classes.remove(value.metadata.name)
+        self._inbound.remove(type(value), key_of(value))
+        if isinstance(value, Pod) and not self._inbound.room.pods_on(value.spec.node_name):
+            self._entered.pop(value.spec.node_name, None)
+
+    def expect(self, pod: ObjectKey, uid: str, node: str) -> None:
+        """Count a pod of ours on the node until it is seen bound, or forgotten."""
+        if self._node_of.get(uid) != node:
+            self.forget(uid)
+            self._node_of[uid] = node
+            self._decided.setdefault(node, {})[uid] = pod, self._clock()
+
+    def forget(self, uid: str) -> None:
+        """Count a decision no longer."""
+        if (node := self._node_of.pop(uid, None)) is not None:
+            del self._decided[node][uid]
+            if not self._decided[node]:
+                del self._decided[node]
+
+    def for_room(self, pod: Pod, node: str) -> Obstacle | None:
+        """Return why the pod must not take its amounts of the node now."""
+        inbound, decided = self._inbound, self._decided.get(node, {})
+        inbound.advance(self._clock())
+        entered, scheduler = self._entered.get(node, (-inf, ""))
+        has_newcomer = entered > decided.get(pod.metadata.uid, (None, inbound.now))[1] - DECISION_AGE
+        if not (inbound or has_newcomer) or (state := inbound.room.state(node)) is None:
+            return None
+        cached = self._cache.get_all(Pod, {pod.key, *(key for key, _ in decided.values())})
+        ours = (one for one in cached if not one.spec.node_name and not one.metadata.is_deleting)
+        left = left_with(state, charge_of(pod).amounts, (charge_of(one).amounts for one in ours))
+        if has_newcomer and (lacking := sorted(name for name, amount in left.items() if amount < 0)):
+            return Obstacle(f"{scheduler} has bound a pod there, and too little {lacking[0]} is left", is_taken=True)
+        return _obstacle(amount_contest(inbound, node, left))
+
+    def for_devices(
+        self, devices: Collection[DeviceID], node: str, written_ago: float | None = None
+    ) -> Obstacle | None:
+        """Return why the devices must not be put into claims now, or are not safe in them yet."""
+        inbound = self._inbound
+        inbound.advance(self._clock())
+        if not (inbound and devices):
+            return None
+        written_at = inf if written_ago is None else inbound.now - written_ago
+        return _obstacle(device_contest(inbound, node, these(devices), written_at))
+
+
+def _obstacle(contest: Contest | None) -> Obstacle | None:
+    return contest and Obstacle(f"pods of {contest.scheduler} may be on their way to the same room")

@@ -1,0 +1,185 @@
+"""Leaves room to the pods of other schedulers that may be on their way to it: a job takes other room, or waits.
+
+A job that waits for this keeps its promise and its reservation, evicts nobody, and asks for no node.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import partial
+from math import inf
+
+from msgspec import field
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_placement import HintsOf, NodeHints, waiting
+from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch
+from dra_scheduling.cycle.part import LoopPart
+from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, SchedulingQueue
+from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.fit.contested_room import selected_by
+from dra_scheduling.fit.plugins.other_schedulers import YIELDING
+from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds
+from dra_scheduling.gangs.job_placement import JobPlacement
+from dra_scheduling.inbound.contests import Contest, amount_contest, device_contest, left_with, these
+from dra_scheduling.inbound.inbound_pods import InboundPods, InboundState
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import POD_SCHEDULED, Pod
+from dra_scheduling.state.assignments import Assignment, Outcome, Waiting
+from dra_scheduling.state.node_state import charge_of
+
+LEAST_PAUSE, PAUSE_A_POD, PAUSE_A_NODE = 0.25, 0.002, 0.0002
+"""The seconds between the attempts of the pods that yield. Another scheduler's burst must not fill the loop."""
+
+
+class YieldState(Value, frozen=True, kw_only=True):
+    """Everything that is remembered, for a snapshot."""
+
+    inbound: InboundState
+    since: dict[str, float] = field(default_factory=dict)
+    due: tuple[float, float, int] | None = None
+
+
+def is_yielding(outcome: object) -> bool:
+    """Whether the pod has room, and leaves it to another scheduler for now."""
+    return isinstance(outcome, Waiting) and bool(outcome.reasons) and outcome.reasons[0].reason == YIELDING
+
+
+class Yielding(LoopPart):
+    """The pods that yield. They are tried again together, so that their order says who gets the room."""
+
+    def __init__(
+        self, cluster: Cluster, inbound: InboundPods, queue: SchedulingQueue, state: YieldState | None
+    ) -> None:
+        self._cluster, self._inbound, self._queue = cluster, inbound, queue
+        self.since = dict(state.since) if state else {}
+        """By pod UID, since when it has yielded at every attempt."""
+        self._due = state.due if state else None
+        """Of this round: when it began, when its first contest ends, and the departures of inbound pods until then."""
+        if state is not None:
+            inbound.restore(state.inbound)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return who yields, and to whom."""
+        return {"yielding": YieldState(inbound=self._inbound.state, since=dict(self.since), due=self._due)}
+
+    def next_time(self) -> float | None:
+        """Return when some contest may be over."""
+        if self._due is None:
+            return None
+        began, until, departures = self._due
+        pause = max(LEAST_PAUSE, PAUSE_A_POD * len(self.since) + PAUSE_A_NODE * len(self._cluster.nodes))
+        changed = began if departures != self._inbound.departures else self._inbound.next_time()
+        return min(until, max(began + pause, changed))
+
+    def advance(self, now: float) -> None:
+        """Give the pods another attempt when that time has come."""
+        self._inbound.advance(now)
+        if self._due is not None and self.is_due(now):
+            self._due, self.since = None, {uid: time for uid, time in self.since.items() if uid in self._queue}
+            self._queue.resume(sorted(self.since))
+
+    def around(self, search: PlaceSearch) -> PlaceSearch:
+        """Return a search that finds only uncontested places."""
+        return _Uncontested(self, search) if self._inbound else search
+
+    def is_reported(self, outcome: Outcome, now: float) -> bool:
+        """Follow an outcome, and return whether the pod is to show it.
+
+        One freed GPU makes a whole backlog yield. Its conditions, which autoscalers read, stay unless that lasts.
+        """
+        uid = outcome.pod.metadata.uid
+        if not is_yielding(outcome):
+            self.since.pop(uid, None)
+            return True
+        is_long = now >= self.since.setdefault(uid, now) + self._inbound.waiting.seconds
+        shown = (one.reason for one in outcome.pod.status.conditions if one.type == POD_SCHEDULED)
+        return is_long or "Unschedulable" not in shown
+
+    def contest_for(self, place: Assignment, *, is_assumed: bool) -> Contest | None:
+        """Return the contest for a place, if there is one."""
+        cluster, asked = self._cluster, charge_of(place.pod, place.of_node).amounts
+        left = left_with(cluster.nodes[place.node], asked, () if is_assumed else (asked,))
+        stored = map(cluster.claims.get, place.claim_keys)
+        new = [
+            one.allocation
+            for one, claim in zip(place.claims, stored, strict=True)
+            if not (claim and claim.status.allocation)
+        ]
+        new += [place.extended.allocation] if place.extended else []
+        devices = {device for one in new for device in held_by("", one).everything}
+        return amount_contest(self._inbound, place.node, left) or device_contest(
+            self._inbound, place.node, these(devices)
+        )
+
+    @contextmanager
+    def avoiding_contests(self) -> Iterator[None]:
+        """Let the rules refuse contested room within the block."""
+        room = self._cluster.contested
+        room.judge, room.edition = self._is_contested, (self._inbound.now, self._inbound.revision)
+        try:
+            yield
+        finally:
+            room.judge = None
+
+    def wait(self, pods: Sequence[Pod], contest: Contest) -> tuple[Waiting, ...]:
+        """Return the outcomes of pods that have only contested room."""
+        inbound = self._inbound
+        began, until, departures = self._due or (inbound.now, inf, inbound.departures)
+        # The contest for another node may end sooner.
+        self._due = began, min(until, contest.until, inbound.now + inbound.waiting.seconds), departures
+        message = (
+            f"it fits, but yields to pods of {contest.scheduler} that may be on their way to the same room; "
+            "if that lasts, see `dra doctor`"
+        )
+        return tuple(waiting(pod, Refusal(reason=YIELDING, message=message, wake=FREES_ROOM)) for pod in pods)
+
+    def _is_contested(self, needs: PodNeeds, node: str) -> bool:
+        state = self._cluster.nodes[node]
+        need = needs.on(state.offered, self._cluster.classes)
+        if not isinstance(need, ExtendedNeed) or not need.node.has_room_in(state.free):
+            return False
+        left, devices = left_with(state, need.node.amounts, (need.node.amounts,)), partial(selected_by, need.query)
+        return bool(amount_contest(self._inbound, node, left) or device_contest(self._inbound, node, devices))
+
+
+class _Uncontested(PlaceSearch):
+    """Searches once more if the best place is contested. Most are not, and cost only that question."""
+
+    def __init__(self, yielding: Yielding, search: PlaceSearch) -> None:
+        self._yielding, self._search = yielding, search
+
+    def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
+        best, steps = self._search.decide_pod(cluster, pod, budget, hints)
+        contest = self._yielding.contest_for(best, is_assumed=False) if isinstance(best, Assignment) else None
+        if contest is None:
+            return best, steps
+        with self._yielding.avoiding_contests():
+            other, more = TO_THE_END.decide_pod(cluster, pod, budget, hints)
+        if isinstance(other, Assignment) and hints.only in {None, other.node}:
+            return other, steps + more
+        return self._yielding.wait((pod,), contest)[0], steps + more
+
+    def place_job(
+        self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
+    ) -> JobPlacement:
+        def judged(found: JobPlacement) -> Contest | None:
+            trial.rollback(start)
+            for one in found.assignments:
+                trial.assume(one)
+            contests = (self._yielding.contest_for(one, is_assumed=True) for one in found.assignments)
+            first = next(filter(None, contests), None)
+            trial.rollback(start)
+            return first
+
+        start = trial.checkpoint()
+        best = self._search.place_job(cluster, trial, pods, budget, hints)
+        if (contest := judged(best)) is None:
+            return best
+        with self._yielding.avoiding_contests():
+            other = TO_THE_END.place_job(cluster, trial, pods, budget, hints)
+        if other.assignments and judged(other) is None:
+            return JobPlacement(assignments=other.assignments, steps=best.steps + other.steps)
+        return JobPlacement(refusals=self._yielding.wait(pods, contest), steps=best.steps + other.steps)
