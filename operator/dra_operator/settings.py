@@ -19,6 +19,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json
 from dra_operator.host import new_id
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
+from dra_scheduling.cycle.nodes.autoscaler_demand import COUNTED_SECONDS
 from dra_scheduling.jobs.owners.owner_kinds import FURTHER_KIND
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
@@ -155,6 +156,15 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     mark_held_nodes: Annotated[
         bool, described("Annotate nodes on which room is held, so that Karpenter and Cluster Autoscaler keep them.")
     ] = True
+    autoscaler_turn_seconds: Annotated[
+        float,
+        duration(
+            "Pods ask autoscalers for this long before others under the same limit of a queue do.",
+            10,
+            86_400,
+            is_advanced=True,
+        ),
+    ] = COUNTED_SECONDS
     owner_kinds: Annotated[
         frozenset[Annotated[str, Meta(pattern=FURTHER_KIND)]],
         described(

@@ -19,6 +19,7 @@ HUNDRED = Life(
         Step(delete=PODS, expect={"requests": 10}, patience=600),
     ),
 )
+pytestmark = pytest.mark.programs("cluster-api", "kubeadm-bootstrap")
 LIVES = read_lives("cluster-api") | {"hundred": HUNDRED}
 
 

@@ -6,6 +6,8 @@ from dra_machines.cluster import Outcomes, play_round, running_plane
 from dra_machines.karpenter import Karpenter
 from dra_machines.life import parse_lives, read_lives
 
+pytestmark = pytest.mark.programs("karpenter")
+
 LIVES = read_lives("karpenter")
 WRONG = parse_lives("""
 lives:

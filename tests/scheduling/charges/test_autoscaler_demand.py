@@ -6,6 +6,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_loop.decide_pods import decide_pods
 from dra_scheduling.cycle.nodes.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
+from dra_scheduling.model.crds.holds import GANG_NODE, Beneficiary, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
 
@@ -79,6 +80,19 @@ def test_a_gang_takes_its_turn_as_a_whole_and_its_surplus_never_alone():
     turns = ["".join(pod.key.name[0] for pod in asking(cluster, demand, turn * COUNTED_SECONDS)) for turn in range(4)]
 
     assert sorted(turns) == ["aa", "aa", "zz", "zz"]
+
+
+def test_a_gang_keeps_its_turn_while_its_first_node_is_held():
+    groups = {name: {"min": 2, "queue": "q"} for name in "gh"}
+    cluster = full_cluster({"groups": groups, "pods": {name: {"count": 2, "group": name} for name in groups}})
+    demand, refused = AutoscalerDemand(cluster), decide_pods(cluster).outcomes
+    waiting = demand.beyond_limits(refused, 0.0)
+    gang = Beneficiary(*cluster.jobs.job_of(refused[0].pod).key)
+    cluster.holds.put(hold := Hold(kind=GANG_NODE, id="n", node="n", beneficiary=gang, is_whole_node=True))
+
+    assert demand.beyond_limits(refused, COUNTED_SECONDS) == waiting
+    cluster.holds.end(hold)
+    assert demand.beyond_limits(refused, COUNTED_SECONDS + 60) == {one.pod.metadata.uid for one in refused[:2]}
 
 
 def test_the_missing_member_of_a_running_gang_does_not_wait_for_a_turn():

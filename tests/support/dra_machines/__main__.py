@@ -4,6 +4,7 @@ import sys
 
 from dra_machines.build import SUITE
 from dra_tools.programs import MissingProgramError, find
+from dra_workloads.selection import programs_of
 
 if __name__ == "__main__":
     try:
@@ -11,4 +12,4 @@ if __name__ == "__main__":
         find("helm")
     except MissingProgramError as error:
         sys.exit(f"machines: {error}")
-    sys.exit(SUITE.main(sys.argv[1:]))
+    sys.exit(SUITE.main(sys.argv[1:], programs_of))

@@ -48,7 +48,8 @@ def play_round(way: Way, lives: Mapping[str, Life], on_end: Callable[[str, str, 
     settings = {**SETTINGS, **way.settings, **first.settings}
     plays = [Play(Site(way.plane.client(), name, life), way) for name, life in lives.items()]
     is_simulated = any(one.simulated for play in plays for one in play.site.types.values())
-    operators = [way.operator(role, settings) for role in (*way.roles, *["kwok"] * is_simulated)]
+    more = sorted({role for life in lives.values() for role in life.roles})
+    operators = [way.operator(role, settings) for role in (*way.roles, *more, *["kwok"] * is_simulated)]
     way.begin([play.site for play in plays], settings)
     with Mirror(way.plane.client(), WATCHED) as mirror:
         for kind in WATCHED:

@@ -11,13 +11,15 @@ from http.client import HTTPConnection, HTTPException
 
 import orjson
 
+from dra_cluster.job_sets import definition
 from dra_cluster.machines import DRIVERS, DRIVERS_TAINT, NODE_CLAIMS, OWN, POOLS, TYPE_LABEL
 from dra_cluster.mirror import PODS
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.free_ports import free_port
-from dra_controlplane.installation import apply_crds
+from dra_controlplane.installation import apply_crds, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
+from dra_machines import leader_sets
 from dra_machines.build import SUITE
 from dra_machines.expectations import condition
 from dra_machines.life import MachineType
@@ -47,6 +49,8 @@ class Karpenter(Way):
         source = SUITE.source_folder(NAME)
         # They take the place of ours for NodePools and NodeClaims.
         apply_crds(self._api, [path for pattern in CRDS for path in source.glob(pattern)])
+        self._api.create(definition(leader_sets.API, leader_sets.KIND))
+        await_crds(self._api)
         plane.restart_controller_manager()
         self._reserve_labels()
 
@@ -73,11 +77,22 @@ class Karpenter(Way):
         site.create_pool(site.name, _node_class(site.name))
         wait_until(lambda: condition(self._api.get(POOLS, site.name), "Ready").startswith("True"), "a ready NodePool")
 
+    def counts(self, kind: str, value: Json) -> bool:
+        """Karpenter repeats its own NodeClaims for as long as they are sold out."""
+        is_sold_out = kind == NODE_CLAIMS and value["spec"]["nodeClassRef"]["name"] == SOLD_OUT
+        return not is_sold_out or DELEGATED in value["metadata"].get("annotations", {})
+
     def check(self, site: Site, kind: str, value: Json) -> None:
         """Karpenter launches a node for any pod that is `Unschedulable`, if only for a moment."""
         if kind == PODS and (name := value["metadata"]["name"]) not in site.life.theirs:
             said = condition(value, "PodScheduled")
             assert not said.startswith("False Unschedulable:"), f"{name} was left to Karpenter: {said}"
+        if kind == PODS and site.life.limit >= 0:
+            asking = (
+                one for one in site.seen[PODS].values() if "False Unschedulable:" in condition(one, "PodScheduled")
+            )
+            gpus = sum(int(one["spec"]["containers"][0]["resources"]["limits"].get(GPU, 0)) for one in asking)
+            assert gpus <= site.life.limit, f"the pods ask Karpenter for {gpus} GPUs, over their queue's limit"
 
     def do(self, site: Site, action: str, value: object) -> None:
         """Each action is a method below."""
@@ -105,6 +120,20 @@ class Karpenter(Way):
         """Deletes NodeClaims, as Karpenter does when the cloud takes a spot machine back."""
         for name in sorted(site.seen[NODE_CLAIMS])[:count]:
             self._api.delete(NODE_CLAIMS, name)
+
+    def _lose_node_of(self, site: Site, pod: str) -> None:
+        """Interrupts the machine of a pod."""
+        node = site.seen[PODS][pod]["spec"]["nodeName"]
+        (name,) = (name for name, one in site.seen[NODE_CLAIMS].items() if one["status"].get("nodeName") == node)
+        self._api.delete(NODE_CLAIMS, name)
+
+    def _restock(self, _site: Site, _value: object) -> None:
+        """Nothing is sold out any more, for any life of the round."""
+        self._api.delete(f"{ADMISSION}/mutatingadmissionpolicybindings", SOLD_OUT)
+
+    _create_leader = staticmethod(leader_sets.create_leader)
+    _create_worker = staticmethod(leader_sets.create_worker)
+    _delete_set = staticmethod(leader_sets.delete_set)
 
     def _install_discovery(self, site: Site, keys: list[str]) -> None:
         """Installs a driver that selects nodes as NVIDIA's does, and the worker that labels them, with tolerations."""

@@ -34,7 +34,7 @@ class Kubelets:
             elif name not in self.booted:
                 if _has_room(self.booted, site.step.boots):
                     self._boot(node, machine)
-            elif machine.gpus and self._may_publish(node):
+            elif machine.gpus and not machine.plugin and self._may_publish(node):
                 self._publish(node, machine)
         self._pods.sync(site.seen[PODS].values())
 
@@ -63,7 +63,7 @@ class Kubelets:
                 capacity[EFA] = None
         self.booted.append(name)
         # Karpenter's simulated cloud writes what was requested. A kubelet reports what is there.
-        capacity[GPU] = None
+        capacity[GPU] = str(machine.gpus) if machine.plugin else None
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         ready = {"type": "Ready", "status": "True", "reason": "KubeletReady", "lastTransitionTime": now}
         status = {"capacity": capacity, "allocatable": capacity, "conditions": [ready]}

@@ -24,6 +24,7 @@ class MachineType(Data):
     spot_price: str = ""
     efa: int = 0
     labels: dict[str, str] = {}
+    plugin: bool = False
     sold_out: bool = False
     unknown: bool = False
     simulated: bool = False
@@ -89,6 +90,7 @@ class Life(Data):
     limit: int = -1
     settings: dict[str, str] = {}
     theirs: tuple[str, ...] = ()
+    roles: tuple[str, ...] = ()
     restarts: bool = False
 
 

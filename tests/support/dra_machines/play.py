@@ -77,7 +77,9 @@ class Play:
     def sync(self) -> None:
         """Takes in the events, and lets the stand-ins act."""
         while not self.events.empty():
-            self._see(*self.events.get())
+            kind, event, value = self.events.get()
+            if self._way.counts(kind, value):
+                self._see(kind, event, value)
         self._way.sync(self.site)
         self._kubelets.sync()
 
@@ -98,6 +100,8 @@ class Play:
 
     def _create_types(self, types: dict[str, MachineType]) -> None:
         for short, one in types.items():
+            if one.plugin:
+                continue
             name = f"{self.site.name}-{short}"
             offerings = [
                 {"zone": zone, "capacityType": kind, "price": price}

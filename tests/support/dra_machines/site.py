@@ -124,7 +124,7 @@ class Site:
 
 
 def capacity_of(machine: MachineType) -> dict[str, str]:
-    """What the kubelet of a machine reports. Only EFA has a device plugin, so GPUs are not in it."""
+    """What the kubelet of a machine reports. GPUs are not in it."""
     return {"cpu": str(machine.cpu), "memory": "64Gi", "pods": "110"} | ({EFA: str(machine.efa)} if machine.efa else {})
 
 

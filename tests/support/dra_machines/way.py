@@ -41,6 +41,10 @@ class Way:
     def sync(self, site: Site) -> None:
         """Lets the cloud do what is due and `site.step` allows. A new Node needs the label of its instance type."""
 
+    def counts(self, kind: str, value: Json) -> bool:
+        """Whether a life is to see this object of its own."""
+        return True
+
     def check(self, site: Site, kind: str, value: Json) -> None:
         """Raises `AssertionError` if an object of the life may never be as it is now."""
 

@@ -142,7 +142,9 @@ class SchedulerRole:
         self._cluster, self._creates = loop.cluster, settings.nodeclaims.creates
         self._is_beside_karpenter = False
         self._build_writers(settings, api, recorder, clock, served)
-        self._demand = DemandSampler(loop.cluster, self._term, partial(self._call, self._status.take_turns))
+        self._demand = DemandSampler(
+            loop.cluster, self._term, partial(self._call, self._status.take_turns), settings.autoscaler_turn_seconds
+        )
         self._held_nodes = HeldNodeSampler(loop.cluster.holds, partial(self._call, self._marks.submit))
         self._stored_holds = loop.cluster.stored_holds
         self._stores_holds = HOLD_SETS in served

@@ -25,6 +25,7 @@ OF_QUEUES = frozenset(
 )
 COUNTED_SECONDS = 900.0
 """The length of a turn. A pod that got no node in this time may never get one, and must let the others ask."""
+_OVERTIME_SECONDS = 60.0
 _PAUSE_PER_LINE = 0.002
 """Seconds between reviews, which keeps them to a small part of the time."""
 
@@ -71,8 +72,8 @@ class _Request:
 class AutoscalerDemand:
     """The pods that ask for nodes. With what their queues run they stay within the limits, and the rest take turns."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+    def __init__(self, cluster: Cluster, turn_seconds: float = COUNTED_SECONDS) -> None:
+        self._cluster, self._turn_seconds = cluster, turn_seconds
         self._touched: set[ObjectKey] = set()
         self._changes: dict[str, bool] = {}
         self._now = self._next_review = -inf
@@ -134,8 +135,7 @@ class AutoscalerDemand:
             self._sums.replace(self._kept.popitem()[1], None)
         if self._first_end <= now:
             for request in [one for one, end in self._turns.items() if end <= now]:
-                self._stop(request)
-                request.line.since = now
+                self._end_turn(request)
             self._first_end = min(self._turns.values(), default=inf)
         lines = sorted(self._lines.values(), key=lambda line: (line.rank, line.since))
         # Again for the surplus of a gang whose minimum has just lost its turn.
@@ -150,6 +150,14 @@ class AutoscalerDemand:
         """Return by UID whether a pod asks now, for those where that may have changed since the last call."""
         changes, self._changes = self._changes, {}
         return changes
+
+    def _end_turn(self, request: _Request) -> None:
+        if any(one.is_whole_node for one in self._cluster.holds.held_for(request.job.key)):
+            # Its first nodes have come. These holds end by themselves if the others do not.
+            self._turns[request] = self._now + _OVERTIME_SECONDS
+        else:
+            self._stop(request)
+            request.line.since = self._now
 
     def _trim(self, line: _Line) -> None:
         """Stop the newest requests for which there is no room any more."""
@@ -166,7 +174,7 @@ class AutoscalerDemand:
     def _fill(self, line: _Line) -> None:
         while line.waiting and self._may_ask(first := next(iter(line.waiting)), self._sums):
             self._start(first)
-        queue, is_overdue = line.entry.payer.queue, line.since + COUNTED_SECONDS <= self._now
+        queue, is_overdue = line.entry.payer.queue, line.since + self._turn_seconds <= self._now
         if line.waiting and is_overdue and queue not in self._kept and self._may_ask(first, QueueSums()):
             self._kept[queue] = line.entry
             self._sums.replace(None, line.entry)
@@ -181,7 +189,7 @@ class AutoscalerDemand:
     def _start(self, request: _Request, end: float | None = None) -> None:
         line = request.line
         line.asking[request], line.since = line.waiting.pop(request), self._now
-        self._turns[request] = end = end or self._now + COUNTED_SECONDS
+        self._turns[request] = end = end or self._now + self._turn_seconds
         self._first_end = min(self._first_end, end)
         self._sums.replace(None, line.entry)
         self._note(request)

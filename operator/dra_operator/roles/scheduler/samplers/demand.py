@@ -13,8 +13,10 @@ from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
 class DemandSampler:
     """The sampler of the demand, on the scheduling thread. In each term it begins with the first decisions."""
 
-    def __init__(self, cluster: Cluster, term: Term, deliver: Callable[[Mapping[str, bool]], None]) -> None:
-        self._demand, self._term, self._deliver = AutoscalerDemand(cluster), term, deliver
+    def __init__(
+        self, cluster: Cluster, term: Term, deliver: Callable[[Mapping[str, bool]], None], turn_seconds: float
+    ) -> None:
+        self._demand, self._term, self._deliver = AutoscalerDemand(cluster, turn_seconds), term, deliver
         self._is_in_term: Callable[[], bool] = lambda: False
 
     def beyond_limits(self, decisions: Decisions, ignored: Container[str]) -> frozenset[str]:
