@@ -4,6 +4,7 @@ from asyncio import sleep
 
 import pytest
 
+from dra_histories.manifests import manifest
 from dra_kube.api import MERGE_PATCH, Json
 from dra_soak.small_site import SmallSite
 
@@ -70,6 +71,29 @@ def test_the_next_leader_keeps_the_marks_without_a_gap_or_ends_them(*, is_over: 
             site.remove_pod("large")
         await sleep(60)
         assert seen == ([MARKED, {}] if is_over else [MARKED])
+
+    play(story)
+
+
+def test_the_rest_of_a_gang_keeps_its_nodes_while_the_place_of_a_member_is_held() -> None:
+    async def story(site: SmallSite) -> None:
+        site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"providerID": "cloud://1"}}, MERGE_PATCH)
+        site.put_node("other", 2, {})
+        site.server.put(
+            manifest("scheduling.run.ai/v2alpha2", "PodGroup", "gang", {"namespace": "default"}, spec={"minMember": 2})
+        )
+        owner = {"apiVersion": "example.com/v1", "kind": "Trainer", "name": "gang", "uid": "1", "controller": True}
+        member = {"annotations": {"pod-group-name": "gang"}, "ownerReferences": [owner]}
+        for name, gpus in (("stays", 4), ("leaves", 2)):
+            site.put_pod(name, gpus, 0, member, {})
+        await sleep(5)
+        assert (site.bound(), annotations(site)) == ({"stays", "leaves"}, {})
+        site.remove_pod("leaves")
+        await sleep(5)
+        assert annotations(site) == MARKED
+        site.put_pod("next", 2, 0, member, {})
+        await sleep(50)
+        assert (site.bound(), annotations(site)) == ({"stays", "next"}, {})
 
     play(story)
 

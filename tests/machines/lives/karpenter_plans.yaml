@@ -49,7 +49,8 @@ lives:
     steps:
       - {pods: {a: *whole, b: *whole}, running: [a, b], nodeclaims: 2}
       - {delete: [a, b], nodeclaims: 2}
-      - &held {do: {create-leader: set}, running: [set-0], nodeclaims: 2, protected: 1}
+      # The leader's node too, or Karpenter would move the leader to the place of its worker.
+      - &held {do: {create-leader: set}, running: [set-0], nodeclaims: 2, protected: 2}
       - {<<: *held, do: {}, pool: {disruption: {consolidateAfter: 0s}}, conditions: {Consolidatable: ^True}, lasts: 60}
       - {do: {create-worker: set}, running: [set-0, set-0-1], nodeclaims: 2, protected: 0}
       - {do: {delete-set: set}}

@@ -23,6 +23,7 @@ from dra_operator.roles.scheduler.recordings import RecordingFiles
 from dra_operator.roles.scheduler.samplers.demand import DemandSampler
 from dra_operator.roles.scheduler.samplers.faults import FaultSampler
 from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
+from dra_operator.roles.scheduler.samplers.held_nodes import HeldNodeSampler
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_operator.roles.scheduler.samplers.queue_positions import QueuePositionSampler
 from dra_operator.roles.scheduler.samplers.queues import QueueSampler
@@ -35,7 +36,7 @@ from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
 from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
 from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
-from dra_operator.roles.scheduler.writers.node_marks import HeldNodeSampler, NodeMarkWriter
+from dra_operator.roles.scheduler.writers.node_marks import NodeMarkWriter
 from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter
 from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
@@ -145,7 +146,7 @@ class SchedulerRole:
         self._demand = DemandSampler(
             loop.cluster, self._term, partial(self._call, self._status.take_turns), settings.autoscaler_turn_seconds
         )
-        self._held_nodes = HeldNodeSampler(loop.cluster.holds, partial(self._call, self._marks.submit))
+        self._held_nodes = HeldNodeSampler(loop.cluster, partial(self._call, self._marks.submit))
         self._stored_holds = loop.cluster.stored_holds
         self._stores_holds = HOLD_SETS in served
         if not self._stores_holds:
@@ -321,13 +322,13 @@ class SchedulerRole:
     def _sample(self, now: float) -> float:
         """Read on the scheduling thread what is written besides decisions; return when to do so again."""
         self._fault_sampler.run(is_leading=self._term.has_taken_over())
-        self._held_nodes.run()
         if (outdated := self._stored_holds.take_outdated()) and self._stores_holds:
             self._call(self._holds.submit, outdated)
         self._has_lists = self._has_lists or (self._is_listed() and self._thread.inbox.empty())
         if not self._has_lists:
             # Figures of half a cluster mean nothing. Once read, they are kept current, which slows each event.
             return now + LIST_POLL_SECONDS
+        self._held_nodes.run()
         self._is_loaded = self._is_loaded or (self._leadership.is_leading and self._thread.inbox.empty())
         return min(
             one.run(now) for one in (self._queue_sampler, self._usage_sampler, self._group_sampler, self._demand)

@@ -10,37 +10,15 @@ from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_operator.watch.writer import Writer
-from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
-from dra_scheduling.nodeclaims.node_marks import HELD, PROTECTED, mark_changes, needs_node
+from dra_scheduling.nodeclaims.node_marks import HELD, PROTECTED, mark_changes
 from dra_scheduling.settings.table import NodeClaimsMode
-from dra_scheduling.state.hold_book import HoldBook
 
 WRITERS = 2
 LINGER_SECONDS = 10.0
 """So long a mark outlasts its hold: the pods are being bound, or a new leader is about to hold the node again."""
-
-
-class HeldNodeSampler:
-    """The sampler of held nodes, on the scheduling thread. It reads only the nodes whose holds have changed."""
-
-    def __init__(self, book: HoldBook, deliver: Callable[[Mapping[str, bool]], None]) -> None:
-        self._book, self._deliver = book, deliver
-        self._touched, self._held = set(book.nodes), set[str]()
-        book.watchers.append(self._touch)
-
-    def run(self) -> None:
-        """Deliver by node whether it is held, where that has changed. No statement may be open."""
-        found = ((node, any(map(needs_node, self._book.on(node)))) for node in sorted(self._touched))
-        if changes := {node: is_held for node, is_held in found if is_held != (node in self._held)}:
-            self._held.symmetric_difference_update(changes)
-            self._deliver(changes)
-        self._touched.clear()
-
-    def _touch(self, before: Hold | None, now: Hold | None) -> None:
-        self._touched.update(one.node for one in (before, now) if one is not None)
 
 
 class NodeMarkWriter(Writer):
