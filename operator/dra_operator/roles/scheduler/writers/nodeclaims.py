@@ -74,14 +74,16 @@ class NodeClaimWriter(QueuedWriter):
     async def take_back(self, double: NodeClaim) -> None:
         """Delete a NodeClaim as it was seen; best effort, since an empty node goes, too."""
         line = _log.bind(nodeclaim=double.name)
-        if not self.may_write():
-            return
+
+        async def delete() -> None:
+            if self.may_write():
+                await self.api.request("DELETE", path_of(double), {"preconditions": as_seen(double)})
+                line.warning("deleted a duplicate NodeClaim")
+
         try:
-            await self.api.request("DELETE", path_of(double), {"preconditions": as_seen(double)})
+            await retry(delete, WRITES, asyncio.sleep)
         except ApiError as error:
             line.warning("could not delete a duplicate NodeClaim", error=str(error))
-        else:
-            line.warning("deleted a duplicate NodeClaim")
 
     def _is_wanted(self, order: NodeClaimOrder) -> bool:
         """Whether this replica is still the one to write, and one of the pods still there."""

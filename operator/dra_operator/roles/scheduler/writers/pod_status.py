@@ -13,7 +13,7 @@ from collections.abc import Callable, Container, Mapping
 import msgspec
 
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
-from dra_kube.errors import ApiError, ConflictError, MissingError
+from dra_kube.errors import ApiError, ConflictError, MissingError, ThrottledError, UnclearError
 from dra_kube.retry import Backoff
 from dra_operator.api.binder_ports import POD_SCHEDULED
 from dra_operator.api.events import Recorder, normal, warning
@@ -68,6 +68,7 @@ class _PodReport(msgspec.Struct, eq=False):
     former_node: str = ""
     writes: int = 0
     write_after: float = 0.0
+    failures: int = 0
     events: int = 0
     event_after: float = 0.0
     has_event_to_come: bool = False
@@ -98,6 +99,7 @@ class PodStatusWriter(Writer):
         self._queued: set[str] = set()
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
+        self._throttled_until = -math.inf
 
     def decided(self, outcome: Outcome | Nominated, unmarked: Container[str] = (), shown: str = UNSCHEDULABLE) -> None:
         """Take note of what a cycle decided about a pod.
@@ -167,8 +169,8 @@ class PodStatusWriter(Writer):
         elif shown != report.node and (report.node or shown == report.former_node):
             # The cache was behind when the nomination changed.
             self._hurry(report)
-        elif report.may_ask or report.reason in OF_QUEUES:
-            # Its turn may have ended or begun while the opposite was being written.
+        elif report.may_ask or report.reason in OF_QUEUES or report.pod.spec.scheduling_gates:
+            # Its turn may have ended or begun while the opposite was being written, or its gates may be gone.
             self._enqueue(report)
 
     def removed(self, value: object) -> None:
@@ -190,7 +192,7 @@ class PodStatusWriter(Writer):
     async def _until_due(self) -> _Tenant:
         while True:
             self._wake.clear()
-            pause: float | None = self._bucket.wait()
+            pause: float | None = max(self._bucket.wait(), self._throttled_until - self._clock())
             if not pause:
                 tenant, pause = self._next_tenant()
                 if tenant is not None and self._bucket.take():
@@ -276,10 +278,13 @@ class PodStatusWriter(Writer):
         return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
 
     def _says_so(self, report: _PodReport) -> bool:
+        # The condition of a gated pod is the API server's, or what MultiKueue mirrors from another cluster.
+        if report.reason == GATED or (self._cached(report) or report.pod).spec.scheduling_gates:
+            return True
         present = self._present(report)
         if present is None or (present.status, present.reason) != ("False", report.reason):
             return False
-        return report.reason == GATED or (present.message == report.message and self._shows_node(report))
+        return present.message == report.message and self._shows_node(report)
 
     def _shows_node(self, report: _PodReport) -> bool:
         return (self._cached(report) or report.pod).status.nominated_node_name == report.node
@@ -298,6 +303,7 @@ class PodStatusWriter(Writer):
         body = self._patch(report, cached)
         try:
             await self._api.request("PATCH", path_of(report.pod, "status"), body, content_type=STRATEGIC_PATCH)
+            report.failures = 0
             if report.has_event_to_come:
                 self._event(report)
         except MissingError:
@@ -306,9 +312,20 @@ class PodStatusWriter(Writer):
             self._enqueue(report)
         except ApiError as error:
             _log.warning("could not write the condition of a pod", pod=str(report.pod.key), error=str(error))
+            self._repeat(report, error)
+            if isinstance(error, ThrottledError | UnclearError):
+                return
         if self._cached(report) is None:
             # The watch does not report the end of a pod that could not be read.
             self.forget(meta.uid)
+
+    def _repeat(self, report: _PodReport, error: ApiError) -> None:
+        """Write again after a pause: autoscalers need the condition, and the next decision may be minutes away."""
+        now = self._clock()
+        self._throttled_until = now + min(error.retry_after, CONDITION_PAUSES.longest)
+        report.writes, report.failures = report.writes - 1, report.failures + 1
+        report.write_after = now + CONDITION_PAUSES.pause(report.failures)
+        self._enqueue(report)
 
     def _patch(self, report: _PodReport, cached: Pod | None) -> Json:
         condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": report.reason, "message": report.message}

@@ -244,8 +244,10 @@ async def test_no_node_is_made_for_pods_that_are_all_gone(world: World) -> None:
     assert (world.told, world.server.calls) == (["Dropped"], [])
 
 
+@pytest.mark.parametrize("errors", [(), (ThrottledError("delete", 429), UnclearError("delete", 500))])
 @on_virtual_clock
-async def test_a_node_claim_that_is_too_many_is_deleted_as_it_was_seen(world: World) -> None:
+async def test_a_node_claim_that_is_too_many_is_deleted_as_it_was_seen(world: World, errors) -> None:
+    world.server.faults += [Fault(verb="delete", path="nodeclaims", error=one) for one in errors]
     double = world.see(world.order("a").claim)
 
     await world.writer.take_back(double)

@@ -4,7 +4,7 @@ import pytest
 from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
 from dra_kube.api import Json
-from dra_kube.errors import UnclearError
+from dra_kube.errors import error_of
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import raw
@@ -214,14 +214,38 @@ async def test_a_replica_that_does_not_lead_writes_nothing(world: World) -> None
     assert world.conditions() == []
 
 
-async def test_a_write_that_failed_is_made_with_the_next_decision(world: World) -> None:
-    world.api.faults.append(Fault(verb="patch", path="/status", error=UnclearError("patch", 500)))
+@pytest.mark.parametrize(
+    ("code", "is_cached", "pauses"),
+    [(429, True, [5, 5, 5]), (500, True, [1, 2, 4]), (401, True, [1, 2, 4]), (500, False, [1, 2, 4])],
+)
+async def test_a_refused_write_is_repeated_after_a_pause(world: World, code, is_cached, pauses) -> None:
+    error = error_of("patch", code, {}, {"Retry-After": "5"})
+    world.api.faults += [Fault(verb="patch", path="/status", error=error) for _ in pauses]
+    if not is_cached:
+        world.cache.drop(Pod, pod("p").key, pod("p").metadata.uid)
     await world.decide(refused())
-    world.clock.advance(1)
 
-    await world.decide(refused())
-
+    for tries, pause in enumerate(pauses, 1):
+        for seconds in (pause - 0.5, 0.5):
+            assert len(world.conditions()) == tries
+            world.clock.advance(seconds)
+            await world.run()
     assert len(world.api.objects[PATH]["status"]["conditions"]) == 1
+
+
+@pytest.mark.parametrize(("reason", "later"), [("SchedulingGated", []), ("GangIncomplete", ["GangIncomplete"])])
+async def test_a_gated_pod_keeps_the_status_that_multikueue_mirrors(world: World, reason, later) -> None:
+    plain = raw(with_condition(pod("p"), status="True"))
+    world.show(gated := read(plain | {"spec": plain["spec"] | {"schedulingGates": [{"name": "a.com/gate"}]}}))
+    world.status.waits(gated, reason, "waits")
+    world.clock.advance(PASSING_SECONDS)
+    await world.run()
+    assert world.conditions() == []
+
+    world.show(pod("p"))
+    world.status.changed(pod("p"))
+    await world.run()
+    assert [one["reason"] for one in world.conditions()] == later
 
 
 async def test_many_pods_are_told_at_a_bounded_rate(world: World) -> None:
