@@ -12,6 +12,7 @@ import msgspec
 from dra_cli.commands.doctor.cluster_api_checks import check_cluster_api
 from dra_cli.commands.doctor.competitor_checks import check_rivals
 from dra_cli.commands.doctor.crd_checks import check_crds
+from dra_cli.commands.doctor.descheduler_checks import check_descheduler
 from dra_cli.commands.doctor.device_checks import check_devices
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.fraction_checks import check_fractions
@@ -48,6 +49,7 @@ CHECKS: Mapping[str, Check] = {
     "fractions": check_fractions,
     "opt-in": check_opt_in,
     "competitors": check_rivals,
+    "descheduler": check_descheduler,
     "races": check_races,
     "karpenter": check_karpenter,
     "cluster-api": check_cluster_api,
