@@ -74,6 +74,58 @@ def test_a_job_keeps_its_start_when_its_pods_are_gone(table):
     assert runs(table) == {"a/train": (10, 15)}
 
 
+def in_job_set(name, created=0, attempt=0, **more):
+    owner = {"apiVersion": "jobset.x-k8s.io/v1alpha2", "kind": "JobSet", "name": "set", "uid": "s", "controller": True}
+    labels = {"jobset.sigs.k8s.io/restart-attempt": str(attempt)}
+    return job(name, ownerReferences=[owner], creationTimestamp=time_of(T + created), labels=labels, **more)
+
+
+def played(table, steps):
+    """Record each change by itself, and return name, start, duration and GPUs of each row."""
+    with recording(table) as recorder:
+        for time, changes in steps.items():
+            recorder.confirm(T + time)
+            for one in changes:
+                recorder.take([one], T + time)
+    return [(one.name, one.start - T, one.duration, one.gpus) for one in read_job_table(str(table)).rows]
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_job_set_is_one_job_from_its_first_stage_with_gpus_and_as_large_as_its_largest(table, is_deleted):
+    plain = {"containers": [manifests.container("main")]}
+    fetches = change(manifests.pod("fetch-0", **plain) | {"status": {"startTime": time_of(T)}}, **owned_by("fetch"))
+    steps = {
+        0: [in_job_set("fetch", spec=plain), fetches],
+        100: [in_job_set("fetch", spec=plain, end=100), in_job_set("a", 100), in_job_set("b", 100)],
+        110: [pod("a-0", 110, **owned_by("a"))],
+        120: [pod("b-0", 120, **owned_by("b"))],
+        200: [in_job_set("a", 100, end=200), in_job_set("b", 100, end=200), in_job_set("c", 200)],
+        210: [pod("c-0", 210, **owned_by("c"))],
+        300: [gone(job("c")) if is_deleted else in_job_set("c", 200, end=300)],
+        400: [gone(job(name)) for name in ("a", "c", "b", "fetch")],
+    }
+
+    assert played(table, steps) == [("a/set", 120, 180, 4)]
+
+
+def test_each_run_of_a_job_set_is_a_job(table):
+    steps = {
+        0: [in_job_set("a"), pod("a-0", 0, **owned_by("a"))],
+        50: [gone(pod("a-0", 0)), gone(job("a")), in_job_set("a", 50, 1), pod("a-1", 50, **owned_by("a"))],
+        70: [in_job_set("a", 50, 1, end=70)],
+    }
+
+    assert [one[1:] for one in played(table, steps)] == [(0, 50, 2), (50, 20, 2)]
+
+
+def test_the_jobs_and_pods_of_a_podgroup_stay_one_job_while_they_are_deleted(table):
+    marks, group = in_group(VOLCANO_API, "ring"), change(other_group(VOLCANO_API, "ring", minMember=5))
+    pods = [*(pod(f"{name}-0", 10, **marks, **owned_by(name)) for name in "ab"), pod("bare", 10, **marks)]
+    steps = {0: [job("a"), job("b"), group], 10: pods, 90: map(gone, [group, job("a"), *pods, job("b")])}
+
+    assert played(table, steps) == [("a/ring", 10, 80, 5)]
+
+
 def test_a_restart_mends_the_last_line_and_ends_what_ended_meanwhile(table):
     stays, member = pod("stays", 1), pod("train-0", 2, **owned_by("train"))
     with recording(table, stays, member, job("train"), pod("vanishes", 3), job("old", end=1), now=5) as recorder:

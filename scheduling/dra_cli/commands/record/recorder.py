@@ -39,7 +39,7 @@ class JobRecorder:
         """Take in a whole cluster, append what has changed since the last row, and return the number of open jobs."""
         for change in listed:
             self._parts.change(*change)
-        jobs = {name: self._observed(name) for name in self._parts.by_job}
+        jobs = {name: self._observed(name) for name in self._parts.names()}
         names = {job.uid or str(name): name for name, job in jobs.items() if job}
         gone: dict[str, ObservedJob] = {}
         for job, time in self._table.rows():
@@ -109,10 +109,22 @@ class JobRecorder:
             before = None
         if job is None or (job.has_ended and (before.has_ended if before else 0 < job.end < self._began)):
             return
-        job = _merged(before, job) if before else replace(job, uid=job.uid or str(name))
+        if before is None:
+            job = replace(job, uid=job.uid or str(name))
+        else:
+            job = self._continued(before, job, now) if self._parts.is_gang(name) else _merged(before, job)
         if self._is_usable(name, job, now) and (before is None or cells_of(job, now) != cells_of(before, now)):
             self._written[name] = job
             yield job
+
+    def _continued(self, before: ObservedJob, job: ObservedJob, now: float) -> ObservedJob:
+        """Return a gang of Jobs, which are created and deleted one by one."""
+        if amounts_of(job.pod_sets).gpus and not amounts_of(before.pod_sets).gpus:
+            return replace(job, uid=before.uid)
+        if job.has_ended and job.end < self._seen_at - GAP_SECONDS:
+            # The Jobs that ran were deleted, and only earlier stages are left.
+            return self._closed(before, now)
+        return _merged(before, job)
 
     def _closed(self, job: ObservedJob, now: float) -> ObservedJob:
         if now - self._seen_at > GAP_SECONDS:

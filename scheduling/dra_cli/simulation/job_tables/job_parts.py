@@ -1,11 +1,13 @@
 """A cluster's objects, sorted by the job that each is a part of. A change costs the same in a cluster of any size."""
 
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import islice
 from typing import NamedTuple, TypeVar
 
-from dra_scheduling.basics.mappings import remove_member
-from dra_scheduling.jobs.families.built_in import JOB
+from dra_scheduling.basics.mappings import exchange, move_member, remove_member
+from dra_scheduling.jobs.families.built_in import JOB, pods_at_start
 from dra_scheduling.jobs.families.family import GroupedBy, Lifetime
+from dra_scheduling.jobs.families.jobset import JOBSET
 from dra_scheduling.jobs.job import COSCHEDULING_GROUP, KUBERNETES_GROUP, POD_GROUP, VOLCANO_GROUP, JobKey
 from dra_scheduling.jobs.members.membership import named_group
 from dra_scheduling.jobs.owners.owner_kinds import group_and_kind, lifetime_by_kind, owner_kind
@@ -94,6 +96,11 @@ class JobParts:
         self._objects: dict[type, dict[ObjectKey, KubernetesObject]] = {kind: {} for kind in JOB_KINDS}
         self.by_job: dict[JobName, dict[tuple[Kind, ObjectKey], KubernetesObject]] = {}
         self._by_claim: dict[ObjectKey, dict[ObjectKey, Pod]] = {}
+        self._parents: dict[JobName, JobName] = {}
+        """By Job, its JobSet or else the PodGroup that its pods name. It outlasts the pods."""
+        self._children: dict[JobName, set[JobName]] = {}
+        self._gangs: set[JobName] = set()
+        """The parents that `is_gang` has been true for. They stay gangs while their objects are deleted one by one."""
 
     def change(self, kind: Kind, key: ObjectKey, value: KubernetesObject | None) -> list[JobName]:
         """Take in the new state of an object, None if it is gone. Return the jobs that it was or is a part of."""
@@ -113,7 +120,56 @@ class JobParts:
             self._objects[kind][key] = value
             for name in new:
                 self.by_job.setdefault(name, {})[kind, key] = value
-        return [*old, *new]
+        related = [one for name in dict.fromkeys((*old, *new)) for one in self._relink(name, value)]
+        return [*old, *new, *related]
+
+    def names(self) -> list[JobName]:
+        """Return all that may be a job."""
+        return list(dict.fromkeys((*self.by_job, *self._children)))
+
+    def is_gang(self, name: JobName) -> bool:
+        """Whether this is a JobSet, or a PodGroup with a Job that cannot start alone."""
+        if name in self._children and name not in self._gangs and (name.kind != "PodGroup" or self._ties_jobs(name)):
+            self._gangs.add(name)
+        return name in self._gangs
+
+    def is_in_gang(self, job: JobName) -> bool:
+        """Whether a Job is only a part of a job."""
+        return job in self._parents and self.is_gang(self._parents[job])
+
+    def jobs_of(self, parent: JobName) -> list[tuple[WholeJob, list[Pod]]]:
+        """Return the Jobs of a JobSet or a PodGroup, each with its pods."""
+        return [
+            (job, [one for one in self.of(name, Pod) if job.metadata.uid in {"", owner_uid(one.metadata)}])
+            for name in sorted(self._children.get(parent, ()))
+            for job in self.of(name, WholeJob)
+        ]
+
+    def groups_of(self, name: JobName) -> list[AnyPodGroup]:
+        """Return the PodGroups of that name, whichever scheduler's they are."""
+        found = (self.find(kind, *name.key) for kind in GROUP_KINDS.values())
+        return [one for one in found if isinstance(one, AnyPodGroup)]
+
+    def _ties_jobs(self, group: JobName) -> bool:
+        # Volcano and KAI give every Job a group, and independent Jobs may share one.
+        minimum, jobs = max(map(_minimum, self.groups_of(group)), default=0), self._children[group]
+        if not minimum:
+            return len(jobs) + len(self.of(group, Pod)) > 1
+        return minimum > 1 and any(pods_at_start(job) < minimum for one in jobs for job in self.of(one, WholeJob))
+
+    def _relink(self, name: JobName, value: KubernetesObject | None) -> list[JobName]:
+        """Follow the parent of a Job, and return the other jobs that a change of this one concerns."""
+        if name.kind != "Job":
+            return sorted(self._children.get(name, ()))
+        before = self._parents.get(name)
+        after = _parent(name.key.namespace, value, before) if name in self.by_job else None
+        exchange(self._parents, name, after)
+        move_member(self._children, name, before, after)
+        if before and before not in self._children:
+            self._gangs.discard(before)
+        # A second Job can make a gang of the first one's group.
+        joined = self._children[after] if after and after != before else ()
+        return [*filter(None, (before, after)), *islice(joined, 2)]
 
     def of(self, name: JobName, kind: type[K]) -> list[K]:
         """Return a job's objects of one kind, the oldest first."""
@@ -148,6 +204,31 @@ def is_marked_by_kueue(meta: ObjectMeta) -> bool:
 def owning_job(meta: ObjectMeta) -> OwnerReference | None:
     """Return the Job that owns an object."""
     return next((one for one in meta.owner_references if group_and_kind(one) == (JOB.group, JOB.kind)), None)
+
+
+def owner_uid(meta: ObjectMeta) -> str:
+    """Return the UID of the Job that owns an object, if any."""
+    return owner.uid if (owner := owning_job(meta)) else ""
+
+
+def _parent(namespace: str, value: KubernetesObject | None, known: JobName | None) -> JobName | None:
+    """Return the parent of a Job, after a change of the Job or of one of its pods."""
+    if isinstance(value, WholeJob):
+        if (owner := value.metadata.controller) and owner_kind(owner) is JOBSET:
+            return JobName(owner.kind, ObjectKey(namespace, owner.name))
+        if is_marked_by_kueue(value.metadata):
+            return None
+        value = Pod(value.template.metadata, value.template.spec) if value.template else None
+    if known or not isinstance(value, Pod) or is_marked_by_kueue(value.metadata):
+        return known
+    return JobName("PodGroup", ObjectKey(namespace, name)) if (name := _group_key(value).name) else None
+
+
+def _minimum(group: AnyPodGroup) -> int:
+    """Return how many pods have to start together, 0 if the group has no such number."""
+    if isinstance(group, KubernetesPodGroup):
+        return gang.min_count if (gang := group.spec.scheduling_policy.gang) else 1
+    return 0 if isinstance(group, PodGroup) and group.spec.sub_groups else group.spec.min_member or 0
 
 
 def _named_claims(key: ObjectKey, pod: Pod) -> set[ObjectKey]:

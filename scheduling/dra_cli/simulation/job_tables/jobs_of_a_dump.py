@@ -61,7 +61,7 @@ def _jobs(
             for kind in (one for one in JOB_KINDS if isinstance(value, one)):
                 namespace = (value.metadata.namespace or _NAMESPACE) if KIND_OF[kind].is_namespaced else ""
                 parts.change(kind, ObjectKey(namespace, value.metadata.name), value)
-    for name in parts.by_job:
+    for name in parts.names():
         try:
             if (job := observed_job(parts, name, gpu)) is not None:
                 yield name, job

@@ -14,12 +14,15 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_cli.manifests.load import EXPECTED_TIME
-from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, WholeJob, is_marked_by_kueue, owning_job
+from dra_cli.simulation.job_tables.job_parts import JobName, JobParts, WholeJob, is_marked_by_kueue, owner_uid
 from dra_cli.simulation.job_tables.rows import HIGHEST_PRIORITY, JobPodSet, JobRow, amounts_of
 from dra_cli.simulation.job_tables.workload_flavors import flavors_and_selector, lost_rules, selector_of
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of, counts_for
+from dra_scheduling.jobs.families.built_in import pods_at_start
+from dra_scheduling.jobs.families.family import whole_number
+from dra_scheduling.jobs.families.jobset import RESTART_ATTEMPT
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import time_terms
 from dra_scheduling.jobs.sources.kueue_workloads import pod_set_counts
@@ -129,13 +132,15 @@ def observed_job(parts: JobParts, name: JobName, gpu: DeviceResource) -> Observe
         parts.of(name, Pod),
     )
     if name.kind == "Job":
-        uid = job.metadata.uid if job else _owner_uid(workloads[-1].metadata) if workloads else ""
-        workloads = [one for one in workloads if uid in {"", _owner_uid(one.metadata)}]
-        pods = [one for one in pods if uid in {"", _owner_uid(one.metadata)}]
+        uid = job.metadata.uid if job else owner_uid(workloads[-1].metadata) if workloads else ""
+        workloads = [one for one in workloads if uid in {"", owner_uid(one.metadata)}]
+        pods = [one for one in pods if uid in {"", owner_uid(one.metadata)}]
     if workloads:
         return reader.of_workload(workloads[-1], pods)
     if job is not None:
-        return reader.of_job(job, pods)
+        return None if parts.is_in_gang(name) else reader.of_job(job, pods)
+    if parts.is_gang(name) and (jobs := parts.jobs_of(name)):
+        return reader.of_gang(jobs, pods)
     return reader.of_pods(pods) if pods and name.kind not in {"Job", "Workload"} else None
 
 
@@ -147,6 +152,8 @@ class _JobReader:
         self._claims: set[str] = set()
         """The named claims that one of the job's pods has been given."""
         self._has_gpus = False
+        self._pods: Sequence[Pod] = ()
+        """Those of a gang, which are filed under their Jobs."""
 
     def of_workload(self, workload: KueueWorkload, pods: Sequence[Pod]) -> ObservedJob:
         meta, spec, admission = workload.metadata, workload.spec, workload.status.admission
@@ -156,7 +163,7 @@ class _JobReader:
         state, start = _progress(workload, times, pods, sum(count for count, _ in sets))
         flavors, selector = flavors_and_selector(workload, self._gpu)
         job = ObservedJob(
-            uid=_owner_uid(meta) or meta.uid,
+            uid=owner_uid(meta) or meta.uid,
             name=str(self._name.key),
             state=ObservedState.FINISHED if "Finished" in times else state,
             submit=self._created(meta),
@@ -173,8 +180,7 @@ class _JobReader:
         return self._shaped(job, sets)
 
     def of_job(self, job: WholeJob, pods: Sequence[Pod]) -> ObservedJob | None:
-        meta, template, end = job.metadata, job.template, self._end_of(job)
-        samples = pods[:1] or ([Pod(template.metadata, template.spec)] if template else [])
+        meta, end, samples = job.metadata, self._end_of(job), _samples(job, pods)
         is_part = meta.controller is not None and meta.controller.kind != "CronJob"
         # Until a part of a larger workload has pods, nothing shows whether a Workload of Kueue stands for it.
         if is_part and not (pods or end):
@@ -183,6 +189,25 @@ class _JobReader:
             is_marked_by_kueue(one.metadata) for one in samples
         ):
             return None
+        return self._of_any_job(job, pods)
+
+    def of_gang(self, jobs: Sequence[tuple[WholeJob, Sequence[Pod]]], others: Sequence[Pod]) -> ObservedJob | None:
+        attempt = max(_attempt(job) for job, _ in jobs)
+        jobs = [one for one in jobs if _attempt(one[0]) == attempt and _samples(*one)]
+        has_begun = any(pods or self._end_of(job) or not job.metadata.controller for job, pods in jobs)
+        if not has_begun or any(is_marked_by_kueue(_samples(*one)[0].metadata) for one in jobs):
+            return self.of_pods(others) if others else None
+        self._pods = [*others, *(pod for _, pods in jobs for pod in pods)]
+        found = [*(self._of_any_job(*one) for one in jobs), self.of_pods(others) if others else None]
+        if self._name.kind != "PodGroup" and (owner := jobs[0][0].metadata.controller):
+            # A restart deletes all Jobs, which ends the row.
+            uid = f"{owner.uid}-{attempt}"
+        else:
+            uid = next((one.metadata.uid for one in self._parts.groups_of(self._name)), "")
+        return replace(_together([one for one in found if one]), uid=uid)
+
+    def _of_any_job(self, job: WholeJob, pods: Sequence[Pod]) -> ObservedJob:
+        meta, end, samples = job.metadata, self._end_of(job), _samples(job, pods)
         is_queued = job.spec.suspend and not end
         resumed = self._seconds("$.status.startTime", job.status.start_time)
         start = 0.0 if is_queued else min(filter(None, map(_bound_at, pods)), default=0.0)
@@ -198,7 +223,7 @@ class _JobReader:
         )
         if not samples:
             return replace(found, remark="with neither pods nor a pod template")
-        count = max(min(job.spec.parallelism, job.spec.completions or job.spec.parallelism), 1)
+        count = max(pods_at_start(job), 1)
         found = self._with_terms(found, samples[0], meta, job.spec.active_deadline_seconds)
         return self._shaped(self._with_selector(found, samples), [(count, samples[0])])
 
@@ -275,7 +300,7 @@ class _JobReader:
 
     def _is_first_user(self, claim: str) -> bool:
         """Whether no pod of another job used the claim when this job came to it. Without pods that is not known."""
-        own = {one.metadata.name: _turn(one) for one in self._parts.of(self._name, Pod)}
+        own = {one.metadata.name: _turn(one) for one in self._pods or self._parts.of(self._name, Pod)}
         if (turn := min(own.values(), default=None)) is None:
             return True
         others = (one for one in self._parts.naming(ObjectKey(self._namespace, claim)) if one.metadata.name not in own)
@@ -340,8 +365,47 @@ def _progress(
     return ObservedState.RUNNING if is_whole or ready else ObservedState.ADMITTED, start - earlier
 
 
-def _owner_uid(meta: ObjectMeta) -> str:
-    return owner.uid if (owner := owning_job(meta)) else ""
+def _together(parts: Sequence[ObservedJob]) -> ObservedJob:
+    """Return one job, as large as the parts that exist at a time. It begins with the first stage that has GPUs."""
+    if shapeless := next((one for one in parts if not one.pod_sets), None):
+        parts = [replace(one, pod_sets=(), remark=shapeless.remark) for one in parts]
+    with_gpus = [one for one in parts if amounts_of(one.pod_sets).gpus] or parts
+    lead = min(with_gpus, key=lambda one: one.submit)
+    parts = [one for one in parts if one is lead or not 0 < one.end <= lead.submit]
+    first = [one for one in parts if one is lead or one.submit < (lead.end or inf)]
+    shapes = (_shape_at(parts, time) for time in sorted({one.submit for one in parts}))
+    has_ended = all(one.has_ended for one in parts)
+    end = max(one.end for one in parts) if has_ended else 0.0
+    # A launcher may be created only once the workers run.
+    awaited = [one for one in first if one.submit <= (lead.start or inf)] or first
+    start = max(one.start for one in awaited) if all(one.start or one.has_ended for one in awaited) else 0.0
+    waiting = ObservedState.QUEUED if lead.state is ObservedState.QUEUED else ObservedState.PENDING
+    return replace(
+        lead,
+        state=ObservedState.FINISHED if has_ended else ObservedState.RUNNING if start else waiting,
+        submit=min(one.submit for one in parts),
+        start=start,
+        end=end,
+        duration=lead.duration + end - lead.end if has_ended and lead.duration else 0.0,
+        pod_sets=max(shapes, key=lambda sets: (amounts_of(sets).gpus, amounts_of(sets).nodes)),
+        lost_rules=tuple(dict.fromkeys(rule for one in parts for rule in one.lost_rules)),
+    )
+
+
+def _shape_at(parts: Iterable[ObservedJob], time: float) -> tuple[JobPodSet, ...]:
+    sizes: Counter[tuple[float, float, int]] = Counter()
+    for part in parts:
+        for one in part.pod_sets if part.submit == time or part.submit < time < (part.end or inf) else ():
+            sizes[one.gpus, one.cpu, one.memory] += one.pods
+    return tuple(JobPodSet(count, *size) for size, count in sorted(sizes.items()))
+
+
+def _samples(job: WholeJob, pods: Sequence[Pod]) -> Sequence[Pod]:
+    return pods[:1] or ([Pod(job.template.metadata, job.template.spec)] if job.template else [])
+
+
+def _attempt(job: WholeJob) -> int:
+    return whole_number(job.metadata.labels.get(RESTART_ATTEMPT, ""))
 
 
 def _bound_at(pod: Pod) -> float:

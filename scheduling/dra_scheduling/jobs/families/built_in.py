@@ -95,9 +95,13 @@ def pods_at_a_time(job: BatchJob) -> int:
 
 def unreplaced_pods(job: BatchJob) -> int:
     """Return how many pods fewer the Job keeps running than at its start."""
+    return pods_at_start(job) - pods_at_a_time(job)
+
+
+def pods_at_start(job: BatchJob) -> int:
+    """Return how many pods the Job begins with."""
     spec = job.spec
-    at_start = spec.parallelism if spec.completions is None else min(spec.parallelism, spec.completions)
-    return at_start - pods_at_a_time(job)
+    return spec.parallelism if spec.completions is None else min(spec.parallelism, spec.completions)
 
 
 def is_uncounted_loss(pod: Pod) -> bool:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from dra_builders import manifests
 from dra_builders.foreign_jobs import VOLCANO_API, admitted_as, in_group, kueue_queue, kueue_workload, other_group
+from dra_builders.shorthand import merged
 from dra_cases.command import dra
 from dra_cli.simulation.job_tables.read_table import read_job_table
 from dra_cli.simulation.job_tables.rows import JobRow
@@ -171,6 +172,27 @@ def test_a_dump_has_kueues_starts_queues_and_backlog_and_no_job_twice(write):
         ("default/unplaced", "all", 8, None),
     ]
     assert (rows[0].priority, rows[0].preemptibility, rows[1].duration) == (1_000, "preemptible", 600)
+
+
+JOB_SET = {"apiVersion": "jobset.x-k8s.io/v1alpha2", "kind": "JobSet", "name": "set", "uid": "set", "controller": True}
+
+
+@pytest.mark.parametrize(
+    ("owners", "minimum", "names"),
+    [([JOB_SET], None, ["set"]), ([JOB_SET], 8, ["set"]), ([], 8, ["ring"]), ([], None, ["ring"]), ([], 2, [*"abcd"])],
+    ids=["JobSet", "JobSet in a group", "group", "group not dumped", "each Job is enough for the group"],
+)
+@pytest.mark.parametrize("order", [1, -1])
+def test_jobs_that_start_together_are_one_row(write, owners, minimum, names, order):
+    objects = [*OTHERS, *([stored(other_group(VOLCANO_API, "ring", minMember=minimum))] if minimum else [])]
+    for name, start in zip("abcd", ("08:58", "09:00", "08:59", "08:59"), strict=True):
+        objects.append(merged(job(name), {"metadata": {"ownerReferences": owners}}))
+        objects.append(merged(pod(f"{name}-0", name, startTime=at(start)), {"metadata": in_group(VOLCANO_API, "ring")}))
+
+    rows = read_job_table(write("jobs.json", json.dumps(listed(*objects[::order])))).rows
+
+    assert {one.name: one.gpus for one in rows} == {f"default/{one}": 32 // len(names) for one in names}
+    assert min(one.duration for one in rows) == 3_600
 
 
 def test_the_pods_of_a_podgroup_are_one_job_and_a_pod_without_gpus_is_none(write):
