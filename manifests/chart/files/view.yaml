@@ -16,6 +16,7 @@ flags:
   DRA_GPU: --gpu=
   DRA_HARD_POD_AFFINITY_WEIGHT: --hard-pod-affinity-weight=
   DRA_IGNORE_PREFERRED_TERMS_OF_EXISTING_PODS: --ignore-preferred-terms-of-existing-pods
+  DRA_KUEUE_FRACTIONS: --kueue-fractions=
   DRA_NODECLAIMS: --nodeclaims=
   DRA_POD_CONSOLIDATION: --pod-consolidation=
   DRA_PREFER: --prefer=

@@ -10,6 +10,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.jobs.remedies import UNCOUNTED_FRACTION, has_uncounted_fraction
 from dra_scheduling.jobs.sources.kueue_workloads import NOT_ADMITTED
 from dra_scheduling.model.claims import EXACT_COUNT, MAX_DEVICES_PER_CLAIM, DeviceRequest
 from dra_scheduling.model.ids import ObjectKey
@@ -22,6 +23,8 @@ def beyond_admission(cluster: Cluster, pod: Pod) -> Refusal | None:
     template = cluster.jobs.admitted_template(pod)
     if template is None:
         return None
+    if cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod):
+        return Refusal(reason="FractionNotSupported", message=UNCOUNTED_FRACTION, wake=ClusterEvent.POD)
     # Kueue copies no annotations from the template of a StatefulSet.
     owner = pod.metadata.controller
     asking = pod if owner is not None and owner.kind == "StatefulSet" else template

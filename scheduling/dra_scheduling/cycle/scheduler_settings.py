@@ -18,7 +18,7 @@ from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.queues.amounts import DeviceResource
-from dra_scheduling.settings.table import DEFAULT_SCHEDULING, NodeClaimsMode, SchedulingOptions
+from dra_scheduling.settings.table import DEFAULT_SCHEDULING, KueueFractions, NodeClaimsMode, SchedulingOptions
 from dra_scheduling.topology.default_spread import default_constraints_of
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
 
@@ -45,6 +45,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     close_attributes: CloseAttributes = DEFAULT_CLOSE
     gpu: DeviceResource = DEFAULT_GPU
     grouping: Grouping = Grouping.SNAPSHOT
+    kueue_fractions: KueueFractions = DEFAULT_SCHEDULING.kueue_fractions
     staleness_seconds: float = DEFAULT_SCHEDULING.staleness_seconds
     replacement_seconds: float = DEFAULT_SCHEDULING.replacement_seconds
     reservation_seconds: float = DEFAULT_SCHEDULING.reservation_seconds
@@ -81,7 +82,8 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
         return cluster
 
     def configure(self, cluster: Cluster) -> None:
-        """Set whether the cluster's rules count on evictions and on new nodes, in the loop and in reports alike."""
+        """Set what the cluster's rules refuse and count on, such as new nodes, in the loop and in reports alike."""
+        cluster.jobs.kueue.refuses_fractions = self.kueue_fractions is KueueFractions.REFUSE
         cluster.reservations.may_evict = self.eviction.mode is EvictionMode.ON
         launches = self.plan is not None and not self.plan.is_trial
         cluster.driver_admission.to_come = LaunchableRoom(cluster) if launches else None
@@ -120,6 +122,7 @@ def scheduler_settings(
         grouping=grouping if options.grouping else Grouping.OFF,
         replacement_seconds=options.replacement_seconds,
         reservation_seconds=options.reservation_seconds,
+        kueue_fractions=options.kueue_fractions,
         staleness_seconds=options.staleness_seconds,
         ready_seconds=options.ready_seconds,
         eviction=EvictionSettings(

@@ -12,7 +12,7 @@ from dra_scheduling.jobs.families.built_in import ignores_evictions
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.metadata.fractions import share_named
+from dra_scheduling.model.metadata.fractions import has_fraction_claim, share_named
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.model.slices import DeviceClass
@@ -31,10 +31,14 @@ class UnservedResource(NamedTuple):
     resource: str
     device_class: str = ""
     similar: str = ""
+    lacks_nodes: bool = False
+    """Whether no class is left to be given the name, as beside a pool with a device plugin that has shrunk to zero."""
 
     @property
     def cause(self) -> str:
         """What is wrong."""
+        if self.lacks_nodes:
+            return f"no node has {self.resource} now"
         return f"no node resource and no DeviceClass serves {self.resource}"
 
     @property
@@ -44,9 +48,12 @@ class UnservedResource(NamedTuple):
             return f"create DeviceClass {self.resource.removeprefix(IMPLICIT_PREFIX)}"
         if self.similar:
             return f"request a name that is served, such as {self.similar}"
+        naming = f"set spec.extendedResourceName: {self.resource} on"
+        if self.device_class:
+            return f"{naming} DeviceClass {self.device_class}"
         # A class has one name, and pods that ask for its present one would wait.
-        where = f"DeviceClass {self.device_class}" if self.device_class else "a DeviceClass that has none"
-        return f"set spec.extendedResourceName: {self.resource} on {where}"
+        other = "wait until an autoscaler does" if self.lacks_nodes else f"{naming} a DeviceClass that has none"
+        return f"add a node that has it, or {other}"
 
     def __str__(self) -> str:
         return f"{self.cause}: {self.remedy}"
@@ -67,7 +74,8 @@ def unserved_resource(resource: str, classes: Iterable[DeviceClass], offered: It
         return UnservedResource(resource, meant[0])
     served = {*names.values(), *offered}
     similar = [] if resource in served else get_close_matches(resource, served, 1, TYPO)
-    return UnservedResource(resource, similar="".join(similar))
+    lacks_nodes = not (unnamed or similar or resource in served or resource.startswith(IMPLICIT_PREFIX))
+    return UnservedResource(resource, similar="".join(similar), lacks_nodes=lacks_nodes)
 
 
 class MissingQueue(NamedTuple):
@@ -140,6 +148,18 @@ class QueueInOtherShard(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.cause}: {self.remedy}"
+
+
+UNCOUNTED_FRACTION = (
+    "Kueue does not count a GPU fraction that an annotation asks for, so no quota limits it: "
+    "replace the annotation by a ResourceClaimTemplate with capacity.requests in the pod template"
+)
+
+
+def has_uncounted_fraction(jobs: JobIndex, pod: Pod) -> bool:
+    """Whether the claim for the pod's fraction is missing in the template that Kueue has admitted."""
+    template = jobs.admitted_template(pod) if has_fraction_claim(pod) else None
+    return template is not None and not has_fraction_claim(template)
 
 
 class CountedEvictions(NamedTuple):

@@ -37,6 +37,13 @@ class NodeClaimsMode(StrEnum):
         return self in {NodeClaimsMode.OWN, NodeClaimsMode.KARPENTER}
 
 
+class KueueFractions(StrEnum):
+    """What becomes of a pod under Kueue that asks for a fraction of a GPU by an annotation."""
+
+    WARN = "warn"
+    REFUSE = "refuse"
+
+
 def _check_spread(text: str) -> None:
     from dra_scheduling.topology.default_spread import default_constraints_of  # noqa: PLC0415  keeps --help fast
 
@@ -149,6 +156,10 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     grouping: Annotated[
         bool, described("Make gangs of the pods of JobSets and other owners. They wait for the role podgroups.")
     ] = True
+    kueue_fractions: Annotated[
+        KueueFractions,
+        described("GPU fractions by annotation, which Kueue does not count. warn: place the pod; refuse: let it wait."),
+    ] = KueueFractions.WARN
     staleness_seconds: Annotated[
         float, duration("Evict a gang that runs below its minimum for this long. off or -1: never.", -1, 86_400, off=-1)
     ] = DEFAULT_STALENESS_SECONDS

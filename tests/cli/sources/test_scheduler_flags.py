@@ -28,6 +28,7 @@ OTHER_VALUES = {
     "eviction": "report",
     "prefer": "evict",
     "budgets": "best-effort",
+    "kueue_fractions": "refuse",
     "fault_taints": "example.com/xid",
     "nodeclaims": "karpenter",
 }

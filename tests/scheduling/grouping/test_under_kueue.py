@@ -5,6 +5,7 @@ from math import inf
 
 import pytest
 
+from dra_builders import manifests
 from dra_builders.foreign_jobs import COSCHEDULING_API, VOLCANO_API, admitted_as, in_group, kueue_workload, other_group
 from dra_builders.shorthand import merged
 from dra_cases.command import as_list, dra
@@ -15,6 +16,7 @@ from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.failures import judged
 from dra_histories.manifests import GPU, RACK, RESOURCES, claim_spec, manifest
 from dra_histories.plans import KUEUE, Plan, Step, Wish
+from dra_operator.roles.scheduler.samplers.gang_jobs import GangJobSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.admitted_devices import beyond_admission
 from dra_scheduling.disruption.do_not_disrupt import gang_protection
@@ -259,6 +261,67 @@ def test_a_fraction_needs_no_annotation_in_the_template_that_kueue_copies_from_a
     site.save(manifest(RESOURCES, "ResourceClaimTemplate", name, spec={"spec": claim_spec(1)}))
 
     assert (beyond_admission(site.cluster, pod) is None) == (owner == "StatefulSet")
+
+
+def asking_for_a_fraction(*, is_in_template):
+    """Return a site with an admitted pod that has the claim which admission adds for its annotation."""
+    site, notes = ForeignSite(4), {"annotations": {"gpu-fraction": "0.5"}}
+    spec = {"resourceClaims": [{"name": "gpu-fraction", "resourceClaimTemplateName": "gpu-fraction-0.5"}]}
+    template = {"metadata": notes, "spec": {"containers": [{"name": "main"}]} | (spec if is_in_template else {})}
+    site.save(kueue_workload("w", {"main": {"count": 1, "template": template}}))
+    site.save(manifest(RESOURCES, "ResourceClaimTemplate", "gpu-fraction-0.5", spec={"spec": claim_spec(1)}))
+    site.pods("a", merged(MARKS, notes), containers=[{"name": "main"}], **spec)
+    owner = {"apiVersion": "v1", "kind": "Pod", "name": "a", "uid": "uid-a", "controller": True}
+    site.save(manifest(RESOURCES, "ResourceClaim", "a-share", spec=claim_spec(1)), ownerReferences=[owner])
+    created = {"resourceClaimStatuses": [{"name": "gpu-fraction", "resourceClaimName": "a-share"}]}
+    site.save(merged(write(site.find(Pod, "a")), {"status": created}))
+    return site
+
+
+@pytest.mark.parametrize("is_in_template", [False, True])
+def test_a_fraction_that_kueue_has_not_counted_starts_with_a_warning(is_in_template):
+    site, events = asking_for_a_fraction(is_in_template=is_in_template), []
+    decided = list(site.due(20))
+    for decisions in decided:
+        GangJobSampler(site.cluster, events.append).decided(decisions)
+
+    assert sum(len(one.assignments) for one in decided) == 1
+    assert [(one.regarding.name, one.reason) for one in events] == [("a", "FractionOutsideQuota")] * (
+        not is_in_template
+    )
+
+
+@pytest.mark.parametrize("is_in_template", [False, True])
+def test_commands_show_such_a_fraction_and_a_setting_refuses_it(is_in_template):
+    text = as_list(map(write, asking_for_a_fraction(is_in_template=is_in_template).objects))
+
+    def said(words):
+        return dra(*words.split(), "-o", "json", "-f", "-", text=text).out
+
+    assert json.loads(said("simulate"))["pending"] == []
+    assert bool(json.loads(said("simulate --kueue-fractions refuse"))["pending"]) != is_in_template
+    for words in (
+        "check",
+        "explain pod a",
+        "explain pod a --kueue-fractions refuse",
+        "simulate --kueue-fractions refuse",
+    ):
+        assert ("Kueue does not count" in said(words)) != is_in_template, words
+
+
+@pytest.mark.parametrize(
+    ("kind", "label", "is_warned"),
+    [("Job", "queue-name", True), ("Job", "x", False), ("Deployment", "queue-name", False)],
+)
+def test_check_finds_the_fraction_in_a_template_before_kueue_admits_it(kind, label, is_warned):
+    spec = {"template": {"metadata": {"annotations": {"gpu-memory": "2000"}}}} | (
+        {"suspend": True} if kind == "Job" else {}
+    )
+    raw = merged(
+        manifests.workload(kind, "j", 1), {"metadata": {"labels": {f"kueue.x-k8s.io/{label}": "q"}}, "spec": spec}
+    )
+
+    assert ("Kueue does not count" in dra("check", "-", text=json.dumps(raw)).out) == is_warned
 
 
 @pytest.mark.parametrize(("kind", "bound"), [("Pod", 1), ("Job", 3), ("JobSet", 3)])

@@ -8,7 +8,12 @@ from dra_cli.commands.check.empty_cluster import EmptyCluster
 from dra_cli.commands.check.failure_policies import counting_jobs, job_set_remarks
 from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity, warning
 from dra_cli.commands.check.instance_type_drift import ProducedNodes
-from dra_cli.commands.check.job_metadata import metadata_remarks, misplaced_share_remarks, priority_class_remarks
+from dra_cli.commands.check.job_metadata import (
+    metadata_remarks,
+    misplaced_share_remarks,
+    priority_class_remarks,
+    uncounted_share_remarks,
+)
 from dra_cli.commands.check.nodepools import NodeSupply
 from dra_cli.commands.check.offered_devices import OfferedDevices
 from dra_cli.commands.check.podgroups import GroupChecks
@@ -31,6 +36,7 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.remedies import UNCOUNTED_FRACTION, has_uncounted_fraction
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -113,6 +119,7 @@ class _Checks:
             templates = (one.raw for one in workload.templates)
             yield from ((subject, remark) for remark in misplaced_share_remarks(workload.metadata, templates))
             yield from ((subject, remark) for remark in job_set_remarks(workload))
+            yield from ((subject, remark) for remark in uncounted_share_remarks(workload))
         names = self._manifests.settings.scheduler_names
         pods = (pod for pod in self._manifests.of(Pod) if pod.spec.scheduler_name in names)
         for key, mistake in counting_jobs(self._groups.jobs, self._manifests.of(BatchJob), pods):
@@ -169,6 +176,8 @@ class _Checks:
             classes = self._priority_classes
             yield from metadata_remarks(pod.metadata, classes)
             yield from priority_class_remarks(pod.spec.priority_class_name, "$.spec.priorityClassName", classes)
+            if has_uncounted_fraction(self._groups.jobs, pod):
+                yield warning("$.metadata.annotations", UNCOUNTED_FRACTION)
         pending = [one for one in replicas if not (one.spec.node_name or one.is_finished or one.metadata.is_deleting)]
         if pending and not of_devices:
             yield from self._on_empty_cluster(pending)

@@ -8,13 +8,18 @@ from difflib import get_close_matches
 from functools import lru_cache
 
 from dra_cli.commands.check.findings import Remarks, warning
+from dra_cli.emulation.workload_pods import Workload
+from dra_cli.manifests.names_and_uids import mapping_of
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import duration_of
+from dra_scheduling.jobs.families.built_in import DEPLOYMENT
 from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELDS
+from dra_scheduling.jobs.remedies import UNCOUNTED_FRACTION
 from dra_scheduling.jobs.run_time_annotations import TIME_ANNOTATIONS, time_problems
 from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
+from dra_scheduling.model.crds.kueue import QUEUE_NAME_LABEL
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL, SUBGROUP_LABEL
 from dra_scheduling.model.metadata.fractions import CONTAINER_NAME, FRACTION_ANNOTATIONS, is_gpu_request
 
@@ -53,15 +58,23 @@ def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
 
 def misplaced_share_remarks(meta: ObjectMeta, templates: Iterable[Mapping[str, object]]) -> Remarks:
     """Yield the annotations that ask for a GPU on a workload, if none of its pod templates has one."""
-    for template in templates:
-        match template:
-            case {"metadata": {"annotations": {**own}}} if any(is_gpu_request(str(key)) for key in own):
-                return
-            case _:
-                pass
+    if any(is_gpu_request(str(key)) for one in templates for key in _annotations(one)):
+        return
     for key, value in meta.annotations.items():
         if value and is_gpu_request(key):
             yield warning(f'$.metadata.annotations["{key}"]', "this asks for a GPU only on a pod or a pod template")
+
+
+def uncounted_share_remarks(workload: Workload) -> Remarks:
+    """Yield the templates with a fraction that Kueue will not count. Of a Deployment it admits the pods themselves."""
+    is_admitted_whole = QUEUE_NAME_LABEL in workload.metadata.labels and workload.kind != DEPLOYMENT.kind
+    for template in workload.templates if is_admitted_whole else ():
+        if any(map(_annotations(template.raw).get, FRACTION_ANNOTATIONS)):
+            yield warning(f"{template.path.removesuffix('.spec')}.metadata.annotations", UNCOUNTED_FRACTION)
+
+
+def _annotations(template: Mapping[str, object]) -> Mapping[str, object]:
+    return mapping_of(mapping_of(template.get("metadata")).get("annotations"))
 
 
 def time_remarks(meta: ObjectMeta) -> Remarks:

@@ -49,7 +49,14 @@ from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
-from dra_scheduling.jobs.remedies import MissingQueue, MissingTemplate, UnservedResource, job_at_risk
+from dra_scheduling.jobs.remedies import (
+    UNCOUNTED_FRACTION,
+    MissingQueue,
+    MissingTemplate,
+    UnservedResource,
+    has_uncounted_fraction,
+    job_at_risk,
+)
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.pods import Pod
@@ -128,12 +135,14 @@ def summary_in(
 
 
 def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
-    """Return what threatens the pod's gang: a mistake in its Job, and the loss of a member."""
+    """Return a mistake in the Job of the pod's gang, the loss of a member, and a fraction outside any quota."""
     gang = cluster.jobs.job_of(pod)
     job = cluster.jobs.batch_job_of(pod) if gang.is_gang else None
     mistake = job and job_at_risk(cluster.jobs, pod, job)
     loss = _loss(cluster, gang) if gang.key in cluster.jobs.groups else ""
-    return tuple(str(one) for one in (mistake, loss) if one)
+    # A refusal is the cause already.
+    is_uncounted = not cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod)
+    return tuple(str(one) for one in (mistake, loss, is_uncounted and UNCOUNTED_FRACTION) if one)
 
 
 def _loss(cluster: Cluster, gang: Job) -> str:

@@ -61,6 +61,8 @@ class KueueWorkloads:
     def __init__(self, is_placed: Callable[[ObjectKey], bool], *, is_unread: bool = False) -> None:
         self._is_unread = is_unread
         """Whether Workloads cannot be listed, so that the marks of pods have to be trusted."""
+        self.refuses_fractions = False
+        """Whether a pod waits whose fraction of a GPU is in no quota."""
         self._workloads: dict[ObjectKey, KueueWorkload] = {}
         self._answering: dict[ObjectKey, set[str]] = {}
         """By alias, the Workloads that have it."""

@@ -39,7 +39,7 @@ from dra_scheduling.jobs.job_names import job_name
 from dra_scheduling.jobs.members.membership import group_key
 from dra_scheduling.jobs.remedies import unserved_resource
 from dra_scheduling.jobs.shard_scope import ShardScope
-from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
@@ -193,6 +193,17 @@ def test_no_remedy_takes_its_name_from_a_class(asked, remedy):
     world = VictimWorld(objects_of({"nodes": NODES, "pods": {"p": {"spec": {"containers": containers}}}}))
 
     assert says(world)["p"].endswith(remedy)
+
+
+def test_without_a_class_that_could_be_meant_the_nodes_are_what_is_missing():
+    other = DeviceClass(metadata=ObjectMeta(name="nic.example.org"))
+
+    assert str(unserved_resource("amd.com/gpu", ())) == (
+        "no node has amd.com/gpu now: add a node that has it, or wait until an autoscaler does"
+    )
+    assert unserved_resource("amd.com/gpu", [other]).remedy == (
+        "add a node that has it, or set spec.extendedResourceName: amd.com/gpu on a DeviceClass that has none"
+    )
 
 
 def test_a_missing_default_queue_is_all_that_a_gang_says():
