@@ -7,7 +7,7 @@ server holds it after the call. Lookups in `View` are plain and cost nothing.
 from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import AbstractContextManager
 from enum import Enum, auto
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 import msgspec
 
