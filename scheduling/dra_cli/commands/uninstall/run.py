@@ -19,10 +19,10 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api.leftover_marks import unmarking_patch
 from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS, NODES
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.nodeclaims.conditions import OWN_GROUP
+from dra_scheduling.nodeclaims.leftover_marks import unmarking_patch
 
 COLLECTED = frozenset({"foregroundDeletion", "orphan"})
 """The finalizers that the garbage collector removes."""
