@@ -33,6 +33,7 @@ nav:
       - use/migrating.md
   - Nodes:
       - nodes/setup.md
+      - nodes/autoscalers.md
       - nodes/karpenter.md
       - nodes/cluster-api.md
       - nodes/planning.md

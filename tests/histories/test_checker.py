@@ -76,6 +76,13 @@ LEADER = [
     1,
     *bound("v", 0),
 ]
+BOOTING = [*BROKEN, ev.Created("v2", "v", "v", 4), ev.Launched("new", 600, ("v2",))]
+SECOND_LEADER = [
+    ev.Submitted("w"),
+    LEADER[1]._replace(gang="w"),
+    ev.Created("w0", "w", "w", 3, "leader"),
+    *bound("w", 0),
+]
 WORKERS = [ev.Created(f"v{index}", "v", "v", 1, "worker") for index in (1, 2)]
 STAGE_LEAVES = [*LEADER[:3], *WORKERS, ev.Deleted("v1")]
 ELASTIC = [A, B, *pending("p", gpus=5, queue="b"), *running("v", queue="a")]
@@ -373,6 +380,11 @@ CASES = {
         "",
         [*BROKEN, *running("w", gpus=3), ev.Created("v2", "v", "v", 1), 70, *stale("v0"), FAILS],
     ),
+    "a gang is evicted while its node boots": ("launch", [*BOOTING, 70, *stale("v0")]),
+    "it is evicted after that": ("", [*BOOTING, 700, *stale("v0")]),
+    "it waits far beyond the launch": ("part", [*BOOTING, 1600, *stale("v0")]),
+    "a leader waits alone beside an autoscaler": ("", [ev.Autoscaled(), *LEADER, 2000, ev.Stopped()]),
+    "two leaders fill the last node": ("launch", [ev.Autoscaled(), *LEADER, *SECOND_LEADER, 2000, ev.Stopped()]),
     "there is a place": ("failure", [*BROKEN, ev.Created("v2", "v", "v", 1), 70, *stale("v0"), FAILS]),
 }
 

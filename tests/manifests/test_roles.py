@@ -107,7 +107,10 @@ def test_a_role_may_watch_what_it_keeps_in_memory_and_nothing_else(role: Role) -
     }
 
     owners = {(kind.group, kind.plural) for kind in WATCHED_OWNERS if role is Role.PODGROUPS}
-    assert allowed == owners | {(kind.group, kind.plural) for kind in REGISTRY if role.value in kind.roles}
+    of_autoscaler = {("", "events")} if role is Role.SCHEDULER else set()
+    assert allowed == owners | of_autoscaler | {
+        (kind.group, kind.plural) for kind in REGISTRY if role.value in kind.roles
+    }
 
 
 @pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS])

@@ -1,5 +1,6 @@
 # Generated from the code by `python -m dra_manifests`.
 flags:
+  DRA_AUTOSCALER: --autoscaler=
   DRA_BATCH_IDLE_SECONDS: --batch-idle-seconds=
   DRA_BATCH_MAX_SECONDS: --batch-max-seconds=
   DRA_BUDGETS: --budgets=

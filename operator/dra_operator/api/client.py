@@ -149,7 +149,8 @@ class HttpApi:
     ) -> AsyncGenerator[Json]:
         """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
         action = f"watch {Target.of(path).resource}"
-        query = f"?watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&resourceVersion={version}"
+        query = f"watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&resourceVersion={version}"
+        path += "&" if "?" in path else "?"
         pieces, rest = self._transport.stream(path + query, {"Accept": accept}, seconds + REQUEST_SECONDS), b""
         try:
             async with aclosing(pieces):

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Protocol
+from urllib.parse import quote
 
 from dra_kube.api import JSON, Api, Json
 from dra_operator.watch.freshness import list_pages
@@ -19,19 +20,22 @@ class WatchingApi(Api, Protocol):
         """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
 
 
-async def follow_collection(api: WatchingApi, path: str, accept: str = JSON) -> AsyncIterator[tuple[str, Json]]:
+async def follow_collection(
+    api: WatchingApi, path: str, accept: str = JSON, fields: str = ""
+) -> AsyncIterator[tuple[str, Json]]:
     """Yield each object as ADDED, then the last page as LISTED, then each change, until a new list is needed.
 
-    `accept` is JSON or METADATA. Raises `ApiError`.
+    `accept` is JSON or METADATA, `fields` a field selector. Raises `ApiError`.
     """
-    async for page in list_pages(api, path, accept.format("List")):
+    selected = f"{path}?fieldSelector={quote(fields)}" if fields else path
+    async for page in list_pages(api, path, accept.format("List"), fields):
         for raw in page.get("items") or ():
             yield "ADDED", raw
     yield LISTED, page
     version = str(page["metadata"]["resourceVersion"])
     while version:
         before = version
-        async for event in api.watch(path, version, accept=accept.format("")):
+        async for event in api.watch(selected, version, accept=accept.format("")):
             raw = event["object"]
             # After an error, which is mostly an expired version, the server ends the watch.
             version = "" if event["type"] == "ERROR" else raw["metadata"]["resourceVersion"]

@@ -208,6 +208,8 @@ class Cluster:
         """Of running gangs; the loop keeps them up to date."""
         self.jobs.raised.reached = self.reached_minimums
         self.repairs = Repairs(self.jobs, self.holds, self.reached_minimums)
+        self.lone_leader: JobKey | None = None
+        """The gang whose leader may start without room for the later members. The loop chooses it."""
         self.features = features
         self._handlers = cache(self._handlers_of)
 
@@ -247,7 +249,8 @@ class Cluster:
                 lambda value: self._queues_set(self.queues.apply(value)),
                 lambda key: self._queues_set(self.queues.remove(kind, key.name)),
             ),
-            DeviceUsage | EvictionEvent | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
+            EvictionEvent: _set_by(self.inventory.foreign.set_event),
+            DeviceUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
             HoldSet: _set_by(self.stored_holds.set_object),
             StorageObject: _set_by(partial(self.volumes.set_object, kind)),
             SelectingObject: _set_by(partial(self._set_selecting, kind)),

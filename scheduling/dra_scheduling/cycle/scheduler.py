@@ -42,7 +42,9 @@ STEPS = (
     steps.learn_mix,  # decides nothing: the pods that packing keeps devices usable for
     steps.evict_for_faults,  # pods on faulty devices; this ends no call
     steps.hold_for_replacements,  # places for the replacements of those that are members of gangs
+    steps.choose_lone_leader,  # beside an autoscaler, a leader that starts without room for its gang
     steps.admit_leaders,  # stand-ins: placeholders for the pods that a leader pod will create
+    steps.await_launches,  # holds an autoscaler's fresh nodes for the gangs that wait for more
     steps.reserve,  # room for jobs that have waited long, before later jobs take it
     steps.tidy_up,  # decides nothing: caches, background searches, ended holds
     steps.evict_stale_gangs,  # below their minimum for too long

@@ -18,7 +18,13 @@ from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.queues.amounts import DeviceResource
-from dra_scheduling.settings.table import DEFAULT_SCHEDULING, KueueFractions, NodeClaimsMode, SchedulingOptions
+from dra_scheduling.settings.table import (
+    DEFAULT_SCHEDULING,
+    AutoscalerMode,
+    KueueFractions,
+    NodeClaimsMode,
+    SchedulingOptions,
+)
 from dra_scheduling.topology.default_spread import default_constraints_of
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, EvictionSettings
 
@@ -50,6 +56,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     replacement_seconds: float = DEFAULT_SCHEDULING.replacement_seconds
     reservation_seconds: float = DEFAULT_SCHEDULING.reservation_seconds
     ready_seconds: float = DEFAULT_SCHEDULING.ready_seconds
+    autoscaler: AutoscalerMode = DEFAULT_SCHEDULING.autoscaler
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
     eviction: EvictionSettings = DEFAULT_EVICTION
@@ -125,6 +132,7 @@ def scheduler_settings(
         kueue_fractions=options.kueue_fractions,
         staleness_seconds=options.staleness_seconds,
         ready_seconds=options.ready_seconds,
+        autoscaler=options.autoscaler,
         eviction=EvictionSettings(
             mode=options.eviction,
             prefer=options.prefer,

@@ -16,12 +16,14 @@ from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
 from dra_scheduling.cycle.evictions.faulty_devices import FaultState
 from dra_scheduling.cycle.gang_health.held_replacements import ReplacementsState
 from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
+from dra_scheduling.cycle.gang_health.lone_leaders import LoneState
 from dra_scheduling.cycle.gang_health.repair import GangMoveState, SpareState
 from dra_scheduling.cycle.gang_health.stale_gangs import StaleState
 from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyState
 from dra_scheduling.cycle.holds.forced_deletions import PodCooldown
 from dra_scheduling.cycle.holds.held_moves import HeldMove
 from dra_scheduling.cycle.holds.reservations import ReserveState
+from dra_scheduling.cycle.nodes.awaited_launches import LaunchesState
 from dra_scheduling.cycle.nodes.disrupt import DisruptState
 from dra_scheduling.cycle.nodes.provisioner import ProvisionState
 from dra_scheduling.cycle.pending.new_eviction_rights import Shares, VictimChangeState
@@ -46,6 +48,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     provision: ProvisionState | None = None
     disrupt: DisruptState | None = None
     leaders: LeadersState = LeadersState()
+    lone_leader: LoneState = LoneState()
+    launches: LaunchesState = LaunchesState()
     stale: StaleState = StaleState()
     gang_moves: GangMoveState = GangMoveState()
     unready: UnreadyState = UnreadyState()

@@ -72,12 +72,25 @@ def hold_for_replacements(loop: Wiring, cycle: Cycle) -> None:
     loop.replacements.update(cycle.now)
 
 
+@_step(lambda loop, cycle: loop.lone is not None and loop.lone.is_due(cycle.now))
+def choose_lone_leader(loop: Wiring, cycle: Cycle) -> None:
+    """Let a leader start alone, so that an autoscaler sees the rest of its gang."""
+    if loop.lone is not None:
+        loop.lone.update(cycle.now)
+
+
 @_step(lambda loop, _: loop.leaders.next_time() is not None)
 def admit_leaders(loop: Wiring, cycle: Cycle) -> None:
     """Bring the stand-ins and holds of groups with a leader up to date."""
     loop.leaders.update(cycle.now)
     # Stand-ins count among the unwritten decisions.
     cycle.most_pods = loop.most_pods
+
+
+@_step(lambda loop, cycle: loop.launches.is_due(cycle.now))
+def await_launches(loop: Wiring, cycle: Cycle) -> None:
+    """Find the gangs for which an autoscaler is launching nodes, and hold those that have come."""
+    loop.launches.update(cycle.now)
 
 
 @_step(lambda loop, _: loop.reservations.has_work)

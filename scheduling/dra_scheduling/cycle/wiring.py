@@ -23,6 +23,7 @@ from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
 from dra_scheduling.cycle.gang_health.leader_admission import Leaders
+from dra_scheduling.cycle.gang_health.lone_leaders import LoneLeaders
 from dra_scheduling.cycle.gang_health.repair import GangRepair
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.gang_health.stale_gangs import StaleGangs
@@ -31,6 +32,7 @@ from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
+from dra_scheduling.cycle.nodes.awaited_launches import AwaitedLaunches
 from dra_scheduling.cycle.nodes.disrupt import Disruptor
 from dra_scheduling.cycle.nodes.provisioner import NewNodes, Provisioner
 from dra_scheduling.cycle.part import LoopParts
@@ -46,6 +48,8 @@ from dra_scheduling.cycle.timers import CooldownTimers, SearchDeadlines
 from dra_scheduling.cycle.warm_cluster import WarmCluster
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.settings.table import AutoscalerMode
 from dra_scheduling.victims.settings import EvictionMode
 from dra_scheduling.wire import KubernetesObject
 
@@ -147,14 +151,17 @@ class Wiring:
             reporter=reporter,
         )
 
-        awaits_node = None if self.provisioner is None else self.provisioner.awaits_node
+        self.launches = AwaitedLaunches(cluster, settings.autoscaler, known.launches, reporter)
         delayed = DelayedRepairs(cluster, pods, preemption, deadlines, reporter)
-        self.stale = StaleGangs(cluster, grace, known.stale, awaits_node, delayed)
+        self.stale = StaleGangs(cluster, grace, known.stale, self._awaits_node, delayed)
         self.unready = UnreadyGangs(cluster, settings.ready_seconds, self.evictions, known.unready)
         self.openings = cluster.topology.openings
         """How many topology domains had opened when pods were last woken for that."""
         self.leaders = Leaders(cluster, pods, observe, known.leaders, reporter=reporter, is_leading=known.is_leading)
         self.colliding = CollidingPods(cluster, eviction, self.evictions, known.collisions, is_leading=known.is_leading)
+        self.lone = None
+        if (mode := settings.autoscaler) is not AutoscalerMode.IGNORE:
+            self.lone = LoneLeaders(cluster, self.leaders, pods.queue.state_of, mode, known.lone_leader, reporter)
         self.replacements = HeldReplacements(
             cluster,
             settings.replacement_seconds,
@@ -197,6 +204,8 @@ class Wiring:
             self.evictions,
             self.disruptor,
             self.leaders,
+            self.lone,
+            self.launches,
             self.reservations,
             # After all parts that end holds, so that it wakes the pods for all of them.
             self.holds,
@@ -236,6 +245,9 @@ class Wiring:
         if change:
             self.attempts.refused.clear()
             self.pods.queue.wake(change, now)
+
+    def _awaits_node(self, pod: Pod, now: float) -> bool:
+        return any(one is not None and one.awaits_node(pod, now) for one in (self.provisioner, self.launches))
 
     def _forget_pod(self, uid: str) -> None:
         self.preemption.pauses.forget(uid)

@@ -70,6 +70,12 @@ def too_large(cluster: Cluster, pod: Pod, known: KnownRoom | None = None) -> Too
     return None
 
 
+def may_fit_when_empty(cluster: Cluster, state: NodeState, pod: Pod) -> bool:
+    """Whether the node has as much of everything as the pod takes."""
+    demands = demands_of(cluster, pod)
+    return all((one.devices or one.resource in state.offered) and _pods_on(cluster, state, one, 1) for one in demands)
+
+
 def demands_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[LeastAmount, ...]:
     """Return what the pod takes wherever it goes. The `shared` claims, and requests with a choice, are left out."""
     try:

@@ -41,7 +41,7 @@ def stand_ins_of(cluster: Cluster, job: Job) -> list[StandIn]:
     The same objects give the same names and UIDs, so that a NodeClaim still names its stand-ins after a restart.
     """
     jobs = cluster.jobs
-    later = jobs.later_members(job) if job.fault is None else ()
+    later = jobs.later_members(job) if job.fault is None and job.key != cluster.lone_leader else ()
     if not later or jobs.tally(job).victims or sum(one.count for one in later) > MOST_STAND_INS:
         return []
     members = active_members(cluster, job)

@@ -13,6 +13,7 @@ from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement
 from dra_scheduling.instancetypes import Expanded, attribute_bindings, expand
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, DaemonSets, requested_by, takes_devices
 from dra_scheduling.inventory.delegation import is_delegated
+from dra_scheduling.inventory.foreign_launches import ForeignLaunches
 from dra_scheduling.inventory.machine import Machine, machine_of
 from dra_scheduling.inventory.machine_table import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of
@@ -83,6 +84,7 @@ class Inventory:
         self.claim_templates: dict[ObjectKey, ResourceClaimTemplate] = {}
         self.claims: dict[str, NodeClaim] = {}
         """All NodeClaims by name, those included that were only decided."""
+        self.foreign = ForeignLaunches()
         self._nominated: dict[str, dict[str, None]] = {}
         self.replacements: dict[str, NodeClaim] = {}
         """The NodeClaims that were made to replace others."""
@@ -297,6 +299,7 @@ class Inventory:
             self._unlist(before)
         pending = self._pending.get(name)
         now = known if pending is None else pending if known is None else _with_decided(known, pending)
+        self.foreign.set_claim(name, now)
         if now is None:
             self.claims.pop(name, None)
             return ClusterEvent.SUPPLY

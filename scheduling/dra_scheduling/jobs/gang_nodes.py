@@ -3,10 +3,12 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.model.crds.holds import GANG_NODE, Beneficiary, Hold
+from dra_scheduling.model.crds.holds import FRESH_NODE, GANG_NODE, Beneficiary, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.hold_book import HoldBook
@@ -53,12 +55,17 @@ class GangNodes:
 
     def open_to(self, pod: Pod) -> list[str] | None:
         """Return the held nodes that the pod may use, sorted; None if no node is closed to it."""
-        holds = self._book.of_kind(GANG_NODE)
+        holds = self._book.of_kind(GANG_NODE) + self._book.of_kind(FRESH_NODE)
         if not holds or ((owner := pod.metadata.controller) is not None and owner.kind == DAEMON_SET):
             return None
         job = self._jobs.job_of(pod)
         allowed = sorted(hold.node for hold in holds if hold.lets_pass(job.key, job.priority, pod.metadata.uid))
         return None if len(allowed) == len(holds) else allowed
+
+
+def fresh_node_hold(node: str, hold: NodeHold, until: float) -> Hold:
+    """Return the hold of a node that another program has launched."""
+    return replace(_hold_of(node, hold), kind=FRESH_NODE, until=until)
 
 
 def _hold_of(node: str, hold: NodeHold) -> Hold:

@@ -93,8 +93,13 @@ def reason_beside_karpenter(cluster: Cluster, outcome: Refused | Nominated, *, c
 
 def is_left(pod: Pod, pools: Iterable[NodePool]) -> bool:
     """Whether Karpenter may be at work for the pod as the API shows it, in one of these pools."""
+    return asks_for_node(pod) and any(suits(pool, pod) for pool in pools)
+
+
+def asks_for_node(pod: Pod) -> bool:
+    """Whether autoscalers act on the pod as the API shows it."""
     is_marked = any(one.type == "PodScheduled" and one.reason == UNSCHEDULABLE for one in pod.status.conditions)
-    return is_marked and not pod.status.nominated_node_name and any(suits(pool, pod) for pool in pools)
+    return is_marked and not pod.status.nominated_node_name
 
 
 def suits(pool: NodePool, pod: Pod) -> bool:
@@ -105,8 +110,11 @@ def suits(pool: NodePool, pod: Pod) -> bool:
 
 def may_be_for(claim: NodeClaim, pod: Pod) -> bool:
     """Whether Karpenter may have made the NodeClaim for the pod: it does not write down for whom."""
-    if claim.metadata.creation_timestamp < pod.metadata.creation_timestamp:
-        return False
+    return claim.metadata.creation_timestamp >= pod.metadata.creation_timestamp and has_room_for(claim, pod)
+
+
+def has_room_for(claim: NodeClaim, pod: Pod) -> bool:
+    """Whether a NodeClaim of Karpenter requests enough for the pod, and neither its taints nor its labels refuse it."""
     if pod.spec.resource_claims and not requested_drivers(claim):
         return False
     requested = base_units({name: amount.nano for name, amount in claim.spec.resources.requests.items()})

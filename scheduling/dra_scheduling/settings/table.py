@@ -44,6 +44,14 @@ class KueueFractions(StrEnum):
     REFUSE = "refuse"
 
 
+class AutoscalerMode(StrEnum):
+    """How gangs learn that another program launches nodes for them."""
+
+    AUTO = "auto"
+    ASSUME = "assume"
+    IGNORE = "ignore"
+
+
 def _check_spread(text: str) -> None:
     from dra_scheduling.topology.default_spread import default_constraints_of  # noqa: PLC0415  keeps --help fast
 
@@ -194,6 +202,13 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
             "gate: only hold new nodes until their DRA drivers have published; off: ignore them."
         ),
     ] = NodeClaimsMode.OWN
+    autoscaler: Annotated[
+        AutoscalerMode,
+        described(
+            "Whether gangs count on another program's new nodes. auto: go by Karpenter's objects and Cluster "
+            "Autoscaler's Events; assume: also without such a sign; ignore: never."
+        ),
+    ] = AutoscalerMode.AUTO
     batch_idle_seconds: Annotated[
         float, duration("Plan nodes when no unschedulable pod has joined the batch for this long.", 0, 60)
     ] = 1.0

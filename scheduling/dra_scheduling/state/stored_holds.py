@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet, HoldSetSpec, upgraded
+from dra_scheduling.model.crds.holds import COOLDOWN, GANG_NODE, Hold, HoldSet, HoldSetSpec, upgraded
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.shards import INHERITED
 from dra_scheduling.state.hold_book import HoldBook
@@ -65,8 +65,8 @@ class StoredHolds:
 
     def hold_set(self, node: str) -> HoldSet | None:
         """Return the node's object. If not all holds fit, devices that may be in use come first, then the smallest."""
-        # A whole node is held by what its NodeClaim says.
-        holds = [one for one in self._book.on(node) if not one.is_whole_node]
+        # A node that was planned here is held by what its NodeClaim says.
+        holds = [one for one in self._book.on(node) if one.kind != GANG_NODE]
         sizes = {one.key: len(json.encode(one, enc_hook=str)) for one in holds}
         if sum(sizes.values()) > MOST_BYTES:
             holds.sort(key=lambda one: (one.pod is None, -sizes[one.key]), reverse=True)

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 
+from dra_histories.autoscaler import FIRST_AUTOSCALED
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS
 from dra_histories.failures import CRASH, judged
@@ -26,7 +27,7 @@ def summary(seed: int) -> tuple[list[ev.Violation], Counter]:
 
 
 def with_mixed(seeds: range) -> Iterator[int]:
-    """Yield the seeds, and after every fourth plain one a mixed one, after every eighth a foreign and a slow one."""
+    """Yield the seeds, and after every fourth plain one a mixed one, after every eighth one of each other sort."""
     for seed in seeds:
         yield seed
         if seed < FIRST_MIXED and seed % 4 == 1:
@@ -35,6 +36,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_FOREIGN + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 2:
             yield FIRST_SLOW + seed // 8
+        if seed < FIRST_MIXED and seed % 8 == 6:
+            yield FIRST_AUTOSCALED + seed // 8
 
 
 def run(asked: range, workers: int | None) -> int:

@@ -3,6 +3,7 @@
 from math import inf
 from random import Random
 
+from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.plans import Plan, Step, Wish, random_plan, random_queues, random_steps, random_wish
@@ -20,6 +21,8 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 def plan_of(seed: int) -> Plan:
     if seed >= FIRST_SLOW:
         return slow_plan(seed)
+    if seed >= FIRST_AUTOSCALED:
+        return with_autoscaler(random_plan(seed), seed)
     if seed >= FIRST_FOREIGN:
         return with_foreign_jobs(mixed_plan(seed) if seed % 3 else random_plan(seed), seed)
     return mixed_plan(seed) if seed >= FIRST_MIXED else random_plan(seed)

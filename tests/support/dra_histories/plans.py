@@ -79,6 +79,14 @@ class Step(NamedTuple):
     number: int = 0
 
 
+class Cloud(NamedTuple):
+    """Karpenter or Cluster Autoscaler can buy one node for each of the `boots`, which takes so many seconds."""
+
+    boots: tuple[int, ...]
+    is_karpenter: bool = False
+    has_dra: bool = False
+
+
 class Plan(NamedTuple):
     nodes: tuple[NodeSet, ...]
     queues: tuple[QueueSet, ...]
@@ -92,6 +100,9 @@ class Plan(NamedTuple):
     """The limit of the NodePool; without machines there is none."""
     slow_seed: int = 0
     """Unless it is 0, searches take long, by dice with this seed."""
+    cloud: Cloud | None = None
+    autoscaler: str = ""
+    """The scheduler's setting, unless it is the default."""
 
 
 def random_plan(seed: int) -> Plan:

@@ -2,6 +2,7 @@
 
 from functools import partial
 
+from dra_histories.autoscaler import Autoscaler
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
 from dra_histories.controllers.jobs import BatchJob
@@ -51,6 +52,8 @@ def play(plan: Plan) -> ev.History:
         world.save(instance_type())
         world.save(node_pool(plan.machines))
     outside = Outside(world, plan)
+    if plan.cloud:
+        Autoscaler(world, plan.cloud)
     for step in plan.steps:
         world.after(step.time, partial(outside.act, step))
     last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0

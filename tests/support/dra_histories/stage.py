@@ -22,6 +22,7 @@ from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.status.group_status import pod_group_status
 from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.settings import EvictionSettings
@@ -58,6 +59,11 @@ def settings_of(plan) -> dict:
     settings = {"staleness_seconds": plan.staleness_seconds, "reservation_seconds": plan.reservation_seconds}
     if plan.slow_seed and HAS_PORTIONS:
         settings["ports"] = {"scheduler_of": partial(SlowScheduler, Random(f"slow {plan.slow_seed}"))}
+    if plan.cloud:
+        settings["node_class_groups"] = frozenset({OWN_GROUP})
+    if plan.autoscaler:
+        # Older commits have no such enum to import.
+        settings["autoscaler"] = type(SETTINGS.autoscaler)(plan.autoscaler)
     if plan.has_brake:
         settings["eviction"] = EvictionSettings(**FAULTS)
     if any(one.has_mig for one in plan.nodes):
@@ -84,6 +90,14 @@ class WatchedApi(SimulatedApi):
         self._stage.grouping.removed(value)
 
 
+class OwnNodes(SimulatedNodes):
+    """Leaves the NodeClaims of a played Karpenter to that."""
+
+    def _launch(self, claim) -> None:
+        if claim.spec.node_class_ref.group == OWN_GROUP:
+            super()._launch(claim)
+
+
 class Stage(SimulatedCluster):
     """Starts from stored objects alone. The `watcher` sees each change first, and `admit` returns what is stored."""
 
@@ -96,7 +110,7 @@ class Stage(SimulatedCluster):
         self.api = WatchedApi(self._scheduler, now, self)
         self.grouping = SimulatedGrouping(self.api)
         self.evictions = SimulatedEvictions(self.api)
-        self._machines = SimulatedNodes(self, self._scheduler, LAUNCH_SECONDS)
+        self._machines = OwnNodes(self, self._scheduler, LAUNCH_SECONDS)
         self._is_binding = True
         self._sampler = GroupSampler(self.cluster, self._reported)
         self._reports: list = []

@@ -50,6 +50,10 @@
 - apiGroups: [dra-scheduler.dev]
   resources: [queueusages]
   verbs: [get, list, watch]
+# Cluster Autoscaler's Events about pods. Without this rule, gangs do not see its launches.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list, watch]
 # Device hours by queue and namespace.
 - apiGroups: [dra-scheduler.dev]
   resources: [deviceusages]

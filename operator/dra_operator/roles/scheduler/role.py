@@ -44,6 +44,7 @@ from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.roles.scheduler.writers.queues import QueueWriter
 from dra_operator.roles.scheduler.writers.writer import Reports
 from dra_operator.settings import Settings
+from dra_operator.watch.autoscaler_events import AutoscalerEvents
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
 from dra_operator.watch.shared_room import SharedRoom
@@ -67,6 +68,7 @@ from dra_scheduling.provisioning import who_provisions
 from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, WAITING_FOR_NODE
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.queues.queue_tree import no_other_shard
+from dra_scheduling.settings.table import AutoscalerMode
 from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.wire import KubernetesObject
 
@@ -142,6 +144,7 @@ class SchedulerRole:
         loop = _loop(_loop_settings(settings, served, unread), self._reporter, self._background, self._recording)
         self._cluster, self._creates = loop.cluster, settings.nodeclaims.creates
         self._is_beside_karpenter = False
+        self._scale_ups = AutoscalerEvents(api, self._observe, is_on=settings.autoscaler is not AutoscalerMode.IGNORE)
         self._build_writers(settings, api, recorder, clock, served)
         self._demand = DemandSampler(
             loop.cluster, self._term, partial(self._call, self._status.take_turns), settings.autoscaler_turn_seconds
@@ -257,7 +260,8 @@ class SchedulerRole:
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Start the thread, and return what is to run on the event loop."""
         HOST.get().start_thread(self._thread)
-        return (self._report_caught_up(), self._follow_leadership(), *(writer.run() for writer in self._writers))
+        writers = (writer.run() for writer in self._writers)
+        return (self._report_caught_up(), self._follow_leadership(), self._scale_ups.run(), *writers)
 
     def leadership_changed(self) -> None:
         """Begin or stop to decide."""
@@ -306,6 +310,7 @@ class SchedulerRole:
             self._leadership_news.clear()
             number = self._term.number
             if self._leadership.is_leading:
+                await self._scale_ups.until_listed()
                 await self._default_queue.take_over()
                 await self._takeover.run(self._requests.revoke)
             if self._term.end_takeover(number):

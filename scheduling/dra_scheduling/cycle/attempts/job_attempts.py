@@ -306,6 +306,8 @@ class JobAttempts:
         # Only the BindRequest of a real pod can carry evictions.
         if not any(map(self._preemption.may_help, refused)) or all(is_stand_in(one.pod) for one in refused):
             return False
+        if self.cluster.lone_leader and self.cluster.jobs.job_of(refused[0].pod).key == self.cluster.lone_leader:
+            return False
         if self._provisioner is None:
             return True
         if any(nominated_nodeclaim(self.cluster, one.pod) for one in refused):

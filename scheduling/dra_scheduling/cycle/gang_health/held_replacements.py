@@ -363,7 +363,8 @@ class HeldReplacements(LoopPart):
         """Yield the holds without which the gang could not have its minimum again, the latest losses first."""
         jobs = self._cluster.jobs
         root, tally = jobs.whole(job).root, jobs.tally(job)
-        counts = tally.counts + Counter(one.subgroup for one in self._book.held_for(job.key) if one.kind != REPLACEMENT)
+        places = (one for one in self._book.held_for(job.key) if one.kind != REPLACEMENT and not one.is_whole_node)
+        counts = tally.counts + Counter(one.subgroup for one in places)
         formers = {one.key: former_of(self._cluster, one) for one in holds}
         holds = [one for one in holds if not self._is_over(one, formers[one.key])]
         # A member whose claim was the first to show its end still counts.

@@ -6,7 +6,7 @@ A stand-in that gets a place becomes a hold. All of this follows from the object
 
 The holds have no time limit until all members exist. If a held node is lost and the later members fit nowhere, the
 leader keeps running with its devices: the gang was never whole, so it is not stale. Nobody is evicted for them until
-they exist.
+they exist. The same holds for a leader that has started alone beside an autoscaler (`lone_leaders`).
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -70,7 +70,7 @@ class Leaders(LoopPart):
         self._stand_ins = {key: {one.pod.key: one for one in some} for key, some in state.stand_ins}
         self._changed = set(state.changed)
         self._is_leading = is_leading
-        cluster.jobs.group_watchers.append(self._touch)
+        cluster.jobs.group_watchers.append(self.touch)
         cluster.placements.pod_watchers.append(self._touch_member)
         cluster.holds.end_watchers.append(lambda hold: self._touch_groups_of((hold,)))
 
@@ -78,6 +78,11 @@ class Leaders(LoopPart):
     def stand_ins(self) -> int:
         """How many there are. They wait in the queue, but are no pods to report."""
         return sum(map(len, self._stand_ins.values()))
+
+    @property
+    def has_stand_ins(self) -> bool:
+        """Whether any later member has no place."""
+        return bool(self._stand_ins)
 
     @hears(Node, ResourceClaimTemplate)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
@@ -202,7 +207,8 @@ class Leaders(LoopPart):
         job = self._cluster.jobs.get(key)
         return job is not None and bool(self._cluster.jobs.later_members(job))
 
-    def _touch(self, key: JobKey) -> None:
+    def touch(self, key: JobKey) -> None:
+        """Have the group looked at again."""
         if self._is_leading:
             self._changed.add(key)
 
@@ -215,7 +221,7 @@ class Leaders(LoopPart):
         if (self._stand_ins or cluster.holds) and not cluster.journal.is_open:
             pod = cluster.pod(key)
             if membership := None if pod is None else cluster.jobs.membership(pod):
-                self._touch(membership.job)
+                self.touch(membership.job)
 
 
 def _beside_promised(cluster: Cluster, promises: Sequence[Promise], pods: Sequence[Pod]) -> tuple[Assignment, ...]:

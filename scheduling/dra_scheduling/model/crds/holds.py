@@ -16,7 +16,7 @@ from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.model.volume_sources import Volume
 
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
-RESERVATION, QUOTA = "reservation", "quota"
+RESERVATION, QUOTA, FRESH_NODE = "reservation", "quota", "fresh-node"
 """The kinds of holds. Each has one part of the loop that makes them."""
 _BIND, _GANG_MOVE = "bind ", "for the move of "
 CONTROLLER = "controller"

@@ -47,6 +47,20 @@ class PoolSet(NamedTuple):
     like: NodeSet
 
 
+class Autoscaled(NamedTuple):
+    """Another program adds nodes to this cluster."""
+
+    by: str = "an autoscaler"
+
+
+class Launched(NamedTuple):
+    """It has bought a node for some of these pods, which will be there at this time."""
+
+    node: str
+    until: float
+    pods: tuple[str, ...]
+
+
 class Submitted(NamedTuple):
     """`budget` is the `minAvailable` of a PodDisruptionBudget over its pods. With `needs_dra` they have claims."""
 
@@ -193,6 +207,8 @@ Event = (
     QueueSet
     | NodeSet
     | PoolSet
+    | Autoscaled
+    | Launched
     | Held
     | Braked
     | Submitted

@@ -7,6 +7,7 @@ from itertools import groupby
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang
 from dra_histories.checker.last_retries import LastRetries
+from dra_histories.checker.launches import Launches
 from dra_histories.checker.places import Places
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
@@ -28,6 +29,7 @@ INVARIANTS = {
     "waste": "room is kept only if lending it could delay a job that can be expected to start",
     "invert": "a job with a right to victims waits only as long as their protections demand",
     "failure": "no move or repair uses up a workload's last retry while another way exists",
+    "launch": "a gang outlasts the boot of its replacement node, and leaders do not block each other",
 }
 UNREST = "rest", "the cluster is still changing"
 PART_SECONDS = 300.0
@@ -56,6 +58,7 @@ class _Reader:
         self._books = Books()
         self._places = Places(self._books)
         self._waits, self._retries = Waits(self._books), LastRetries(self._books)
+        self._launches = Launches(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}
         self._awaits: dict[Gang, float] = {}
@@ -77,6 +80,7 @@ class _Reader:
         for event in events:
             yield from self._places.see(event)
             yield from self._retries.see(event)
+            yield from self._launches.see(event)
             self._waits.see(event)
             books.add(event)
         if books.machines_left() < 0:
@@ -100,7 +104,8 @@ class _Reader:
             # A budget or its own back-off may forbid to evict the rest. Kueue has its own clock.
             braked = books.spared_until.get(gang.workload.workload, 0)
             is_spared = gang.workload.budget or gang.lost_room or gang.workload.is_never_stale
-            if not is_spared and books.now > max(since, gang.waits_until, books.down_until, braked) + PART_SECONDS:
+            start = max(since, gang.waits_until, books.down_until, braked)
+            if not is_spared and books.now > max(start, self._launches.excuse_until(gang, start)) + PART_SECONDS:
                 yield "part", f"{gang.name} has run in part since {since:g}s"
 
     def _repeated(self, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:

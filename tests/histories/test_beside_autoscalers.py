@@ -1,0 +1,102 @@
+"""Small plans beside an autoscaler, with the played controllers of real workloads."""
+
+import pytest
+
+from dra_histories.autoscaler import FIRST_AUTOSCALED
+from dra_histories.checker import events as ev
+from dra_histories.failures import judged
+from dra_histories.mixed_plans import plan_of
+from dra_histories.plans import Cloud, Plan, Step, Wish
+
+either = pytest.mark.parametrize("is_karpenter", [False, True], ids=["cluster-autoscaler", "karpenter"])
+GANG, LWS = Wish("g", "Gang", gpus=4, size=2), Wish("g", "LWS", gpus=4, size=3, is_staged=True)
+LEADERS = {
+    "LeaderReady": (LWS, 3),
+    "a slow leader": (LWS._replace(warm_up=900), 3),
+    "exclusive-topology": (LWS._replace(is_staged=False, in_one_rack=True), 3),
+    "two replicas": (LWS._replace(copies=2), 6),
+    "JobSet": (Wish("g", "JobSet", gpus=4, size=2, head_gpus=1, is_staged=True), 3),
+}
+
+
+def plan(cloud, *wishes, nodes=0, steps=(), queues=()):
+    submits = (Step(index, "submit", one.name) for index, one in enumerate(wishes))
+    return Plan(tuple(ev.NodeSet(f"n{i}", 4) for i in range(nodes)), queues, wishes, (*submits, *steps), cloud=cloud)
+
+
+def bound(played):
+    """Return when each pod was bound, in a history without faults and evictions."""
+    history, found = judged(played)
+    assert found + [one for _, one in history if isinstance(one, ev.Evicted)] == []
+    return {one.pod: time for time, one in history if isinstance(one, ev.Bound)}
+
+
+@either
+def test_a_gang_survives_the_boot_of_its_replacement_node(is_karpenter):
+    steps = (Step(100, "lose", "n1"), Step(400, "restart", number=15))
+    lost = plan(Cloud((900,), is_karpenter), GANG, nodes=2, steps=steps)
+
+    assert len(bound(lost)) == 3
+    assert [one.invariant for one in judged(lost._replace(autoscaler="ignore"))[1]] == ["launch"]
+
+
+@either
+def test_it_waits_twenty_minutes_beyond_its_grace_period_at_most(is_karpenter):
+    steps = (Step(100, "lose", "n1"), Step(1000, "restart"))
+    history, _ = judged(plan(Cloud((9000,), is_karpenter), GANG, nodes=2, steps=steps))
+
+    assert [1300 < time < 1400 for time, one in history if isinstance(one, ev.Evicted)] == [True]
+
+
+@either
+@pytest.mark.parametrize(("wish", "pods"), LEADERS.values(), ids=LEADERS)
+def test_a_gang_with_a_leader_gets_all_its_nodes(is_karpenter, wish, pods):
+    from_zero = plan(Cloud((100,) * pods, is_karpenter), wish)
+
+    assert len(bound(from_zero)) == pods
+    assert not bound(from_zero._replace(autoscaler="ignore"))
+
+
+@either
+def test_leaders_do_not_fill_the_last_nodes(is_karpenter):
+    scarce = plan(Cloud((100, 200, 300), is_karpenter), LWS._replace(copies=3))
+
+    assert bound(scarce).keys() == {"g-0", "g-0-1", "g-0-2"}
+
+
+@either
+def test_a_leader_does_not_start_if_its_queue_has_no_room_for_the_rest(is_karpenter):
+    queues = (ev.QueueSet("a", 8, limit=8),)
+
+    assert not bound(plan(Cloud((100,) * 3, is_karpenter), LWS._replace(queue="a"), queues=queues))
+
+
+@pytest.mark.parametrize(("mode", "pods"), [("auto", 0), ("assume", 3)])
+def test_a_leader_that_fits_needs_the_setting_if_cluster_autoscaler_has_left_no_event(mode, pods):
+    assert len(bound(plan(Cloud((100, 100)), LWS, nodes=1)._replace(autoscaler=mode))) == pods
+
+
+def test_a_leader_does_not_tie_its_gang_to_a_rack_of_fixed_nodes():
+    fixed = plan(Cloud((100,) * 3, is_karpenter=True), LWS._replace(in_one_rack=True), nodes=1)
+
+    assert not bound(fixed._replace(steps=(Step(2000, "submit", "g"),)))
+
+
+@pytest.mark.parametrize("cloud", [Cloud((100, 300, 500), *kind) for kind in ((), (True,), (False, True))])
+def test_fresh_nodes_go_to_the_gang_and_the_small_pod_gets_the_next(cloud):
+    busy = plan(cloud, GANG._replace(has_claims=cloud.has_dra), Wish("small", "Pod"), steps=(Step(200, "restart"),))
+
+    assert [*bound(busy).values()] == [310, 310, 510]
+    assert [*bound(busy._replace(autoscaler="ignore")).values()] == [110, 510, 510]
+
+
+@either
+def test_two_gangs_do_not_share_the_nodes_that_would_start_one(is_karpenter):
+    two = plan(Cloud((100, 200, 300, 400), is_karpenter), GANG, GANG._replace(name="h"))
+
+    assert [(pod[0], time) for pod, time in bound(two).items()] == [("g", 210)] * 2 + [("h", 410)] * 2
+
+
+@pytest.mark.parametrize("seed", range(FIRST_AUTOSCALED, FIRST_AUTOSCALED + 8))
+def test_the_invariants_hold_in_random_histories(seed):
+    assert judged(plan_of(seed))[1] == [], f"make histories SEED={seed}"
