@@ -21,7 +21,8 @@ spec:
         object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName == 'default-scheduler'
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
   variables:
     - name: ours
       expression: >-
@@ -132,7 +133,8 @@ spec:
         object.spec.schedulerName in ["dra-scheduler"]
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
   variables:
     - name: container
       expression: string(object.metadata.?annotations['gpu-fraction-container-name'].orValue(''))

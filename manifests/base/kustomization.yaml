@@ -3,6 +3,7 @@ kind: Kustomization
 # The CRDs are applied by themselves and first (docs/operate/install.md): removing this must not remove BindRequests.
 resources:
   - access
+  - resource-quota.yaml
   - scheduler.yaml
   - binder.yaml
   - nodeclaims.yaml

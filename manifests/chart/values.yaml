@@ -91,6 +91,7 @@ clusterApi:
 
 # For the pods of all roles.
 pod:
+  # For a system class, a ResourceQuota is added: GKE admits such pods only under one.
   priorityClassName: system-cluster-critical
   nodeSelector:
     kubernetes.io/os: linux
@@ -136,6 +137,14 @@ fractions:
 # Left out where the cluster does not serve MutatingAdmissionPolicy.
 optIn:
   enabled: true
+  # One scheduler for the devices (recommended): also takes the new pods of other namespaces that ask for a device or a
+  # claim. They need no Queue and form no gang. Refused where the policy is not served, as are the values below.
+  allDevices: false
+  # The extended resources that count as devices, such as example.com/*. Empty: GPUs and other common accelerators.
+  resources: []
+  # Our own nodes: both are added to our new pods. A toleration has `key`, and may have `operator`, `value`, `effect`.
+  nodeSelector: {}
+  tolerations: []
 
 # An admission policy that keeps tenants in their queues.
 tenants:

@@ -7,6 +7,23 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
     pod-security.kubernetes.io/enforce: restricted
 ---
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: dra-scheduler-critical-pods
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  # GKE admits pods of the system classes only where a quota covers them. It is to limit nobody in a shared namespace.
+  hard:
+    pods: 1M
+  scopeSelector:
+    matchExpressions:
+      - scopeName: PriorityClass
+        operator: In
+        values: ["system-cluster-critical"]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -702,11 +719,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # Ten minutes for a slow start. Not /readyz: a restart helps no replica that waits for a right or a CRD.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -795,11 +819,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # Ten minutes for a slow start. Not /readyz: a restart helps no replica that waits for a right or a CRD.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -888,11 +919,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # Ten minutes for a slow start. Not /readyz: a restart helps no replica that waits for a right or a CRD.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -981,11 +1019,18 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          # Ten minutes for a slow start. Not /readyz: a restart helps no replica that waits for a right or a CRD.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -1055,7 +1100,8 @@ spec:
         object.spec.schedulerName in ["dra-scheduler"] || object.spec.schedulerName == 'default-scheduler'
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
   variables:
     - name: ours
       expression: >-
@@ -1145,7 +1191,8 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
 spec:
   failurePolicy: Fail
-  reinvocationPolicy: Never
+  # A webhook may add a device later.
+  reinvocationPolicy: IfNeeded
   matchConstraints:
     namespaceSelector:
       matchExpressions:
@@ -1161,9 +1208,9 @@ spec:
         operations: [CREATE]
         resources: [pods]
   matchConditions:
-    # The server fills in this name before admission. A mirror pod has a node.
+    # A mirror pod has a node.
     - name: undecided
-      expression: object.spec.schedulerName == 'default-scheduler' && object.spec.?nodeName.orValue('') == ''
+      expression: object.spec.?nodeName.orValue('') == ''
     # A node needs its agents, such as the GPU's driver, whether or not the operator runs.
     - name: no-daemon
       expression: >-
@@ -1172,13 +1219,70 @@ spec:
     - name: scheduler
       expression: >-
         "dra-scheduler"
+    # The options, which `dra install` writes and `dra doctor` reads.
+    - name: allDevices
+      expression: >-
+        false
+    - name: nodeSelector
+      expression: >-
+        {}
+    - name: resources
+      expression: >-
+        ["*/*gpu*","nvidia.com/*","amd.com/*","gpu.intel.com/*","habana.ai/*","aws.amazon.com/neuron*","google.com/tpu","huawei.com/Ascend*"]
+    - name: tenantLabel
+      expression: >-
+        "dra-scheduler.dev/queue"
+    - name: tolerations
+      expression: >-
+        []
+    - name: named
+      expression: >-
+        object.spec.schedulerName in ["dra-scheduler"]
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
+    - name: asks
+      expression: >-
+        size(object.spec.?resourceClaims.orValue([])) > 0 || has(object.spec.schedulingGroup) ||
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    # The server fills in default-scheduler before admission. A tenant's pods stay under its quota.
+    - name: mark
+      expression: >-
+        object.spec.schedulerName != 'default-scheduler' ? '' :
+        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
+        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ? 'opted-in' : 'guest'
+    - name: ours
+      expression: >-
+        variables.mark != '' || variables.named && object.spec.schedulerName != 'default-scheduler'
+    # A guest keeps all nodes that it had with kube-scheduler.
+    - name: missingLabels
+      expression: >-
+        variables.mark == 'guest' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true' ? [] :
+        dyn(variables.nodeSelector).filter(key, !object.spec.?nodeSelector[key].hasValue())
+    - name: missingTolerations
+      expression: >-
+        dyn(variables.tolerations).filter(own, !object.spec.?tolerations.orValue([]).exists(one,
+        one.?key.orValue('') == own.key && one.?operator.orValue('Equal') == own.?operator.orValue('Equal') &&
+        one.?value.orValue('') == own.?value.orValue('') && one.?effect.orValue('') == own.?effect.orValue('') &&
+        !has(one.tolerationSeconds)))
   mutations:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
+          !variables.ours ? [] :
+          (variables.mark == '' ? [] :
           (size(object.metadata.?annotations.orValue({})) > 0 ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}]) +
-          [JSONPatch{op: 'add', path: '/metadata/annotations/dra-scheduler.dev~1opted-in', value: 'true'},
-          JSONPatch{op: 'add', path: '/spec/schedulerName', value: variables.scheduler}]
+          [JSONPatch{op: 'add', path: '/metadata/annotations/dra-scheduler.dev~1' + variables.mark, value: 'true'},
+          JSONPatch{op: 'add', path: '/spec/schedulerName', value: variables.scheduler}]) +
+          (size(object.spec.?nodeSelector.orValue({})) > 0 ? [] : [JSONPatch{op: 'add', path: '/spec/nodeSelector', value: {}}]) +
+          variables.missingLabels.map(key,
+          JSONPatch{op: 'add', path: '/spec/nodeSelector/' + jsonpatch.escapeKey(key), value: dyn(variables.nodeSelector)[key]}) +
+          (size(object.spec.?tolerations.orValue([])) > 0 ? [] : [JSONPatch{op: 'add', path: '/spec/tolerations', value: []}]) +
+          variables.missingTolerations.map(one, JSONPatch{op: 'add', path: '/spec/tolerations/-', value: one})
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
@@ -1218,7 +1322,8 @@ spec:
         object.spec.schedulerName in ["dra-scheduler"]
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
   variables:
     - name: container
       expression: string(object.metadata.?annotations['gpu-fraction-container-name'].orValue(''))

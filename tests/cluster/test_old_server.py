@@ -1,6 +1,7 @@
 """The oldest Kubernetes, as released and with its default gates. The full run adds a server that emulates 1.35."""
 
 import json
+import re
 
 import pytest
 import yaml
@@ -11,7 +12,7 @@ from dra_cluster.mirror import Mirror
 from dra_cluster.world import World, devices
 from dra_controlplane.build import DEFAULT_VERSION, RELEASED, build_programs
 from dra_controlplane.conda import NotInstalledError
-from dra_controlplane.installation import CRDS, DEFINITIONS, OPERATOR_NAMESPACE, await_crds
+from dra_controlplane.installation import CRDS, DEFINITIONS, OPERATOR_NAMESPACE, ROOT, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.administrator import Administrator, documented
@@ -98,6 +99,32 @@ def test_the_doctor_names_what_is_off(admin) -> None:
     assert any(line.startswith("fractions warning: the server does not serve Mutating") for line in lines)
     # Only the roles that this test does not start are missed.
     assert [line for line in lines if " error: " in line and not line.startswith("leaders")] == []
+
+
+def test_options_that_need_the_policy_are_refused_and_tainted_nodes_are_the_safe_way(admin, world, request) -> None:
+    flagged = dra("install", "--all-devices", f"--kubeconfig={admin.plane.kubeconfig}")
+    charted = admin.attempt(f"{HELM} --set crds.karpenter=false,optIn.allDevices=true")
+    assert (flagged.code, flagged.out, charted.returncode) == (2, "", 1)
+    assert all("opt-in.md#on-kubernetes-134-and-135" in one for one in (flagged.err, charted.stderr))
+
+    world.leave()
+    request.addfinalizer(world.leave)
+    page, gpu = (ROOT / "docs/operate/opt-in.md").read_text(), {"nvidia.com/gpu": "1"}
+    own, shared = (
+        world.node("own", labels={"example.com/pool": "dra"}, resources=gpu),
+        world.node("shared", resources=gpu),
+    )
+    admin.run(re.search(r"kubectl taint .*", page)[0])
+    admin.plane.start_scheduler()
+    request.addfinalizer(lambda: admin.plane.end("kube-scheduler"))
+    world.pod("first", limits=gpu, schedulerName="default-scheduler")
+    assert world.bound("first") == shared
+    world.pod("second", limits=gpu, schedulerName="default-scheduler")
+    world.pending("second", "untolerated taint")
+    world.pod("ours", limits=gpu, **yaml.safe_load(re.search(r"```yaml\n(schedulerName:.*?)```", page, re.DOTALL)[1]))
+
+    assert world.bound("ours") == own
+    assert any(line.startswith("races ok: own nodes") for line in doctor(admin.plane.kubeconfig))
 
 
 def test_the_crds_of_another_program_are_replaced_only_on_request(admin) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_cases.command import dra
 from dra_checkout import project_files
 from dra_cli.arguments import parser
 from dra_cli.commands.install.run import operator_objects, with_shards
@@ -303,6 +304,10 @@ def test_alerts_and_dashboard_ask_for_metrics_and_labels_that_there_are(everythi
         ("view: {enabled: true}", "view.url"),
         ("view: {enabled: true, url: 'https://a.test', login: headers}", "needs view.proxy"),
         ("view: {enabled: true, url: 'https://a.test', proxy: {image: a}}", "ports"),
+        ("optIn: {enabled: false, allDevices: true}", "needs optIn.enabled"),
+        ("optIn: {nodeSelector: {'a b': c}}", "a b"),
+        ("optIn: {tolerations: [{key: a, operator: Exists, value: b}]}", "tolerations"),
+        ("{optIn: {allDevices: true}, soleScheduler: {enabled: true, nodeName: a}}", "gets all pods anyway"),
         ("soleScheduler: {enabled: true}", "soleScheduler.nodeName"),
         ("{roles: {cluster-api: {enabled: true}}, clusterApi: {cluster: a, namespace: b}}", "clusterApi.kinds"),
     ],
@@ -341,6 +346,36 @@ def test_each_shard_has_a_scheduler_with_its_own_selector_and_lease() -> None:
     assert len({json.dumps(one["spec"]["selector"]) for one in deployments.values()}) == len(deployments)
     leases = {one.name for name in shards for one in needed(settings[name]) if one.resource == "leases"} - {""}
     assert set(found["Role/dra-scheduler"]["rules"][-1]["resourceNames"]) == leases
+
+
+def test_dra_install_gives_policy_and_scheduler_the_same_options_as_the_chart() -> None:
+    tolerations = "[{key: a, value: b, effect: NoSchedule}, {key: c, operator: Exists, effect: NoExecute}]"
+    values = f"optIn: {{allDevices: true, resources: [a.io/*], nodeSelector: {{a: b}}, tolerations: {tolerations}}}"
+    flags = "--all-devices --device-resource a.io/* --own-nodes a=b --own-taint a=b:NoSchedule --own-taint c:NoExecute"
+
+    charted = objects(WITHOUT_CRDS | yaml.safe_load(values))
+    text = dra("install", "--offline", "--no-crds", *flags.split()).out
+
+    printed = {f"{one['kind']}/{one['metadata']['name']}": one for one in yaml.load_all(text, yaml.CSafeLoader)}
+    policy, scheduler = "MutatingAdmissionPolicy/dra-scheduler-opt-in", "Deployment/dra-scheduler"
+    assert printed[policy] == charted[policy]
+    assert settings_of(printed[scheduler]).opt_in == settings_of(charted[scheduler]).opt_in != ""
+
+
+def test_a_quota_covers_the_system_classes_that_are_used() -> None:
+    name, plain = "ResourceQuota/dra-scheduler-critical-pods", WITHOUT_CRDS | {"pod": {"priorityClassName": ""}}
+    found = objects(plain | {"roles": {"binder": {"pod": {"priorityClassName": "system-node-critical"}}}})
+
+    assert found[name]["spec"]["scopeSelector"]["matchExpressions"][0]["values"] == ["system-node-critical"]
+    assert name not in objects(plain)
+
+
+def test_a_slow_start_is_not_taken_for_a_hang(everything: dict[str, Json]) -> None:
+    container = container_of(everything["Deployment/dra-binder"])
+    startup = container["startupProbe"]
+
+    assert startup["httpGet"] == container["livenessProbe"]["httpGet"]
+    assert startup["periodSeconds"] * startup["failureThreshold"] >= 600
 
 
 def test_dra_install_prints_the_same_shards_as_the_chart() -> None:

@@ -14,7 +14,10 @@ from dra_controlplane.certificates import Authority
 from dra_controlplane.client import path_of
 from dra_controlplane.installation import fraction_policies, opt_in_policy, trial_pod
 from dra_controlplane.waiting import wait_until
-from dra_scheduling.jobs.opt_in import OptIn
+from dra_manifests.chart import WITHOUT_CRDS, render
+from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
+from dra_scheduling.jobs.opt_in_terms import TENANT_LABEL, opt_in_terms_of
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES, Pod
 from dra_scheduling.wire import read_as
@@ -64,6 +67,81 @@ def test_server_and_library_agree(api, namespace):
             assert not is_taken("default", {})
     finally:
         label(api, "kube-system", None)
+
+
+def asking(name, amount="1", where="containers"):
+    return {"spec": {where: [{"name": where.lower(), "image": "x", "resources": {"limits": {name: amount}}}]}}
+
+
+GPU = asking("nvidia.com/gpu")
+TOLERATION = {"key": "example.com/pool", "value": "gpus", "effect": "NoSchedule"}
+OWN_NODES = {
+    "nodeSelector": {"example.com/pool": "gpus"},
+    "tolerations": [TOLERATION, {"key": "b", "operator": "Exists"}],
+}
+WITH_DEVICES = (
+    GPU,
+    *map(asking, ("nvidia.com/mig-1g.5gb", "gpu.intel.com/i915", "example.com/gpu", "aws.amazon.com/neuroncore")),
+    asking("deviceclass.resource.kubernetes.io/nic.example.com"),
+    asking("amd.com/gpu", where="initContainers"),
+    {"spec": {"resourceClaims": [{"name": "nic", "resourceClaimTemplateName": "nic"}]}},
+    merged(GPU, {"spec": {"nodeSelector": {"example.com/pool": "other"}, "tolerations": [TOLERATION]}}),
+    merged(GPU, {"spec": {"nodeSelector": {"zone": "a"}, "tolerations": [{"operator": "Exists"}]}}),
+)
+OTHERS = (
+    {},
+    *map(asking, ("cpu", "vpc.amazonaws.com/pod-eni", "amd-com/x")),
+    asking("nvidia.com/gpu", "0"),
+    *(merged(GPU, one) for one in (*LEFT, {"spec": {"priorityClassName": "system-node-critical"}})),
+)
+
+
+def policy_with(api, namespace, options):
+    return opt_in_policy(api, namespace, [one.body for one in render(WITHOUT_CRDS | {"optIn": options})])
+
+
+@pytest.mark.parametrize(
+    ("options", "guests"),
+    [
+        ({"allDevices": True, **OWN_NODES}, WITH_DEVICES),
+        ({"allDevices": True, "resources": ["amd.com/*"]}, WITH_DEVICES[5:8]),
+        (OWN_NODES, ()),
+    ],
+)
+def test_they_agree_on_guests_and_own_nodes(api, namespace, options, guests):
+    def outcome(pod):
+        tolerations = [one for one in pod.spec.tolerations if not one.key.startswith("node.kubernetes.io/")]
+        return pod.spec.scheduler_name, pod.metadata.annotations, pod.spec.node_selector, tolerations
+
+    def admitted(where, patch):
+        given = merged({"metadata": {"namespace": where, "name": "p"}}, patch)
+        got = read_as(Pod, trial_pod(api, where, given))
+        assert outcome(got) == outcome(rule.admitted(read_as(Pod, given))), (where, patch)
+        return got
+
+    tenant = f"t-{namespace}"[:63].rstrip("-")
+    created = api.create(
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": tenant, "labels": {TENANT_LABEL: "q"}}}
+    )
+    known = {tenant: read_as(Namespace, created), namespace: read_as(Namespace, label(api, namespace, "true"))}
+    rule = OptIn(known, DEFAULT_SCHEDULER_NAMES, opt_in_terms_of(json.dumps(options)))
+    with policy_with(api, namespace, options):
+        for where, expected in (("default", guests), (namespace, ()), (tenant, ()), ("kube-system", ())):
+            assert tuple(one for one in (*WITH_DEVICES, *OTHERS) if is_guest(admitted(where, one))) == expected
+        assert all(OPTED_IN_ANNOTATION in admitted(tenant, one).metadata.annotations for one in guests)
+        assert admitted(namespace, {}).spec.node_selector == options.get("nodeSelector", {})
+        assert admitted("default", GPU).spec.node_selector == {}
+
+
+def test_the_annotations_of_a_guest_ask_for_no_fraction(api, namespace):
+    label(api, namespace, "true")
+    with fraction_policies(api), policy_with(api, namespace, {"allDevices": True}):
+        for memory in ("16Gi", "2000"):
+            given = merged(asking("amd.com/gpu"), {"metadata": {"annotations": {"gpu-memory": memory}}})
+            pod = trial_pod(api, "default", given)
+            assert GUEST_ANNOTATION in pod["metadata"]["annotations"]
+            assert "resourceClaims" not in pod["spec"]
+        assert "resourceClaims" in trial_pod(api, namespace, given)["spec"]
 
 
 class Naming(BaseHTTPRequestHandler):

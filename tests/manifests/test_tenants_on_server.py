@@ -97,6 +97,15 @@ def test_a_tenant_names_only_its_own_queue_and_cannot_change_it(tenant: ApiClien
         assert "cannot be changed" in refusal(tenant, merged(own, {"metadata": change}))
 
 
+def test_a_tenant_cannot_leave_its_queue_as_a_guest(tenant: ApiClient) -> None:
+    own = new("Pod", {QUEUE: "own"})
+    guest = merged(own, {"metadata": {"annotations": {"dra-scheduler.dev/guest": "true"}}})
+
+    assert "cannot be guests" in refusal(tenant, guest)
+    assert not refusal(tenant, own)
+    assert "cannot be guests" in refusal(tenant, guest)
+
+
 def test_the_policy_holds_for_those_who_may_write_pod_groups(admin: Administrator, tenant: ApiClient) -> None:
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "group"}}
 

@@ -1,5 +1,7 @@
 """What `dra doctor` makes of pods of other schedulers, and of kinds in versions of the future."""
 
+import json
+import re
 import time
 from dataclasses import replace
 from types import SimpleNamespace
@@ -19,6 +21,7 @@ from dra_kube.errors import ApiError
 from dra_operator.api_resources import WATCHED
 from dra_operator.settings import Settings
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.wire import read
 
 TAINT = {"key": "example.com/dra-scheduler", "effect": "NoSchedule"}
@@ -71,6 +74,41 @@ def test_a_taint_ends_the_race_unless_the_rival_tolerates_it() -> None:
     (found,) = races(pod("web"), pod("bold", tolerations=[{"operator": "Exists"}]), taints=[TAINT])
 
     assert found.details == ("team/bold on gpus",)
+
+
+CLAIMING = {"containers": [{"name": "main"}], "resourceClaims": [{"name": "gpu", "resourceClaimName": "c"}]}
+FPGA = {"containers": [{"name": "main", "resources": {"requests": {"example.com/fpga": "1"}}}]}
+ALL_DEVICES = {"allDevices": True}
+OWN = {"nodeSelector": {"pool": "gpus"}, "tolerations": [TAINT]}
+WAITS = pod("train", "dra-scheduler", nodeName="", **CLAIMING)
+RUNS, RIVAL = pod("train", "dra-scheduler", **CLAIMING), pod("rival", **CLAIMING)
+
+
+@pytest.mark.parametrize(
+    ("pods", "options", "taints", "expected"),
+    [
+        ([RUNS, RIVAL], {}, [], "warning .* for devices .*--all-devices.*--own-nodes.*"),
+        ([WAITS, RIVAL], {}, [], "warning .* for devices .*--all-devices.*--own-nodes.*"),
+        ([RUNS, pod("rival", nodeName="", **CLAIMING)], {}, [], "warning .*team/rival .pending.*"),
+        ([RUNS, pod("far", nodeName="", nodeSelector={"pool": "other"})], {}, [], "ok no workload.*"),
+        ([RIVAL], {}, [], "note .*--all-devices.*--own-nodes.*"),
+        ([WAITS, RIVAL], ALL_DEVICES, [], "ok one scheduler for the devices.*"),
+        ([RUNS, pod("web")], ALL_DEVICES, [], "ok one scheduler.*\nnote .*CPU and memory.*"),
+        ([RUNS, pod("old", nodeName="", **CLAIMING)], ALL_DEVICES, [], "warning .*recreate.*"),
+        ([RUNS, pod("mpi", "volcano", **CLAIMING)], ALL_DEVICES, [], "warning volcano .*"),
+        ([pod("a", "dra-scheduler", **FPGA), pod("b", **FPGA)], ALL_DEVICES, [], "warning .*optIn.resources.*"),
+        ([RIVAL], OWN, [TAINT], "ok own nodes.*"),
+        ([RUNS, RIVAL], {}, [TAINT], "ok own nodes.*"),
+        ([RIVAL], OWN, [], "warning .* for devices .*"),
+        ([], OWN, [TAINT | {"key": "misspelt"}], "warning no node has the labels.*"),
+    ],
+)
+def test_a_race_has_two_remedies_and_either_is_recognised(pods, options, taints, expected) -> None:
+    node = manifests.node("gpus", labels={"pool": "gpus"}) | {"spec": {"taints": taints}}
+
+    found = races_in(map(read, [node, *pods]), {"dra-scheduler"}, opt_in_terms_of(json.dumps(options)))
+
+    assert re.fullmatch(expected, "\n".join(f"{one.status} {one.message} {one.remedy}" for one in found))
 
 
 class WithoutDefinitions(MemoryApi):

@@ -19,6 +19,7 @@ flags:
   DRA_IGNORE_PREFERRED_TERMS_OF_EXISTING_PODS: --ignore-preferred-terms-of-existing-pods
   DRA_KUEUE_FRACTIONS: --kueue-fractions=
   DRA_NODECLAIMS: --nodeclaims=
+  DRA_OPT_IN: --opt-in=
   DRA_POD_CONSOLIDATION: --pod-consolidation=
   DRA_PREFER: --prefer=
   DRA_READY_SECONDS: --ready-seconds=

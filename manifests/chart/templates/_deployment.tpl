@@ -120,11 +120,18 @@ spec:
           ports:
             - name: http
               containerPort: {{ $port }}
+          # Ten minutes for a slow start. Not /readyz: a restart helps no replica that waits for a right or a CRD.
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

@@ -4,11 +4,6 @@
 {{- if or ($kinds.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy") (not ($kinds.Has "v1/Pod")) }}yes{{ end -}}
 {{- end }}
 
-{{/* Whether the policy for opting in is wanted. `helm upgrade --reuse-values` from 0.8.0 brings no `optIn`. */}}
-{{- define "dra.optsIn" -}}
-{{- if dig "enabled" true (.Values.optIn | default dict) }}yes{{ end -}}
-{{- end }}
-
 {{/*
 What both policies for fractions match, and read from a pod. It mirrors dra_scheduling/model/metadata/fractions.py.
 Policies run in any order, and only one that has matched is invoked again. So the one that `mutates` also matches pods
@@ -30,7 +25,8 @@ matchConditions:
       object.spec.schedulerName in {{ $names }}{{ if .mutates }} || object.spec.schedulerName == 'default-scheduler'{{ end }}
   - name: annotated
     expression: >-
-      ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
+      ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
+      object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'
 variables:
   {{- if .mutates }}
   - name: ours

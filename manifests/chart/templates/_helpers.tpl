@@ -55,6 +55,9 @@ subjects:
 {{- if and $values.defaultQueue.enabled (eq .role "scheduler") (not .shard) -}}
   {{- $_ := set $settings "DRA_DEFAULT_QUEUE" (toJson ($values.defaultQueue.resources | default dict)) -}}
 {{- end -}}
+{{- if and (eq .role "scheduler") (include "dra.optInTerms" .root | fromJson) -}}
+  {{- $_ := set $settings "DRA_OPT_IN" (include "dra.optInTerms" .root) -}}
+{{- end -}}
 {{- if eq .role "cluster-api" -}}
   {{- range $key := list "cluster" "namespace" "kinds" -}}
     {{- $given := index $values.clusterApi $key -}}

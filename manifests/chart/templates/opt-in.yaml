@@ -1,4 +1,14 @@
 {{- /* It mirrors dra_scheduling/jobs/opt_in.py. */}}
+{{- $terms := include "dra.optInTerms" . | fromJson }}
+{{- with keys $terms | sortAlpha | first }}
+{{- if not (include "dra.optsIn" $) }}
+{{- fail (printf "optIn.%s needs optIn.enabled" .) }}
+{{- else if not (include "dra.servesMutatingPolicies" $) }}
+{{- fail (printf "optIn.%s needs MutatingAdmissionPolicy, which Kubernetes serves from 1.36 on. Install without it, and taint some nodes for this scheduler: docs/operate/opt-in.md#on-kubernetes-134-and-135" .) }}
+{{- else if and $terms.allDevices $.Values.soleScheduler.enabled }}
+{{- fail "optIn.allDevices is for a cluster with kube-scheduler: soleScheduler gets all pods anyway" }}
+{{- end }}
+{{- end }}
 {{- if and (include "dra.optsIn" .) (include "dra.servesMutatingPolicies" .) }}
 {{- $scheduler := include "dra.settings" (dict "root" . "role" "scheduler") | fromYaml }}
 {{- $names := $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | compact | sortAlpha }}
@@ -8,11 +18,14 @@ kind: MutatingAdmissionPolicy
 {{ include "dra.metadata" (dict "name" "dra-scheduler-opt-in") }}
 spec:
   failurePolicy: Fail
-  reinvocationPolicy: Never
+  # A webhook may add a device later.
+  reinvocationPolicy: IfNeeded
   matchConstraints:
     namespaceSelector:
       matchExpressions:
+        {{- if not $terms }}
         - {key: dra-scheduler.dev/opt-in, operator: In, values: ["true"]}
+        {{- end }}
         - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
     # The operator cannot schedule itself.
     objectSelector:
@@ -24,9 +37,9 @@ spec:
         operations: [CREATE]
         resources: [pods]
   matchConditions:
-    # The server fills in this name before admission. A mirror pod has a node.
+    # A mirror pod has a node.
     - name: undecided
-      expression: object.spec.schedulerName == 'default-scheduler' && object.spec.?nodeName.orValue('') == ''
+      expression: object.spec.?nodeName.orValue('') == ''
     # A node needs its agents, such as the GPU's driver, whether or not the operator runs.
     - name: no-daemon
       expression: >-
@@ -35,13 +48,60 @@ spec:
     - name: scheduler
       expression: >-
         {{ without $names "default-scheduler" | first | default "default-scheduler" | toJson }}
+    # The options, which `dra install` writes and `dra doctor` reads.
+    {{- range $name, $default := .Files.Get "files/opt-in-defaults.json" | fromJson }}
+    - name: {{ $name }}
+      expression: >-
+        {{ get $terms $name | default $default | toJson }}
+    {{- end }}
+    - name: named
+      expression: >-
+        object.spec.schedulerName in {{ without $names "default-scheduler" | toJson }}
+    - name: devices
+      expression: >-
+        '^(' + (variables.resources + ['deviceclass.resource.kubernetes.io/*']).join('|').replace('.', '[.]').replace('*', '.*') + ')$'
+    # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
+    - name: asks
+      expression: >-
+        size(object.spec.?resourceClaims.orValue([])) > 0 || has(object.spec.schedulingGroup) ||
+        (object.spec.?initContainers.orValue([]) + object.spec.?containers.orValue([])).exists(one,
+        [one.?resources.limits.orValue({}), one.?resources.requests.orValue({})].exists(asked,
+        asked.exists(name, name.matches(variables.devices) && string(asked[name]) != '0')))
+    # The server fills in default-scheduler before admission. A tenant's pods stay under its quota.
+    - name: mark
+      expression: >-
+        object.spec.schedulerName != 'default-scheduler' ? '' :
+        namespaceObject.metadata.?labels['dra-scheduler.dev/opt-in'].orValue('') == 'true' ? 'opted-in' :
+        !variables.allDevices || object.spec.?priorityClassName.orValue('').startsWith('system-') || !variables.asks ? '' :
+        namespaceObject.metadata.?labels[variables.tenantLabel].hasValue() ? 'opted-in' : 'guest'
+    - name: ours
+      expression: >-
+        variables.mark != '' || variables.named && object.spec.schedulerName != 'default-scheduler'
+    # A guest keeps all nodes that it had with kube-scheduler.
+    - name: missingLabels
+      expression: >-
+        variables.mark == 'guest' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') == 'true' ? [] :
+        dyn(variables.nodeSelector).filter(key, !object.spec.?nodeSelector[key].hasValue())
+    - name: missingTolerations
+      expression: >-
+        dyn(variables.tolerations).filter(own, !object.spec.?tolerations.orValue([]).exists(one,
+        one.?key.orValue('') == own.key && one.?operator.orValue('Equal') == own.?operator.orValue('Equal') &&
+        one.?value.orValue('') == own.?value.orValue('') && one.?effect.orValue('') == own.?effect.orValue('') &&
+        !has(one.tolerationSeconds)))
   mutations:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
+          !variables.ours ? [] :
+          (variables.mark == '' ? [] :
           (size(object.metadata.?annotations.orValue({})) > 0 ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}]) +
-          [JSONPatch{op: 'add', path: '/metadata/annotations/dra-scheduler.dev~1opted-in', value: 'true'},
-          JSONPatch{op: 'add', path: '/spec/schedulerName', value: variables.scheduler}]
+          [JSONPatch{op: 'add', path: '/metadata/annotations/dra-scheduler.dev~1' + variables.mark, value: 'true'},
+          JSONPatch{op: 'add', path: '/spec/schedulerName', value: variables.scheduler}]) +
+          (size(object.spec.?nodeSelector.orValue({})) > 0 ? [] : [JSONPatch{op: 'add', path: '/spec/nodeSelector', value: {}}]) +
+          variables.missingLabels.map(key,
+          JSONPatch{op: 'add', path: '/spec/nodeSelector/' + jsonpatch.escapeKey(key), value: dyn(variables.nodeSelector)[key]}) +
+          (size(object.spec.?tolerations.orValue([])) > 0 ? [] : [JSONPatch{op: 'add', path: '/spec/tolerations', value: []}]) +
+          variables.missingTolerations.map(one, JSONPatch{op: 'add', path: '/spec/tolerations/-', value: one})
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding

@@ -10,4 +10,5 @@ spec:
         object.spec.schedulerName in ["default-scheduler","dra-scheduler"]
     - name: annotated
       expression: >-
-        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '')
+        ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'].exists(key, object.metadata.?annotations[key].orValue('') != '') &&
+        object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') != 'true'

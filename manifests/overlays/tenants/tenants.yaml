@@ -105,6 +105,11 @@ spec:
         object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
         object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
         ['queue', 'priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])
+    # A guest is charged to no queue.
+    - message: pods in this namespace cannot be guests (annotation dra-scheduler.dev/guest)
+      expression: >-
+        request.resource.resource != 'pods' || object.metadata.?annotations['dra-scheduler.dev/guest'].orValue('') ==
+        (oldObject == null ? '' : oldObject.metadata.?annotations['dra-scheduler.dev/guest'].orValue(''))
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -26,6 +26,7 @@ from dra_cli.manifests.unknown_fields import built_in_kinds, schema_faults
 from dra_cli.terminal.problems import InputProblem
 from dra_scheduling import wire
 from dra_scheduling.jobs.opt_in import OptIn
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.model.ids import ObjectKey
@@ -87,10 +88,17 @@ class PodBudget:
 class ManifestReader:
     """The reader of one input. It sorts manifests into objects, workloads, policies of admission, and ignored ones."""
 
-    def __init__(self, namespace: str, kept: Kept, scheduler_names: frozenset[str], budget: PodBudget) -> None:
+    def __init__(
+        self,
+        namespace: str,
+        kept: Kept,
+        scheduler_names: frozenset[str],
+        budget: PodBudget,
+        opt_in: OptInTerms = BY_LABEL_ONLY,
+    ) -> None:
         self.scheduler_names = scheduler_names
         self._namespaces: dict[str, Namespace] = {}
-        self.opt_in = OptIn(self._namespaces, scheduler_names)
+        self.opt_in = OptIn(self._namespaces, scheduler_names, opt_in)
         self._names = Names(namespace)
         self._kept = kept
         self._operators = EmulatedOperators()

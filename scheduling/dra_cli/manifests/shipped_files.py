@@ -24,6 +24,7 @@ INSTALLED = (
     ("apps/v1", "Deployment", "deployments"),
     ("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
     ("v1", "Service", "services"),
+    ("v1", "ResourceQuota", "resourcequotas"),
     ("v1", "ServiceAccount", "serviceaccounts"),
     ("rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),
     ("rbac.authorization.k8s.io/v1", "Role", "roles"),

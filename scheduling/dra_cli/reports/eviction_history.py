@@ -101,7 +101,7 @@ class EvictionHistory:
             job, is_there = jobs[whose], pod is not None and pod.metadata.uid == one.uid and not pod.is_finished
             # Another pod of the same controller is in the same queue, but a job of its own.
             key = job.key if job and (pod or job.key.kind != LONE_POD) else None
-            found.append(replace(one, job=key, queue=job.queue if job else "", is_under_way=is_there))
+            found.append(replace(one, job=key, queue=job.charged_queue if job else "", is_under_way=is_there))
         return found
 
     def pods_of(self, namespace: str, owner: str) -> list[ObjectKey]:

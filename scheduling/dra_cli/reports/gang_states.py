@@ -133,7 +133,7 @@ def _is_over(cluster: Cluster, job: Job) -> bool:
 
 
 def _state(key: JobKey, job: Job, status: str, message: str) -> GangState:
-    return GangState(key=key, queue=job.queue, priority=job.priority, status=status, message=message)
+    return GangState(key=key, queue=job.charged_queue, priority=job.priority, status=status, message=message)
 
 
 def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> GangState:

@@ -223,7 +223,7 @@ class JobSummaries:
         since = min((pod.metadata.creation_timestamp for pod in pending), default=job.created)
         known, why = cluster.jobs.name_of(key), self._why(key, pending) if pending else (None, "")
         return JobSummary(
-            key, known.name, known.kind, job.queue, job.priority, phase, placed, len(pending), since, *why
+            key, known.name, known.kind, job.charged_queue, job.priority, phase, placed, len(pending), since, *why
         )
 
     def _why(self, key: JobKey, pending: Sequence[Pod]) -> tuple[PendingCause, str]:

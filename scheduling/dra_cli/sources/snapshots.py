@@ -227,10 +227,10 @@ def mention_gaps(live: "LiveCluster") -> None:
 
 
 def _of_files(arguments: argparse.Namespace) -> Snapshot:
-    manifests = complete(load(arguments.paths), now=arguments.now)
+    snapshot = Snapshot(arguments, "input")
+    manifests = complete(load(arguments.paths), now=arguments.now, settings=snapshot.settings)
     if not manifests.problems:
         mention_ignored(manifests)
-    snapshot = Snapshot(arguments, "input")
     snapshot.now, snapshot.problems, snapshot.workloads = manifests.now, manifests.problems, manifests.workloads
     snapshot.add(manifests.objects)
     return snapshot

@@ -52,6 +52,7 @@ from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums
 from dra_scheduling.jobs.opt_in import OptIn
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.ready_backoff import FailedStarts
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -131,6 +132,7 @@ class Cluster:
         close_attributes: CloseAttributes = DEFAULT_CLOSE,
         unread_kinds: frozenset[str] = frozenset(),
         yield_seconds: float = 0.0,
+        opt_in: OptInTerms = BY_LABEL_ONLY,
     ) -> None:
         self.scheduler_names = as_names(scheduler_names)
         self.journal = Journal()
@@ -147,7 +149,7 @@ class Cluster:
         self._by_machine: dict[str, set[str]] = {}
         self._by_owner: dict[str, set[str]] = {}
         self.namespaces: dict[str, Namespace] = {}
-        self.opt_in = OptIn(self.namespaces, self.scheduler_names)
+        self.opt_in = OptIn(self.namespaces, self.scheduler_names, opt_in)
         self.claims = ClaimBook(self.ledger, self.pools, self.changes)
         self.volumes = VolumeBook(self.changes)
         self.topology = ClusterTopology(self.journal, topology_args)

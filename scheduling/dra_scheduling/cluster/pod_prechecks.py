@@ -24,7 +24,7 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
         return backoff
     leftovers = claims.special_claims_of(pod)
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
-    if refusal is None and job is not None and job.manager:
+    if refusal is None and job is not None and job.admitted_by:
         refusal = cluster.jobs.excess(pod) or beyond_admission(cluster, pod)
     if refusal is None and cluster.placements.plans.is_awaiting:
         refusal = _promised_away(cluster, pod)

@@ -13,6 +13,7 @@ from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.fit.scoring.profiles import PACK, profile_named
 from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
@@ -40,6 +41,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     """
 
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
+    opt_in: OptInTerms = BY_LABEL_ONLY
     features: Features = DEFAULT_FEATURES
     node_class_groups: frozenset[str] | None = None
     delegates: bool = False
@@ -84,6 +86,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
             close_attributes=self.close_attributes,
             unread_kinds=self.unread_kinds,
             yield_seconds=self.yield_seconds,
+            opt_in=self.opt_in,
         )
         self.configure(cluster)
         return cluster
@@ -118,6 +121,7 @@ def scheduler_settings(
     )
     return SchedulerSettings(
         scheduler_names=options.scheduler_name,
+        opt_in=opt_in_terms_of(options.opt_in),
         features=options.feature_gates,
         node_class_groups=frozenset({OWN_GROUP}) if keeps_to_own_pools else None,
         delegates=mode is NodeClaimsMode.KARPENTER,

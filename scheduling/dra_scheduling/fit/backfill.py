@@ -14,7 +14,7 @@ from typing import NamedTuple, TypeVar
 from dra_scheduling.basics.mappings import exchange, plus
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.devices.ledger import Ledger
-from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job import GUEST_QUEUE, Job
 from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
@@ -40,8 +40,8 @@ class ShareRank(IntEnum):
 
 def share_rank(table: ShareTable, queue: str, demand: Amounts) -> ShareRank:
     """Return where a queue would be with this demand added to its charges."""
-    if not queue:
-        # Its manager has admitted the job.
+    if queue in {"", GUEST_QUEUE}:
+        # Its manager has admitted the job, or it needs no quota.
         return ShareRank.WITHIN_QUOTA
     if table.tree.refusal(queue) is not None:
         return ShareRank.ABOVE_SHARE
@@ -71,10 +71,12 @@ def passes_reservation(  # noqa: PLR0913 - the loop and the forecast each find t
         return True
     owner = pod.metadata.controller
     is_agent = (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod)
-    return is_agent or _outranks(job, holder, is_ahead) or is_borrower()
+    return is_agent or _outranks(pod, job, holder, is_ahead) or is_borrower()
 
 
-def _outranks(job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool]) -> bool:
+def _outranks(pod: Pod, job: Job, holder: Job | ReservationTerms, is_ahead: Callable[[], bool]) -> bool:
+    if GUEST_QUEUE in {job.queue, holder.queue}:
+        return pod.spec.priority > holder.priority
     return job.priority > holder.priority if job.queue == holder.queue else is_ahead()
 
 
@@ -247,7 +249,7 @@ class ReservedNodes:
 
     def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
-        return _outranks(job, terms, partial(self._is_ahead, job, pod, terms))
+        return _outranks(pod, job, terms, partial(self._is_ahead, job, pod, terms))
 
     def _is_ahead(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
         if not self.sources.tree:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import has_completed
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
@@ -94,7 +95,7 @@ def applied(cluster: Cluster, stand_ins: Sequence[StandIn]) -> Iterator[list[Pod
 def active_members(cluster: Cluster, job: Job) -> list[Pod]:
     """Return the job's real pods that are ours, and neither finished nor terminating."""
     real = (pod for pod in cluster.jobs.members(job) if not (is_stand_in(pod) or pod.metadata.is_deleting))
-    return [pod for pod in real if not pod.is_finished and pod.spec.scheduler_name in cluster.scheduler_names]
+    return [pod for pod in real if not pod.is_finished and not is_foreign_member(cluster, pod)]
 
 
 def _as_admitted(cluster: Cluster, later: Pod, leader: Pod) -> PodSpec:
@@ -102,7 +103,7 @@ def _as_admitted(cluster: Cluster, later: Pod, leader: Pod) -> PodSpec:
 
     A missing toleration would keep the leader waiting for ever, so a stand-in rather has one too many.
     """
-    template, known = later.spec, leader.spec
+    template, known = cluster.opt_in.admitted(later).spec, leader.spec
     if not template.containers or template.node_name or not cluster.opt_in.makes_ours(later):
         # Nothing is known of the pod, or it is not ours to place.
         template = PodSpec(tolerations=(Toleration(operator="Exists"),))

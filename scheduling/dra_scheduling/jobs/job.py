@@ -17,6 +17,10 @@ KUEUE_WORKLOAD = "Workload.kueue.x-k8s.io"
 NON_PREEMPTIBLE_PRIORITY = 100
 NEVER_STALE = -1.0
 OTHER_TASKS = "(others)"
+GUESTS = "guests"
+"""The `manager` of guests' jobs."""
+GUEST_QUEUE = f"~{GUESTS}"
+"""Guests wait in one line, and preempt each other, as if they had this queue. No Queue can have the name."""
 
 
 class JobKey(NamedTuple):
@@ -161,7 +165,7 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     manager: str = ""
     """The system that owns its quota and its eviction, empty for this one.
 
-    Such a job has no queue.
+    Such a job is charged to no Queue.
     """
     claims_remark: tuple[str, ...] = ()
     """What a member with claims adds to its message if no node takes it: a short form, and the whole text."""
@@ -183,10 +187,36 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
             return f"{subgroup}-{(index - segments.first) // segments.size}"
         return replica_leaf(subgroup, replica) if subgroup in self.replicated else subgroup
 
+    def as_guest(self) -> "Job":
+        """Return the job on kube-scheduler's terms: outside the queues, never stale, and ranked by priority alone."""
+        return msgspec.structs.replace(
+            self,
+            manager=GUESTS,
+            queue=GUEST_QUEUE,
+            preemptibility=PREEMPTIBLE,
+            preemption_delay=0.0,
+            staleness_grace=NEVER_STALE,
+        )
+
+    @property
+    def is_guest(self) -> bool:
+        """Whether its pods are guests."""
+        return self.manager == GUESTS
+
+    @property
+    def charged_queue(self) -> str:
+        """The Queue that it needs, empty if it has a `manager`."""
+        return "" if self.manager else self.queue
+
+    @property
+    def admitted_by(self) -> str:
+        """The `manager`, if that also decides on preemption."""
+        return "" if self.manager == GUESTS else self.manager
+
     @property
     def immunity(self) -> str:
         """Why no member is evicted for another job or to free a node, as in "the pod is ..."; empty if one may be."""
-        if self.manager:
+        if self.admitted_by:
             return f"admitted by {self.manager}"
         return "of a group that cannot be listed" if self.is_unread else ""
 

@@ -66,6 +66,7 @@ from dra_scheduling.model.kubernetes_groups import (
     KubernetesPodGroup,
     KubernetesWorkload,
 )
+from dra_scheduling.model.metadata.guest_pods import is_guest, is_lone_guest
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import BatchJob, MetadataObject, OwnerObject, ScalableObject, StatefulSet
 from dra_scheduling.state.commitments import Commitments
@@ -115,6 +116,7 @@ class JobIndex:
         """The same definitions, counted: most members agree."""
         self._tallies: dict[JobKey, MemberTally] = {}
         self._stand_ins: dict[JobKey, set[ObjectKey]] = {}
+        self._guests: dict[JobKey, set[ObjectKey]] = {}
         self._lone_jobs: dict[str, tuple[Pod, Lineage, Job]] = {}
         """By pod name, with what each was derived from. One attempt asks for its job a dozen times."""
         placements.pod_watchers.append(self._touch_member)
@@ -130,7 +132,7 @@ class JobIndex:
     def group_of(self, pod: Pod) -> Job | None:
         """Return the pod's job, None for a lone pod. This costs next to nothing in a cluster without groups."""
         membership = self._memberships.get(pod.key) if self._memberships else None
-        if membership is None:
+        if membership is None or is_lone_guest(pod):
             return None
         job = self._jobs.get(membership.job)
         if job is not None:
@@ -143,6 +145,10 @@ class JobIndex:
         if membership.job.kind in self._unread_kinds:
             alone = replace(alone, is_unread=True, fault=unread_group(membership.job.kind))
         return managed(alone) if self.kueue.has(pod.key) else alone
+
+    def has_guests(self, job: Job) -> bool:
+        """Whether a job that is no guest itself counts on members that are."""
+        return job.key in self._guests and not job.is_guest
 
     def manager_of(self, pod: Pod) -> str:
         """Return the `manager` of the pod's job by the pod's own marks, for a pod that may be gone."""
@@ -195,7 +201,8 @@ class JobIndex:
         """Return the queue that a pending pod keeps once it is bound."""
         membership = self.membership(pod)
         # Otherwise the pods of a rolling update to another queue would inherit the old one.
-        return (self._lone_job(pod) if membership and is_loose(membership) else self.job_of(pod)).queue
+        job = self._lone_job(pod) if membership and is_loose(membership) else self.job_of(pod)
+        return job.charged_queue
 
     def leaf_of(self, job: Job, pod: Pod) -> str:
         """Return the name of the leaf that a member belongs to; the job may have no leaf of that name."""
@@ -325,6 +332,8 @@ class JobIndex:
 
     def blocking_jobs_if_needed(self, pod: Pod) -> tuple[JobKey, ...] | None:
         """Return the reserving jobs that block the pod although a running job needs it; None if none needs it."""
+        if is_guest(pod):
+            return None
         if (driver := self.drivers.driver_of(pod)) is not None:
             return None if self.lifetime(driver) is Lifetime.SERVICE else ()
         top = self._owners.lineage(pod).top
@@ -605,6 +614,11 @@ class JobIndex:
             self.set_job(key, self.kubernetes.job(key))
 
     def _lone_job(self, pod: Pod) -> Job:
+        if is_guest(pod):
+            return lone_job(pod, self._owners.lineage(pod), {}).as_guest()
+        return self._job_by_labels(pod)
+
+    def _job_by_labels(self, pod: Pod) -> Job:
         lineage, known = self._owners.lineage(pod), self._lone_jobs.get(pod.metadata.name)
         if known is not None and known[0] is pod and known[1] is lineage:
             job = known[2]
@@ -623,19 +637,23 @@ class JobIndex:
                 self.kept_queues.keep(pod, group.queue if group and group.fault is None else queue)
 
     def _join(self, pod: Pod, membership: Membership) -> None:
-        key, alone = membership.job, self._lone_job(pod)
+        key, alone = membership.job, self._job_by_labels(pod) if is_lone_guest(pod) else self._lone_job(pod)
         self.touch_group(key)
         created = alone.created if membership.source is GroupSource.MEMORY else ""
         implied = replace(alone, key=key, uid=membership.owner.uid, created=created)
         if membership.source is GroupSource.MEMORY and membership.place.gang:
             implied = replace(implied, has_vital_pod=True)
-        if self._members.get(key, {}).get(pod.key) == implied:
+        if self._members.get(key, {}).get(pod.key) == implied and is_guest(pod) == (
+            pod.key in self._guests.get(key, ())
+        ):
             return
         self._leave(pod.key)
         self._memberships[pod.key] = membership
         self._touch_member(pod.key)
         if is_stand_in(pod):
             move_member(self._stand_ins, pod.key, None, key)
+        if is_guest(pod):
+            move_member(self._guests, pod.key, None, key)
         self._members.setdefault(key, {})[pod.key] = implied
         counts = self._implied.setdefault(key, Counter())
         counts[implied] += 1
@@ -650,8 +668,9 @@ class JobIndex:
             return
         key = membership.job
         self.touch_group(key)
-        if pod in self._stand_ins.get(key, ()):
-            move_member(self._stand_ins, pod, key, None)
+        for index in (self._stand_ins, self._guests):
+            if pod in index.get(key, ()):
+                move_member(index, pod, key, None)
         implied, counts = self._members[key].pop(pod), self._implied[key]
         counts[implied] -= 1
         if not counts[implied]:
@@ -727,6 +746,7 @@ class JobIndex:
             job = with_priority(
                 job if queue == job.queue else replace(job, queue=queue), implied, self.priority_classes
             )
+            job = job.as_guest() if any(one.is_guest for one in self._implied.get(key, ())) else job
             self._jobs[key] = self._lifecycles.now(self.kueue.admitted(job))
         elif in_memory:
             self._jobs[key] = in_memory

@@ -2,6 +2,7 @@
 
 from dra_scheduling.jobs.members.membership import GroupSource, Membership, group_key, lone_job
 from dra_scheduling.jobs.owners.owner_index import Lineage
+from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Pod
 
@@ -21,7 +22,7 @@ class KeptQueues:
 
     def keep(self, pod: Pod, queue: str) -> None:
         """Let a bound pod keep this queue, unless it keeps one already."""
-        if pod.spec.node_name and not self.of(pod):
+        if pod.spec.node_name and not (self.of(pod) or is_guest(pod)):
             self.remembered[pod.metadata.uid] = queue
 
     def regrouped(self, pod: Pod, lineage: Lineage, membership: Membership) -> Membership:

@@ -1,4 +1,4 @@
-"""The scheduler that a new pod gets in a namespace that has opted in by its label.
+"""What admission does to a new pod: it becomes ours by its namespace or its devices, and is sent to our own nodes.
 
 The MutatingAdmissionPolicy of the chart does the same in CEL. Templates are never changed, so whatever predicts a pod
 from a template, or from the pod that it replaces, asks here.
@@ -10,7 +10,9 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
+from dra_scheduling.jobs.system_pods import BUILT_IN_PRIORITIES, SYSTEM_NAMESPACE
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION, is_guest
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME, Pod
@@ -28,37 +30,77 @@ def opt_in_name(scheduler_names: Iterable[str]) -> str:
 class OptIn:
     """The admission policy. `namespaces` may change, and one that is not among them is taken to be unchanged."""
 
-    def __init__(self, namespaces: Mapping[str, Namespace], scheduler_names: frozenset[str]) -> None:
-        self._namespaces, self._names = namespaces, scheduler_names
+    def __init__(
+        self, namespaces: Mapping[str, Namespace], scheduler_names: frozenset[str], terms: OptInTerms = BY_LABEL_ONLY
+    ) -> None:
+        self._namespaces, self._names, self.terms = namespaces, scheduler_names, terms
 
     def admitted(self, pod: Pod) -> Pod:
         """Return a new pod as the policy leaves it."""
-        meta, namespace = pod.metadata, self._namespaces.get(pod.metadata.namespace)
-        if namespace is None or not namespace.has_opted_in or not _is_eligible(pod):
+        if not _is_eligible(pod):
             return pod
-        metadata = replace(meta, annotations={**meta.annotations, OPTED_IN_ANNOTATION: "true"})
-        return replace(pod, metadata=metadata, spec=replace(pod.spec, scheduler_name=opt_in_name(self._names)))
+        if pod.spec.scheduler_name not in {"", KUBE_SCHEDULER_NAME}:
+            return self._on_own_nodes(pod) if pod.spec.scheduler_name in self._names else pod
+        if not (mark := self._mark_for(pod)):
+            return pod
+        metadata = replace(pod.metadata, annotations={**pod.metadata.annotations, mark: "true"})
+        spec = replace(pod.spec, scheduler_name=opt_in_name(self._names))
+        return self._on_own_nodes(replace(pod, metadata=metadata, spec=spec))
 
     def recreated(self, pod: Pod) -> Pod:
         """Return the pod without a node, and with the scheduler that it would get if its owner created it now."""
-        meta, pod = pod.metadata, replace(pod, spec=replace(pod.spec, node_name=""))
-        if not self._has_lost_label(pod):
-            return self.admitted(pod)
-        annotations = {key: value for key, value in meta.annotations.items() if key != OPTED_IN_ANNOTATION}
-        spec = replace(pod.spec, scheduler_name=KUBE_SCHEDULER_NAME)
-        return replace(pod, metadata=replace(meta, annotations=annotations), spec=spec)
+        pod = replace(pod, spec=replace(pod.spec, node_name=""))
+        is_outdated = self._has_lost_label(pod) or (is_guest(pod) and self._mark_for(pod) == OPTED_IN_ANNOTATION)
+        return self.admitted(self._as_written(pod) if is_outdated else pod)
 
     def makes_ours(self, pod: Pod) -> bool:
-        """Whether a new pod is ours after admission."""
-        return self.admitted(pod).spec.scheduler_name in self._names
+        """Whether a new pod is ours after admission, and no guest."""
+        return self._is_ours(self.admitted(pod))
 
     def stays_ours(self, pod: Pod) -> bool:
         """Whether the pod is ours, and its replacement will be. Room is kept only for a replacement that we place."""
-        return pod.spec.scheduler_name in self._names and not self.is_handed_back(pod)
+        return self._is_ours(pod) and not self.is_handed_back(pod)
 
     def is_handed_back(self, pod: Pod) -> bool:
-        """Whether the pod became ours by a label that is gone, so that kube-scheduler gets its replacement."""
-        return self._has_lost_label(pod) and KUBE_SCHEDULER_NAME not in self._names
+        """Whether the pod became ours by a label that is gone: its replacement is kube-scheduler's, or a guest."""
+        return self._has_lost_label(pod) and not self._is_ours(self.recreated(pod))
+
+    def _is_ours(self, pod: Pod) -> bool:
+        return pod.spec.scheduler_name in self._names and not is_guest(pod)
+
+    def _mark_for(self, pod: Pod) -> str:
+        """Return the annotation with which a pod of kube-scheduler becomes ours, empty if it does not."""
+        namespace, spec = self._namespaces.get(pod.metadata.namespace), pod.spec
+        if namespace is not None and namespace.has_opted_in:
+            return OPTED_IN_ANNOTATION
+        if not self.terms.all_devices or spec.priority_class_name in BUILT_IN_PRIORITIES:
+            return ""
+        # kube-scheduler refuses the members of a PodGroup that has pods of ours, so those without devices come too.
+        if not (asks_for_devices(pod, self.terms) or spec.scheduling_group.pod_group_name):
+            return ""
+        is_tenant = namespace is not None and self.terms.tenant_label in namespace.metadata.labels
+        return OPTED_IN_ANNOTATION if is_tenant else GUEST_ANNOTATION
+
+    def _on_own_nodes(self, pod: Pod) -> Pod:
+        """Return the pod with our tolerations and selector. A guest keeps all nodes that it had with kube-scheduler."""
+        spec, terms = pod.spec, self.terms
+        if not (terms.node_selector or terms.tolerations):
+            return pod
+        selector = spec.node_selector if is_guest(pod) else terms.node_selector | spec.node_selector
+        tolerations = (*spec.tolerations, *(one for one in terms.tolerations if one not in spec.tolerations))
+        return replace(pod, spec=replace(spec, node_selector=selector, tolerations=tolerations))
+
+    def _as_written(self, pod: Pod) -> Pod:
+        """Return the pod without what the policy adds."""
+        meta, terms, marks = pod.metadata, self.terms, {OPTED_IN_ANNOTATION, GUEST_ANNOTATION}
+        spec = replace(
+            pod.spec,
+            scheduler_name=KUBE_SCHEDULER_NAME,
+            node_selector=dict(one for one in pod.spec.node_selector.items() if one not in terms.node_selector.items()),
+            tolerations=tuple(one for one in pod.spec.tolerations if one not in terms.tolerations),
+        )
+        annotations = {key: value for key, value in meta.annotations.items() if key not in marks}
+        return replace(pod, metadata=replace(meta, annotations=annotations), spec=spec)
 
     def _has_lost_label(self, pod: Pod) -> bool:
         meta = pod.metadata
@@ -66,12 +108,18 @@ class OptIn:
         return namespace is not None and not namespace.has_opted_in
 
 
+def asks_for_devices(pod: Pod, terms: OptInTerms) -> bool:
+    """Whether the pod has a claim, or asks for more than 0 of a resource that counts as a device."""
+    resources = (one.resources for one in (*pod.spec.init_containers, *pod.spec.containers))
+    asked = (item for one in resources for item in (*one.limits.items(), *one.requests.items()))
+    return bool(pod.spec.resource_claims) or any(amount.nano and terms.is_device(name) for name, amount in asked)
+
+
 def _is_eligible(pod: Pod) -> bool:
-    """Whether the pod has chosen neither scheduler nor node, and neither a node nor the operator needs it to start."""
+    """Whether the pod has chosen no node, and neither a node nor the operator needs it to start."""
     meta, owner = pod.metadata, pod.metadata.controller
     return (
-        pod.spec.scheduler_name in {"", KUBE_SCHEDULER_NAME}
-        and not pod.spec.node_name
+        not pod.spec.node_name
         and meta.namespace != SYSTEM_NAMESPACE
         and meta.labels.get(PART_OF) != PROJECT
         and (owner is None or owner.kind != DAEMON_SET)

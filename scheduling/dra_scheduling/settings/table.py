@@ -14,6 +14,7 @@ from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE_TEXT, close_att
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
+from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.model.crds.podgroups import DEFAULT_STALENESS_SECONDS
 from dra_scheduling.model.pods import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.settings.setting import described, duration, settings_in, whole_number
@@ -67,6 +68,14 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
             "Schedule the pods whose spec.schedulerName is in this comma list.", "a comma list of names", min_length=1
         ),
     ] = DEFAULT_SCHEDULER_NAMES
+    opt_in: Annotated[
+        str,
+        described(
+            "What admission does to new pods, as JSON with the chart's values under optIn. It only serves to predict "
+            "pods; the chart and dra install set it together with the policy.",
+            check=opt_in_terms_of,
+        ),
+    ] = ""
     feature_gates: Annotated[
         Features,
         described("A comma list of GATE=true or GATE=false. They are not read from the cluster."),

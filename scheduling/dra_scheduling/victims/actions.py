@@ -205,7 +205,8 @@ def rights_of(
     if preemptor.is_system:
         yield SystemPreempt(occupants, preemptor)
         return
-    if occupants.cluster.queues:
+    has_queue = bool(occupants.cluster.queues) and not preemptor.job.is_guest
+    if has_queue:
         if settings.consolidation and may_move(occupants, preemptor):
             yield Consolidate(occupants, preemptor)
         if least is None or Reclaim.may_apply(occupants, preemptor.job, least):
@@ -215,7 +216,7 @@ def rights_of(
     preempt = Preempt(occupants, preemptor)
     yield preempt
     lower = {attributes for attributes, tier in preempt.tiers.items() if tier != FREE}
-    if lower and len(occupants.cluster.queues) > 1:
+    if lower and has_queue and len(occupants.cluster.queues) > 1:
         yield ReclaimAndPreempt(
             occupants, preemptor, [one for one in occupants.by_uid.values() if one.attributes in lower]
         )

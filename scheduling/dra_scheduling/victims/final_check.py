@@ -170,8 +170,10 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     victims = [one for one in occupants.of(one.pod for one in found.pods) if not one.is_leaving]
     if not victims:
         return
-    if manager := cluster.jobs.job_of(preemptor.pods[0]).manager:
+    if manager := cluster.jobs.job_of(preemptor.pods[0]).admitted_by:
         yield f"{preemptor.job.key} is admitted by {manager}, and evicts nobody"
+    if preemptor.job.is_guest and found.reason in {RECLAIM, CONSOLIDATE}:
+        yield f"{preemptor.job.key} is a guest, and only preempts"
     rights = _rights(eviction, victims)
     yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.attributes], str))
     units = _units(occupants, rights, found, victims)

@@ -66,7 +66,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     def prohibition(self) -> str:
         """Why the job never evicts, empty if it may. Only a PodGroup of Kubernetes overrides its pods' policy."""
         job = self.job
-        if job.manager:
+        if job.admitted_by:
             return f"left to {job.manager}"
         overrides = job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy
         of_pods = not overrides and any(pod.spec.preemption_policy == NEVER for pod in self.pods)

@@ -117,6 +117,8 @@ class Protections:
         of_members = [why for one in unit.occupants if isinstance(why := verdicts[one.attributes], str)]
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
+        if not unit.is_surplus and self._cluster.jobs.has_guests(unit.job) and not unit.job.is_evicted_singly:
+            return "in a gang with guests"
         if self._rights.reason == CONSOLIDATE and self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
             return f"annotated with {DO_NOT_DISRUPT}"
         of_job = (of_members and of_members[0]) or self._min_runtime(unit) or self._pause(unit)

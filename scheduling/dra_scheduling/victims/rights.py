@@ -5,7 +5,7 @@ from typing import ClassVar
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import Refusal
-from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job import GUESTS, Job
 from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit
@@ -16,6 +16,7 @@ FOREIGN = "held by pods of other schedulers"
 BEING_BOUND = "not bound yet"
 INFRASTRUCTURE = "node agents or system pods"
 NOT_PREEMPTIBLE = "not preemptible"
+GUEST = "guests, which are outside the queues"
 
 
 class Rights:
@@ -67,6 +68,8 @@ class Rights:
 
     def _exemption(self, attributes: VictimAttributes) -> str:
         """Return why such pods stay, whichever queue they are in; empty if they need not."""
+        if attributes.manager == GUESTS and self._cluster.queues and not self._job.is_guest:
+            return GUEST
         # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
         if not attributes.is_preemptible and (attributes.is_preemptibility_set or self._cluster.queues):
             return NOT_PREEMPTIBLE

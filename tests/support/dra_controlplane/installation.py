@@ -82,14 +82,22 @@ def fraction_policies(api: ApiClient) -> Iterator[None]:
 
 
 @contextmanager
-def opt_in_policy(api: ApiClient, namespace: str) -> Iterator[None]:
-    """Have the shipped policy for opting in in force for a namespace that has the label."""
-    policies = [api.apply(one) for one in documents(BASE / "opt-in.yaml")]
+def opt_in_policy(api: ApiClient, namespace: str, objects: Iterable[Json] = ()) -> Iterator[None]:
+    """Have the shipped policy for opting in, or that among `objects`, in force for a namespace that has the label."""
+
+    def is_in_force() -> bool:
+        return bool(trial_pod(api, namespace)["spec"]["schedulerName"] == "dra-scheduler")
+
+    given = objects or documents(BASE / "opt-in.yaml")
+    policies = [api.apply(one) for one in given if one["metadata"]["name"] == "dra-scheduler-opt-in"]
     try:
-        wait_until(lambda: trial_pod(api, namespace)["spec"]["schedulerName"] == "dra-scheduler", "the opt-in to apply")
+        wait_until(is_in_force, "the opt-in to apply")
         yield
     finally:
         _delete_policies(api, policies)
+        if objects:
+            # It may match the namespaces of later tests.
+            wait_until(lambda: not is_in_force(), "the opt-in to end")
 
 
 def trial_pod(api: ApiClient, namespace: str, given: Json | None = None) -> Json:

@@ -6,6 +6,7 @@ from random import Random
 from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
+from dra_histories.guest_plans import FIRST_GUESTS, with_guests
 from dra_histories.plans import Plan, Step, Wish, random_plan, random_queues, random_steps, random_wish
 from dra_histories.slow_plans import FIRST_SLOW, slow_plan
 from dra_soak.cluster_objects import MACHINE_GPUS
@@ -23,6 +24,8 @@ def plan_of(seed: int) -> Plan:
         return slow_plan(seed)
     if seed >= FIRST_AUTOSCALED:
         return with_autoscaler(random_plan(seed), seed)
+    if seed >= FIRST_GUESTS:
+        return with_guests(plan_of((0, FIRST_MIXED, FIRST_FOREIGN)[seed % 3] + seed - FIRST_GUESTS), seed)
     if seed >= FIRST_FOREIGN:
         return with_foreign_jobs(mixed_plan(seed) if seed % 3 else random_plan(seed), seed)
     return mixed_plan(seed) if seed >= FIRST_MIXED else random_plan(seed)

@@ -21,6 +21,7 @@ VERBS = {
     "restart": 4,
 }
 KUEUE, VOLCANO, COSCHEDULING, KUBERNETES = "Kueue", "Volcano", "coscheduling", "Kubernetes"
+GUEST = "guest"
 SCATTERED = 0.25
 """The share of plans that begin with a reason to move pods, which seldom comes by chance."""
 

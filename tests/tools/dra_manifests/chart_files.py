@@ -7,6 +7,7 @@ from pathlib import Path
 import yaml
 
 from dra_cli.arguments import actions_of, command_parsers
+from dra_cli.commands.install.opt_in_policy import DEFAULT_OPTIONS
 from dra_controlplane.client import Json
 from dra_controlplane.installation import CRDS
 from dra_manifests.chart import CHART, MANIFESTS
@@ -26,6 +27,7 @@ def chart_files() -> dict[Path, str]:
         CHART / "Chart.yaml": re.sub(r"(?m)^(version|appVersion): .*", rf"\1: {__version__}", about),
         CHART / "values.schema.json": _json(values_schema()),
         CHART / "files/dashboard.json": _json(dashboard()),
+        CHART / "files/opt-in-defaults.json": _json(DEFAULT_OPTIONS),
         CHART / "files/view.yaml": _of_the_view(),
         CHART / "files/alerts.yml": (MANIFESTS / "monitoring/alerts.yml").read_text(),
         **{COPIED_CRDS / path.name: path.read_text() for path in sorted(CRDS.glob("*.yaml"))},

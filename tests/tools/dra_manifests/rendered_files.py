@@ -10,6 +10,7 @@ from dra_manifests.chart import MANIFESTS, WITHOUT_CRDS, Rendered, render
 HEAD = "# Generated from manifests/chart by `python -m dra_manifests`.\n"
 OPERATOR = MANIFESTS / "rendered/operator.yaml"
 OVERLAYS: dict[str, Json] = {
+    "all-devices": {"optIn": {"allDevices": True}},
     "kwok": {"roles": {"kwok": {"enabled": True}}},
     "only-scheduler": {"soleScheduler": {"enabled": True, "nodeName": "control-plane-1"}},
     "best-effort-budgets": {"settings": {"DRA_BUDGETS": "best-effort"}},

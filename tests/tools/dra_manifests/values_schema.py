@@ -8,6 +8,8 @@ from dra_cli.manifests.shipped_files import OTHER_OWNERS
 from dra_cli.ui.flags import BY_HEADERS, BY_TOKEN, PUBLIC_URL
 from dra_controlplane.client import Json
 from dra_operator.settings import SETTINGS, Role
+from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN, NAME_PART
+from dra_scheduling.jobs.opt_in_terms import EFFECTS, RESOURCE_PATTERN
 from dra_scheduling.model.shards import SHARD_NAME
 from dra_scheduling.settings.setting import OFF_WORDS, Setting
 
@@ -93,7 +95,7 @@ def values_schema() -> Json:
         priorityClasses=_object(enabled=FLAG),
         soleScheduler=_object(enabled=FLAG, nodeName=TEXT, apiServerPort=PORT, httpPort=PORT),
         fractions=_object(enabled=FLAG),
-        optIn=_object(enabled=FLAG),
+        optIn=_opt_in(),
         tenants=_object(enabled=FLAG, namespaceLabel={**TEXT, "pattern": r"^[\w./-]+$"}, sharedQueues=NAMES),
         queueReaders=NAMES,
         view=_object(
@@ -117,6 +119,21 @@ def values_schema() -> Json:
         **{"global": {"type": "object"}, "enabled": FLAG},
     )
     return {"$schema": "http://json-schema.org/draft-07/schema#", **values, "definitions": definitions}
+
+
+def _opt_in() -> Json:
+    """A malformed selector or toleration would make the server refuse all our pods."""
+    key = {**TEXT, "pattern": f"^({DNS_SUBDOMAIN.pattern}/)?{NAME_PART.pattern}$"}
+    value = {**TEXT, "pattern": f"^({NAME_PART.pattern})?$"}
+    toleration = _object(key=key, operator={"enum": ["Equal", "Exists"]}, value=value, effect={"enum": list(EFFECTS)})
+    with_both = {"required": ["operator", "value"], "properties": {"operator": {"const": "Exists"}, "value": NAME}}
+    return _object(
+        enabled=FLAG,
+        allDevices=FLAG,
+        resources={"type": "array", "items": {**TEXT, "pattern": RESOURCE_PATTERN}},
+        nodeSelector={"type": "object", "propertyNames": key, "additionalProperties": value},
+        tolerations={"type": "array", "items": {**toleration, "required": ["key"], "not": with_both}},
+    )
 
 
 def _object(**properties: Json) -> Json:

@@ -43,6 +43,7 @@ from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod, PodSpec
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
@@ -121,7 +122,7 @@ class _Checks:
             yield from ((subject, remark) for remark in job_set_remarks(workload))
             yield from ((subject, remark) for remark in uncounted_share_remarks(workload))
         names = self._manifests.settings.scheduler_names
-        pods = (pod for pod in self._manifests.of(Pod) if pod.spec.scheduler_name in names)
+        pods = (pod for pod in self._manifests.of(Pod) if pod.spec.scheduler_name in names and not is_guest(pod))
         for key, mistake in counting_jobs(self._groups.jobs, self._manifests.of(BatchJob), pods):
             if (subject := ManifestSubject("Job", key)) in self._manifests.files:
                 yield subject, warning("$.spec.podFailurePolicy", str(mistake))

@@ -39,7 +39,11 @@ class QueueChecks:
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield why the queue of a pending pod does not take it."""
-        if self._cluster.is_pending(pod) and (job := self._cluster.jobs.job_of(pod)).fault is None and job.queue:
+        if (
+            self._cluster.is_pending(pod)
+            and (job := self._cluster.jobs.job_of(pod)).fault is None
+            and job.charged_queue
+        ):
             yield from _refused("$.metadata.labels", self._cluster.queues.refusal(job.queue))
             if job.queue in self._cluster.queues.objects:
                 own = self._scope(self._scope(DEFAULT_SHARD).shard_of(pod))

@@ -30,6 +30,8 @@ class OperatorDeployment(msgspec.Struct, frozen=True, kw_only=True):
     refusal: str = ""
     ignored: tuple[str, ...] = ()
     is_of_helm: bool = False
+    creation_failure: str = ""
+    """Why the API server refuses its pods."""
 
     def __str__(self) -> str:
         return f"Deployment {self.namespace}/{self.name}"
@@ -65,6 +67,8 @@ class Installation(msgspec.Struct, frozen=True, kw_only=True):
         if self.unreadable or any(one.is_of_helm for one in self.deployments):
             return f"install again, with the policy (Helm: {chart_value}=true)"
         settings, words = self.settings_of(Role.SCHEDULER), ["dra install --no-operator"]
+        if settings.opt_in:
+            return "apply `dra install` again, with the same --all-devices, --own-nodes and --own-taint"
         if settings.namespace != DEFAULT_NAMESPACE:
             words.append(f"--namespace {settings.namespace}")
         if settings.scheduler_name != Settings().scheduler_name:
@@ -110,6 +114,8 @@ async def _read(cluster: ExaminedCluster, deployment: Json) -> OperatorDeploymen
     except SettingsError as error:
         roles = frozenset(role for role in Role if role in variables.get("DRA_ROLES", "").split(","))
         refusal, settings = str(error), Settings(roles=roles, namespace=namespace, leader_elect=True)
+    conditions = deployment.get("status", {}).get("conditions", ())
+    failures = (one for one in conditions if (one["type"], one["status"]) == ("ReplicaFailure", "True"))
     return OperatorDeployment(
         namespace=namespace,
         name=deployment["metadata"]["name"],
@@ -120,6 +126,7 @@ async def _read(cluster: ExaminedCluster, deployment: Json) -> OperatorDeploymen
         settings=settings,
         refusal=refusal,
         ignored=unknown_variables(variables),
+        creation_failure=next((one.get("message", "") for one in failures), ""),
         is_of_helm="meta.helm.sh/release-name" in (deployment["metadata"].get("annotations") or {}),
     )
 

@@ -140,7 +140,7 @@ def _state_of(objects: Iterable[KubernetesObject], names: frozenset[str]) -> Clu
 def _queue_of(jobs: JobIndex, pod: Pod) -> str:
     """Return the pod's queue; empty if it needs none, or if that depends on a group that is missing or invalid."""
     job = jobs.job_of(pod)
-    return job.queue if job.fault is None or awaits_derived_group(jobs, pod) else ""
+    return job.charged_queue if job.fault is None or awaits_derived_group(jobs, pod) else ""
 
 
 def _names(installation: Installation) -> frozenset[str]:

@@ -18,6 +18,11 @@ SHARED = {
     "nodeclaims": {Role.SCHEDULER, Role.NODECLAIMS},
 }
 """Settings that these roles must have the same value of."""
+NO_COVERING_QUOTA = "insufficient quota to match these scopes"
+ADD_QUOTA = (
+    "as on GKE, their priority class needs a ResourceQuota in their namespace: install again, which adds "
+    'dra-scheduler-critical-pods, or set pod.priorityClassName=""'
+)
 
 
 async def check_operator(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
@@ -43,7 +48,11 @@ def _of_deployment(one: OperatorDeployment) -> Iterator[Diagnosis]:
         yield Diagnosis(Health.ERROR, f"{one} cannot start: {one.refusal}", edit)
     yield from (Diagnosis(Health.WARNING, f"{one}: {line}", edit) for line in one.ignored)
     message = f"{one} has {one.ready} of {one.wanted} replicas ready, with image {one.image}"
-    if one.ready < one.wanted:
+    if one.creation_failure:
+        remedy = ADD_QUOTA if NO_COVERING_QUOTA in one.creation_failure else "change the quota or policy that it names"
+        health = Health.WARNING if one.ready else Health.ERROR
+        yield Diagnosis(health, f"the API server refuses the pods of {one}: {one.creation_failure}", remedy)
+    elif one.ready < one.wanted:
         # Whether anybody does its work is for the check of the leaders to say.
         yield Diagnosis(Health.WARNING, message, one.debug_hint)
     elif not one.wanted:

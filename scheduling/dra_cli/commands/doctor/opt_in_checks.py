@@ -1,13 +1,18 @@
-"""The namespaces that have opted in by their label, and the admission policy that this needs."""
+"""The namespaces that have opted in by their label, the admission policy that this needs, and its options."""
+
+import msgspec
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
+from dra_cli.commands.install.opt_in_policy import terms_of
 from dra_cli.commands.install.run import OPT_IN_POLICY, opt_in_name_of
 from dra_cli.commands.install.target_cluster import POLICIES, serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import some_of
+from dra_kube.api import Json
 from dra_operator.settings import Role
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
@@ -19,12 +24,12 @@ PARTS = {
     "MutatingAdmissionPolicyBinding": "mutatingadmissionpolicybindings",
 }
 INSTALL = "{}, or remove the label"
-OWN_ENGINE = "upgrade to Kubernetes 1.36, or let your policy engine set the name (the manual: Opt in by namespace)"
+OWN_ENGINE = "upgrade to Kubernetes 1.36, or let your policy engine set the name (the manual: Opt in)"
 RENAME = 'install again with this DRA_SCHEDULER_NAME, or edit its variable "scheduler"; recreate the pods that wait'
 
 
 async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
-    """Return whether the new pods of labelled namespaces become ours; nothing if no namespace has the label."""
+    """Return whether the new pods of labelled namespaces become ours, and whether the policy is as expected."""
     if not installation.is_expected:
         return []
     listed = await cluster.items("/api/v1/namespaces", labelSelector=f"{OPT_IN_LABEL},{OPT_IN_LABEL}!=false")
@@ -39,13 +44,38 @@ async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> 
         found.append(Diagnosis(Health.WARNING, message, remedy, ignored))
     if names:
         found.append(await _of_policy(cluster, installation, opt_in, names))
-    return found
+    return found + _of_terms(await terms_in_force(cluster), installation)
+
+
+async def terms_in_force(cluster: ExaminedCluster) -> OptInTerms | None:
+    """Return the options of the policy; None if it is missing, or not of the shipped form."""
+    policy, binding = (await _parts(cluster)).values()
+    return terms_of(policy) if policy and binding else None
+
+
+async def _parts(cluster: ExaminedCluster) -> dict[str, Json | None]:
+    return {kind: await cluster.find(f"{POLICIES}/{plural}/{OPT_IN_POLICY}") for kind, plural in PARTS.items()}
+
+
+def _of_terms(terms: OptInTerms | None, installation: Installation) -> list[Diagnosis]:
+    """Return whether a scheduler's DRA_OPT_IN says something else than the policy does."""
+    deployed = (one for one in installation.of_role(Role.SCHEDULER) if not one.refusal)
+    other = next((one for one in deployed if opt_in_terms_of(one.settings.opt_in) != (terms or BY_LABEL_ONLY)), None)
+    if other is None:
+        return []
+    if terms is None:
+        message = f"{other} has DRA_OPT_IN, but the shipped policy {OPT_IN_POLICY} is not in force"
+        remedy = "install again with the same options on Kubernetes 1.36 or newer, unless your policy engine does this"
+    else:
+        message = f"DRA_OPT_IN of {other} differs from the policy {OPT_IN_POLICY}, so it mispredicts pods"
+        remedy = f"install again, or set DRA_OPT_IN={msgspec.json.encode(terms).decode()}"
+    return [Diagnosis(Health.WARNING, message, remedy)]
 
 
 async def _of_policy(
     cluster: ExaminedCluster, installation: Installation, opt_in: OptIn, names: tuple[str, ...]
 ) -> Diagnosis:
-    parts = {kind: await cluster.find(f"{POLICIES}/{plural}/{OPT_IN_POLICY}") for kind, plural in PARTS.items()}
+    parts = await _parts(cluster)
     if missing := [kind for kind, part in parts.items() if part is None]:
         if left := tuple([name for name in names if not await _has_other_engine(cluster, opt_in, name)]):
             is_served = await serves_mutating_policies(cluster)

@@ -1,51 +1,128 @@
 """Nodes that this scheduler and another one both fill: neither sees the other's decisions in time."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
+from dra_cli.commands.doctor.opt_in_checks import terms_in_force
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.requirements import matches
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.plugins.taint_toleration import untolerated
+from dra_scheduling.jobs.opt_in import OptIn, asks_for_devices
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE, SYSTEM_PRIORITY
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.namespaces import Namespace
+from dra_scheduling.model.pods import Node, Pod, PodSpec
 
 NODE_OWNERS = frozenset({"DaemonSet", "Node"})
 """Their pods come once with a node. A Node owns the mirror of a static pod."""
 PLATFORM_NAMESPACES = ("openshift-", "gke-managed-", "gmp-system")
-REMEDY = "taint the nodes that are meant for this scheduler, and let only its pods tolerate that (the manual: Install)"
+OWN_NODES = (
+    "taint some nodes for this scheduler (Helm: optIn.nodeSelector and optIn.tolerations; `dra install --own-nodes "
+    "--own-taint`; before Kubernetes 1.36, in the pod templates)"
+)
+REMEDY = (
+    "let one scheduler give out the devices (Helm: optIn.allDevices=true; `dra install --all-devices`), "
+    f"or {OWN_NODES}: docs/operate/opt-in.md"
+)
+NOT_COVERED = (
+    "optIn.allDevices has not taken these pods: recreate those that are older, remove another schedulerName, or add "
+    f"their resource to optIn.resources; or {OWN_NODES}"
+)
 
 
 async def check_races(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
-    """Return the nodes on which workloads of another scheduler run beside ours; nothing before installing."""
+    """Return the nodes and devices that another scheduler competes for; nothing before installing."""
     if not installation.is_expected:
         return []
     settings = [one.settings for one in installation.of_role(Role.SCHEDULER)] or [installation.local]
-    return races_in(cluster.objects(Node, Pod), {name for one in settings for name in one.scheduler_name})
+    names = {name for one in settings for name in one.scheduler_name}
+    return races_in(cluster.objects(Node, Pod, Namespace), names, await terms_in_force(cluster) or BY_LABEL_ONLY)
 
 
-def races_in(objects: Iterable[object], names: Collection[str]) -> list[Diagnosis]:
-    """Return a finding for each scheduler that competes with the one of these names."""
-    nodes: dict[str, Node] = {}
-    pods: list[Pod] = []
-    for one in objects:
-        if isinstance(one, Node):
-            nodes[one.metadata.name] = one
-        elif isinstance(one, Pod) and _competes(one):
-            pods.append(one)
-    ours = {one.spec.node_name for one in pods if one.spec.scheduler_name in names} & nodes.keys()
-    beside = (one for one in pods if one.spec.scheduler_name not in names and one.spec.node_name in ours)
+def races_in(objects: Iterable[object], names: Collection[str], terms: OptInTerms = BY_LABEL_ONLY) -> list[Diagnosis]:
+    """Return a finding for each scheduler that competes with the one of these names, under a policy with `terms`."""
+    given = list(objects)
+    nodes = {one.metadata.name: one for one in given if isinstance(one, Node)}
+    pods = [one for one in given if isinstance(one, Pod) and _competes(one)]
+    ours = [one for one in pods if one.spec.scheduler_name in names]
+    others = [one for one in pods if one.spec.scheduler_name not in names]
+    if terms != BY_LABEL_ONLY:
+        # A running pod whose successor will be ours takes nothing more.
+        opt_in = OptIn({one.name: one for one in given if isinstance(one, Namespace)}, frozenset(names), terms)
+        others = [
+            one for one in others if not (one.spec.node_name and opt_in.recreated(one).spec.scheduler_name in names)
+        ]
+    new_pod = Pod(ObjectMeta(), PodSpec(node_selector=terms.node_selector, tolerations=terms.tolerations))
+    own = _open_nodes(new_pod, nodes.values()) if terms.node_selector else set()
+    wanted = own.union((one.spec.node_name for one in ours), *(some for _, some in _waiting(ours, nodes.values())))
+    used = {name: node for name, node in nodes.items() if name in wanted}
+    found = [
+        _race(scheduler, rivals, ours, terms)
+        for scheduler, some in sorted(grouped_by(others, lambda one: one.spec.scheduler_name).items())
+        if (rivals := _rivals(some, used))
+    ]
+    if terms.node_selector and not own:
+        message = "no node has the labels that our pods get at admission, and only taints that they tolerate"
+        found.append(
+            Diagnosis(Health.WARNING, message, "label the nodes, or correct optIn.nodeSelector and optIn.tolerations")
+        )
+    if any(one.status is Health.WARNING for one in found):
+        return found
+    return [_set_up(used.values(), others, terms), *found]
+
+
+def _set_up(used: Collection[Node], others: Iterable[Pod], terms: OptInTerms) -> Diagnosis:
+    """Return what keeps other schedulers from our devices, where none competes for them now."""
+    if terms.all_devices:
+        return Diagnosis(Health.OK, "one scheduler for the devices: every new pod that asks for one is ours")
+    with_devices = [one for one in others if asks_for_devices(one, terms)]
+    kinds = {one.spec.tolerations: one for one in with_devices}.values() or [Pod(ObjectMeta())]
+    if used and all(any(untolerated(node.spec.taints, pod)) for node in used for pod in kinds):
+        return Diagnosis(Health.OK, f"own nodes: taints keep other schedulers off our {counted(len(used), 'node')}")
+    if schedulers := sorted({one.spec.scheduler_name for one in with_devices}):
+        return Diagnosis(Health.NOTE, f"{some_of(schedulers)} gives out devices too, so far on no node of ours", REMEDY)
+    return Diagnosis(Health.OK, "no workload of another scheduler competes for a node with ours")
+
+
+def _open_nodes(pod: Pod, nodes: Iterable[Node]) -> set[str]:
+    """Return the nodes whose labels and taints admit the pod, however full they are."""
+    required = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
+    return {
+        one.metadata.name
+        for one in nodes
+        if pod.spec.node_selector.items() <= one.metadata.labels.items()
+        and (required is None or matches(required, one.metadata.name, one.metadata.labels))
+        and not any(untolerated(one.spec.taints, pod))
+    }
+
+
+def _waiting(pods: Iterable[Pod], nodes: Collection[Node]) -> Iterator[tuple[Sequence[Pod], set[str]]]:
+    """Yield the pending pods in groups, each with the nodes that are open to it."""
+    pending = (one for one in pods if not (one.spec.node_name or one.spec.scheduling_gates))
+    groups = grouped_by(
+        pending, lambda x: repr((x.spec.node_selector, x.spec.affinity.node_affinity, x.spec.tolerations))
+    )
+    return ((some, _open_nodes(some[0], nodes)) for some in groups.values())
+
+
+def _rivals(pods: Sequence[Pod], nodes: dict[str, Node]) -> list[Pod]:
+    """Return the pods that run on these nodes, or wait and may go there."""
+    beside = (one for one in pods if one.spec.node_name in nodes)
     # A pod from before the node's taint has no successor there.
-    rivals = (one for one in beside if not any(untolerated(nodes[one.spec.node_name].spec.taints, one)))
-    found = [_race(*entry) for entry in sorted(grouped_by(rivals, lambda one: one.spec.scheduler_name).items())]
-    return found or [Diagnosis(Health.OK, "no workload of another scheduler competes for a node with ours")]
+    running = [one for one in beside if not any(untolerated(nodes[one.spec.node_name].spec.taints, one))]
+    return running + [pod for some, names in _waiting(pods, nodes.values()) if names for pod in some]
 
 
 def _competes(pod: Pod) -> bool:
-    """Whether the pod is a workload that takes room on its node. The binder protects what it takes by claims."""
+    """Whether the pod is a workload that takes room or devices, or waits for them."""
     meta, spec = pod.metadata, pod.spec
     is_system = (
         spec.priority >= SYSTEM_PRIORITY
@@ -55,15 +132,23 @@ def _competes(pod: Pod) -> bool:
         or any(one.kind in NODE_OWNERS for one in meta.owner_references)
     )
     takes_room = any(one.resources.requests for one in (*spec.containers, *spec.init_containers))
-    takes_room = takes_room or bool(spec.resources.requests)
-    return bool(spec.node_name) and not pod.is_finished and takes_room and not is_system
+    takes_room = takes_room or bool(spec.resources.requests or spec.resource_claims)
+    return not pod.is_finished and takes_room and not is_system
 
 
-def _race(scheduler: str, pods: Collection[Pod]) -> Diagnosis:
-    nodes = sorted({one.spec.node_name for one in pods})
-    where = tuple(sorted(f"{one.key} on {one.spec.node_name}" for one in pods))
+def _extended_names(pods: Iterable[Pod]) -> set[str]:
+    return {name for pod in pods for name in pod_requests(pod).amounts if is_extended_name(name)}
+
+
+def _race(scheduler: str, pods: Collection[Pod], ours: Iterable[Pod], terms: OptInTerms) -> Diagnosis:
+    shared = _extended_names(ours)
+    with_devices = [one for one in pods if asks_for_devices(one, terms) or shared & _extended_names((one,))]
+    places = ((one.key, one.spec.node_name) for one in with_devices or pods)
+    where = tuple(sorted(f"{key} on {node}" if node else f"{key} (pending)" for key, node in places))
     message = (
-        f"{scheduler} also places workloads on {counted(len(nodes), 'node')} of ours ({some_of(where)}): "
-        "it ignores reservations and gangs, and if both take the same room, kubelet fails a pod"
+        f"{scheduler} competes for {'devices' if with_devices else 'CPU and memory'} on nodes that our pods use or "
+        f"wait for ({some_of(where)}): it ignores reservations and gangs, and both may give out the same room"
     )
-    return Diagnosis(Health.WARNING, message, REMEDY, where)
+    if terms.all_devices and not with_devices:
+        return Diagnosis(Health.NOTE, message, OWN_NODES, where)
+    return Diagnosis(Health.WARNING, message, NOT_COVERED if terms.all_devices else REMEDY, where)

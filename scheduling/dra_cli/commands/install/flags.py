@@ -4,12 +4,15 @@ import argparse
 import re
 
 from dra_cli.commands.command import Command
+from dra_cli.commands.install.opt_in_policy import compact_json
 from dra_cli.commands.shared_flags import add_namespace, add_repeated
 from dra_cli.manifests.shipped_files import FRACTIONS, OTHER_OWNERS, samples
+from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_NAME
 
 IMAGE = re.compile(r"[\w][\w.:/@-]*", re.ASCII)
 NAMESPACE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+POLICY_FLAGS = "--all-devices, --own-nodes and --own-taint"
 RESERVED_SHARDS = (DEFAULT_SHARD, "bootstrap")
 """The installation has Deployments for these already."""
 
@@ -39,6 +42,48 @@ def _add_install(install: argparse.ArgumentParser) -> None:
     meaning = "add a scheduler for the nodes, queues and pods with this value of kai.scheduler/node-pool"
     add_repeated(install, "--shard", dest="shards", metavar="NAME", type=_shard, help=f"{meaning} (may be repeated)")
     add_namespace(install, "an existing namespace for the operator (default: dra-scheduler-system, which is included)")
+    beside = install.add_argument_group("beside kube-scheduler (Kubernetes 1.36 or newer)")
+    meaning = "one scheduler for the devices: take every new pod that asks for a GPU or a claim (recommended)"
+    beside.add_argument("--all-devices", action="store_true", help=meaning)
+    meaning = "with --all-devices, an extended resource such as example.com/*, in place of the common accelerators"
+    add_repeated(beside, "--device-resource", metavar="NAME", help=f"{meaning} (may be repeated)")
+    meaning = "add this node selector to the new pods that we schedule (may be repeated)"
+    add_repeated(beside, "--own-nodes", metavar="KEY=VALUE", type=_label, help=meaning)
+    meaning = "let the new pods that we schedule tolerate this taint (may be repeated)"
+    add_repeated(beside, "--own-taint", metavar="KEY[=VALUE]:EFFECT", type=_toleration, help=meaning)
+
+
+def _label(text: str) -> tuple[str, str]:
+    key, equals, value = text.partition("=")
+    if not equals:
+        raise argparse.ArgumentTypeError(f"expected KEY=VALUE, got {text!r}")
+    return key, value
+
+
+def _toleration(text: str) -> dict[str, str]:
+    label, _, effect = text.partition(":")
+    if not effect:
+        raise argparse.ArgumentTypeError(f"expected a taint such as example.com/pool=gpus:NoSchedule, got {text!r}")
+    key, _, value = label.partition("=")
+    return {"key": key, "effect": effect} | ({"value": value} if value else {"operator": "Exists"})
+
+
+def _settle_opt_in(arguments: argparse.Namespace) -> None:
+    """Gather the options of the policy in `policy_options`, by the names that they have in the chart."""
+    given = {
+        "allDevices": arguments.all_devices,
+        "resources": arguments.device_resource,
+        "nodeSelector": dict(arguments.own_nodes),
+        "tolerations": arguments.own_taint,
+    }
+    options = arguments.policy_options = {name: value for name, value in given.items() if value}
+    opt_in_terms_of(compact_json(options))
+    if arguments.device_resource and not arguments.all_devices:
+        raise ValueError("--device-resource needs --all-devices")
+    if options and (arguments.crds or arguments.samples or FRACTIONS in arguments.without):
+        raise ValueError(f"{POLICY_FLAGS} need the policy that --crds, --sample and --without {FRACTIONS} leave out")
+    if options and "DRA_OPT_IN" in dict(arguments.settings):
+        raise ValueError(f"{POLICY_FLAGS} set DRA_OPT_IN themselves")
 
 
 def _setting(text: str) -> tuple[str, str]:
@@ -70,6 +115,7 @@ def _settle_install(arguments: argparse.Namespace) -> None:
         raise ValueError(f"--image: expected REPOSITORY[:TAG], got {arguments.image!r}")
     if arguments.samples and arguments.namespace is not None:
         raise ValueError("--namespace is the operator's: for a sample, give it to kubectl")
+    _settle_opt_in(arguments)
     settle_namespace(arguments)
 
 
@@ -86,6 +132,7 @@ INSTALL = Command(
     "and leaves out the CRDs that KAI or Karpenter has installed, and policies that the server is too old for.",
     examples=(
         ("everything", "dra install --image registry.example.com/dra-scheduler | kubectl apply -f -"),
+        ("as the one scheduler for all devices", "dra install --all-devices | kubectl apply -f -"),
         ("enough for dra-operator outside the cluster", "dra install --no-operator | kubectl apply -f -"),
         ("beside Karpenter", "dra install --set DRA_NODECLAIMS=gate | kubectl apply -f -"),
         ("into a file, for any cluster", "dra install --offline --without kai --without karpenter > install.yaml"),

@@ -13,6 +13,8 @@ from typing import Any
 import msgspec
 import yaml
 
+from dra_cli.commands.install.flags import POLICY_FLAGS
+from dra_cli.commands.install.opt_in_policy import compact_json, set_options
 from dra_cli.commands.install.target_cluster import MUTATING_POLICY, examine_target, unasked_target
 from dra_cli.manifests.shipped_files import FRACTIONS, OPERATOR, OWNER_NAMES, crd_files, owner_of, samples
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
@@ -54,7 +56,7 @@ def run_install(arguments: argparse.Namespace) -> int:
     objects: list[Json] = []
     if not arguments.crds:
         objects = operator_objects(arguments.image, arguments.namespace, dict(arguments.settings))
-        objects = with_shards(objects, arguments.shards)
+        objects = with_shards(_with_options(objects, arguments.policy_options), arguments.shards)
     if arguments.no_operator:
         # With its label, the namespace of the Leases is found by `dra uninstall`.
         objects = [one for one in objects if one["kind"] == "Namespace" or "AdmissionPolicy" in one["kind"]]
@@ -64,6 +66,7 @@ def run_install(arguments: argparse.Namespace) -> int:
         if arguments.offline
         else examine_target(arguments.context, arguments.kubeconfig, guarded)
     )
+    _check_options(arguments, is_served=target.has_mutating_policies)
     if target.warning:
         _note("", target.warning)
     for name, owner in target.owners.items():
@@ -75,6 +78,29 @@ def run_install(arguments: argparse.Namespace) -> int:
         texts.append(yaml.dump_all(objects, Dumper=KubectlDumper, sort_keys=False, width=120))
     _print(texts)
     return 0
+
+
+def _with_options(objects: list[Json], options: Json) -> list[Json]:
+    """Return the objects with these options in the policy for opting in, and in the scheduler's settings."""
+    for one in objects if options else ():
+        if (one["kind"], one["metadata"]["name"]) == (MUTATING_POLICY, OPT_IN_POLICY):
+            set_options(one, options)
+        elif (one["kind"], one["metadata"]["name"]) == ("Deployment", SCHEDULER):
+            container = one["spec"]["template"]["spec"]["containers"][0]
+            container["env"].append({"name": "DRA_OPT_IN", "value": compact_json(options)})
+    return objects
+
+
+def _check_options(arguments: argparse.Namespace, *, is_served: bool) -> None:
+    """Raise `UnusableInputError` if the options of the policy for opting in would have no effect."""
+    if arguments.policy_options and not is_served:
+        message = (
+            f"{POLICY_FLAGS} need {MUTATING_POLICY}, which Kubernetes serves from 1.36 on. Install without them, and "
+            "taint some nodes for this scheduler: docs/operate/opt-in.md#on-kubernetes-134-and-135"
+        )
+        raise UnusableInputError(InputProblem("cluster", "", "", message))
+    if arguments.policy_options and arguments.no_operator:
+        _note(f"policy {OPT_IN_POLICY}", f"run `dra-operator --opt-in '{compact_json(arguments.policy_options)}'`")
 
 
 def _defined_in(path: Path) -> str:

@@ -47,6 +47,7 @@ class JobExplanation(Value, frozen=True, kw_only=True):
     gang: GangVerdict | None
     preemption: str
     victims: VictimChoice | None
+    guest: bool = False
 
 
 def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: float) -> JobExplanation | None:
@@ -54,7 +55,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
     cluster = kept.cluster
     placements, job = cluster.placements, cluster.jobs.job_of(pod)
     is_ranked = cluster.queues or cluster.jobs.group_of(pod) or job.priority > placements.lowest_priority
-    if not is_ranked or pod.spec.scheduler_name not in cluster.scheduler_names:
+    if not (is_ranked or job.is_guest) or pod.spec.scheduler_name not in cluster.scheduler_names:
         return None
     pods = (pod, *other_members(cluster, pod)) if cluster.is_pending(pod) else ()
     tried = _tried(cluster, pods) if pods else JobPlacement()
@@ -67,7 +68,8 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         name=job_title(cluster, pod),
         queue=job.queue if cluster.queues and not job.manager else None,
         priority=job.priority,
-        preemptible=not job.manager and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
+        guest=job.is_guest,
+        preemptible=not job.admitted_by and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
         preemption=cluster.jobs.named(why_not) if victims is None else choice_text(victims),
         victims=victims,
@@ -136,7 +138,8 @@ def _verdict(job: Job, tried: JobPlacement, domain: str = "") -> str:
 
 def job_blocks(job: JobExplanation, *, has_verdicts: bool = True) -> list[Block]:
     """Return the job for people. The verdicts on a gang say nothing new where no node takes even one pod."""
-    terms = (job.queue and f"queue {job.queue}", f"priority {job.priority}", not job.preemptible and "not preemptible")
+    line = "a guest, since its namespace has not opted in" if job.guest else job.queue and f"queue {job.queue}"
+    terms = (line, f"priority {job.priority}", not job.preemptible and "not preemptible")
     blocks: list[Block] = [f"{job.name}: {', '.join(one for one in terms if isinstance(one, str))}"]
     if (gang := job.gang) is not None:
         members = f"Gang with a minimum of {gang.minimum}, {gang.placed} placed and {gang.pending} pending"

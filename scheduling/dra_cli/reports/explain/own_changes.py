@@ -218,7 +218,7 @@ def smaller_job(trial: JobTrial) -> Iterator[Proposal]:
             text = f"request {amount_text(name, amount)} instead of {amount_text(name, wanted)} {name}{each}"
             yield Proposal(RemedyKind.SMALLER_REQUEST, text, change(amount))
     # Under Kueue the admission sets the minimum.
-    is_own = not trial.cluster.jobs.job_of(trial.lead).manager
+    is_own = not trial.cluster.jobs.job_of(trial.lead).admitted_by
     if is_own and (group := _plain_group(trial)) and (minimum := group.spec.min_member or 1) > 1:
         lowered = partial(_with_minimum, trial, group)
         if size := _largest(trial, range(1, minimum), lowered):

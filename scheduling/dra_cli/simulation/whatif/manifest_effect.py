@@ -205,7 +205,9 @@ class _Played:
         counts = Counter[object]()
         for pod in sorted(self._own, key=lambda one: (len(one.key.name), one.key)):
             outcome, job = self.outcomes.get(pod.key), cluster.jobs.job_of(pod)
-            row = PastedPods(pod=pod.key, prospect=_prospect(outcome), queue=job.queue if cluster.queues else "")
+            row = PastedPods(
+                pod=pod.key, prospect=_prospect(outcome), queue=job.charged_queue if cluster.queues else ""
+            )
             if outcome is None:
                 row = replace(row, queue="", message=_why_unseen(pod, cluster))
             elif isinstance(outcome, Assignment | Nominated):
@@ -227,7 +229,7 @@ class _Played:
             yield WhatIfVictim(
                 pod=one.pod.key,
                 node=one.pod.spec.node_name,
-                queue=cluster.jobs.job_of(one.pod).queue if cluster.queues else "",
+                queue=cluster.jobs.job_of(one.pod).charged_queue if cluster.queues else "",
                 reason=one.reason,
                 preemptor=str(one.preemptor or ""),
             )

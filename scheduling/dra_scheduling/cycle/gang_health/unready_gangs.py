@@ -17,6 +17,7 @@ from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
 from dra_scheduling.cycle.part import ObservedChange, hears
+from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.readiness import has_been_ready
@@ -145,7 +146,7 @@ class UnreadyGangs(GangTimers):
     def _judge(self, job: Job, known: GangReadiness) -> Iterator[EvictionRequest]:
         cluster, jobs = self._cluster, self._cluster.jobs
         pods = running_members(jobs, job)
-        if not pods or any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in pods):
+        if not pods or job.is_guest or any(is_foreign_member(cluster, pod) for pod in pods):
             return
         ends = [(pod, self._waited_for_since(pod) + self._seconds) for pod in pods]
         ready = Counter(jobs.leaf_of(job, pod) for pod, end in ends if end == math.inf) + jobs.completed(job)

@@ -13,6 +13,7 @@ from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.sort_keys import JobPositions, JobSortKey
 from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -153,9 +154,13 @@ class ReviewOrder:
         heapq.heappush(self._queues.setdefault(queue, []), (one.turn[1:] if one.turn else (), one.uid, one, pod))
 
     def __iter__(self) -> Iterator[tuple[RefusedPod, Pod]]:
-        """Yield each pod once."""
-        heads = sorted(map(self._head, self._queues))
-        while heads:
+        """Yield each pod once. A guest has no share, so it is compared with the queues' next pod."""
+        heads = sorted(map(self._head, self._queues.keys() - {GUEST_QUEUE}))
+        guests = self._queues.get(GUEST_QUEUE, [])
+        while heads or guests:
+            if guests and (not heads or guests[0][-1].rank < self._queues[heads[0][-1]][0][-1].rank):
+                yield heapq.heappop(guests)[2:]
+                continue
             queue = heapq.heappop(heads)[-1]
             yield heapq.heappop(self._queues[queue])[2:]
             if self._queues[queue]:

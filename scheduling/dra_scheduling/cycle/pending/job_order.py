@@ -10,7 +10,8 @@ from collections.abc import Container, Generator, Iterable, Iterator
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
-from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey, sorted_pods
+from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey, SortKey, sort_key_of, sorted_pods
+from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
@@ -103,7 +104,15 @@ class JobOrder:
             heap[:] = sorted(one for one in heap if self._queue.is_current(one[1], one[2].pod.metadata.uid))
 
     def _heaps_in_order(self, decided: Container[str]) -> Iterator[_Heap]:
-        """Yield the heap whose first pod is next."""
+        """Yield the heap whose first pod is next. A guest has no share, so it is compared with the queues' next pod."""
+        for heap in self._heaps_of_queues(decided):
+            has_guests = GUEST_QUEUE in self._ready or GUEST_QUEUE in self._delayed
+            guests = self._next_of(GUEST_QUEUE, decided) if has_guests else []
+            yield guests if guests and _plain_rank(guests) < _plain_rank(heap) else heap
+        while self._queue.ready and (guests := self._next_of(GUEST_QUEUE, decided)):
+            yield guests
+
+    def _heaps_of_queues(self, decided: Container[str]) -> Iterator[_Heap]:
         while heap := self._settled(self._ready, NO_QUEUE, decided):
             yield heap
         if not self._queue.ready or not self._ready:
@@ -134,7 +143,7 @@ class JobOrder:
         return self._serving
 
     def _next_demand(self, queue: str, decided: Container[str]) -> Amounts | None:
-        heap = self._next_of(queue, decided)
+        heap = [] if queue == GUEST_QUEUE else self._next_of(queue, decided)
         return self._cluster.charges.demand(self._positions.next_pods(heap[0][2].pod)) if heap else None
 
     def _next_of(self, queue: str, decided: Container[str]) -> _Heap:
@@ -163,6 +172,12 @@ class JobOrder:
                 self._push(entry, current)
         heaps.pop(queue, None)
         return heap
+
+
+def _plain_rank(heap: _Heap) -> tuple[bool, SortKey]:
+    """Return the rank of the first pod by its own priority: a guest does not get the default class of queued jobs."""
+    key, _, entry = heap[0]
+    return not key.is_repair, sort_key_of(entry.pod, None if key.is_unplanned else key.place, entry.arrived)
 
 
 def in_job_order(cluster: Cluster, pods: Iterable[Pod], decided: Container[str] = ()) -> Iterator[Pod]:

@@ -16,6 +16,7 @@ from dra_scheduling.jobs.members.membership import named_membership
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions import DO_NOT_DISRUPT
 from dra_scheduling.wire import KubernetesObject
@@ -123,7 +124,7 @@ class VictimChanges(LoopPart):
 
 def _read_for_rank(pod: Pod) -> object:
     meta = pod.metadata
-    return OwnerTerms.of(meta), named_membership(meta), meta.owner_references
+    return OwnerTerms.of(meta), named_membership(meta), meta.owner_references, is_guest(pod)
 
 
 def _read_for_protection(pod: Pod) -> object:

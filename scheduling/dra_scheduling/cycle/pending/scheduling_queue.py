@@ -27,6 +27,7 @@ from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import time_terms
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
@@ -556,5 +557,5 @@ def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:
 def _read_by_decisions(pod: Pod) -> object:
     meta, status = pod.metadata, pod.status
     claims = status.resource_claim_statuses, status.extended_resource_claim_status
-    terms = named_membership(meta), OwnerTerms.of(meta), time_terms(meta.annotations).estimate
+    terms = named_membership(meta), OwnerTerms.of(meta), time_terms(meta.annotations).estimate, is_guest(pod)
     return pod.spec, meta.labels, terms, claims

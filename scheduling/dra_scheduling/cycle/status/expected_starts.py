@@ -32,7 +32,7 @@ from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, ordering_queue
 from dra_scheduling.fit.backfill import ShareRank, passes_reservation, share_rank
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.job_placement import place_job, room_check
-from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job import GUEST_QUEUE, Job
 from dra_scheduling.jobs.run_times import RunTime, end_of, run_time_of
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
@@ -214,8 +214,9 @@ class _Forecaster:
             return next(iter(firsts))
         self._steps -= CHECK_STEPS * len(firsts)
         order = ServingOrder(self._shares)
-        order.update(self._shares, {queue: attempt.demand for queue, attempt in firsts.items()})
-        return order.first() or next(iter(firsts))
+        order.update(self._shares, {queue: attempt.demand for queue, attempt in firsts.items() if queue != GUEST_QUEUE})
+        served, guest = order.first() or next(iter(firsts)), firsts.get(GUEST_QUEUE)
+        return GUEST_QUEUE if guest is not None and guest.pods[0].rank < firsts[served].pods[0].rank else served
 
     def _closed_to(self, attempt: ForecastAttempt) -> _Nodes:
         """Return the reserved nodes that the attempt may not use now, by the rule Reservation for whole nodes."""

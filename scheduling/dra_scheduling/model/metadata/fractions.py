@@ -10,6 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.model.claims import MAX_DEVICES_PER_CLAIM
+from dra_scheduling.model.metadata.guest_pods import is_guest
 from dra_scheduling.model.pods import Container, ContainerResourceClaim, Pod, PodResourceClaim
 
 GPU_FRACTION, GPU_MEMORY, NUM_DEVICES = "gpu-fraction", "gpu-memory", "gpu-fraction-num-devices"
@@ -52,9 +53,14 @@ class FractionRequest(NamedTuple):
     container: str
 
 
+def _requests_of(pod: Pod) -> dict[str, str]:
+    """Return the annotations that may ask for a GPU. Those of a guest do not, since kube-scheduler ignores them."""
+    return {} if is_guest(pod) else pod.metadata.annotations
+
+
 def asks_for_fraction(pod: Pod) -> bool:
     """Whether an annotation of the pod asks for a part of a GPU. As in KAI, an empty value is none."""
-    annotations = pod.metadata.annotations
+    annotations = _requests_of(pod)
     return bool(annotations) and (any(map(annotations.get, FRACTION_ANNOTATIONS)) or bool(unsupported_annotation(pod)))
 
 
@@ -65,7 +71,7 @@ def is_gpu_request(key: str) -> bool:
 
 def unserved_annotation(pod: Pod) -> str:
     """Return an annotation that asks for a GPU and gets no claim."""
-    annotations = pod.metadata.annotations
+    annotations = _requests_of(pod)
     return min((key for key in filter(_UNSUPPORTED.fullmatch, annotations) if annotations[key]), default="")
 
 
@@ -87,7 +93,7 @@ def has_fraction_claim(pod: Pod) -> bool:
 
 def fraction_request(pod: Pod) -> FractionRequest | str | None:
     """Return what the annotations ask for, or why admission refuses them, or None if there are none."""
-    given = {name: value for name in FRACTION_ANNOTATIONS if (value := pod.metadata.annotations.get(name))}
+    given = {name: value for name in FRACTION_ANNOTATIONS if (value := _requests_of(pod).get(name))}
     if not given:
         return None
     for name, value in given.items():

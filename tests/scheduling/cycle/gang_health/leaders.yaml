@@ -275,6 +275,19 @@ the launcher of a namespace that has opted in has its place, although its templa
     stranger: {pods: {stranger: {}}}
     launcher: {creates: [mpi-launcher], admitted: *opted-in, binds: mpi-launcher@*, held: {}}
 
+the place of a launcher is held on our own nodes, where admission will send it:
+  optIn: &own {nodeSelector: {side: dra}, tolerations: [{key: pool, operator: Exists}]}
+  world: {nodes: {n1: &tainted {gpus: 2, labels: {side: dra}, taints: ["pool:NoSchedule"]}, shared: {gpus: 8}}}
+  workloads: {mpi: {kind: mpi, spec: {schedulerName: default-scheduler}}}
+  steps:
+    workers:
+      opts_in: true
+      creates: [mpi-worker-*]
+      admitted: &sent {spec: {<<: *own, schedulerName: dra-scheduler}}
+      waits: {mpi-*: does not fit}
+    room: {adds: {nodes: {n2: {<<: *tainted, gpus: 1}}}, binds: 2 mpi-worker-*}
+    launcher: {creates: [mpi-launcher], admitted: *sent, binds: mpi-launcher@n*, held: {}}
+
 a leader no longer waits for room for its workers once the namespace has opted out:
   world: {nodes: {n1: {gpus: 2}}}
   workloads: {llm: {kind: lws, spec: {schedulerName: default-scheduler}}}

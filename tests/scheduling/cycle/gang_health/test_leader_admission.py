@@ -29,6 +29,7 @@ from dra_scheduling.cycle.status.group_status import group_report, pod_group_sta
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
@@ -70,7 +71,10 @@ class Run:
     def __init__(self, case):
         world = Scenario(name="", world=merged(PRIORITIES, case["world"]), steps={}).manifests(NOW)
         templates = [claim_template(gpus) for gpus in case.get("templates", (1, 2))]
-        self.played = WatchedCluster(map(read, (*world, *templates)), DEFAULT_SETTINGS, (), time_of(NOW))
+        self.settings = msgspec.structs.replace(
+            DEFAULT_SETTINGS, opt_in=msgspec.convert(case.get("optIn", {}), OptInTerms)
+        )
+        self.played = WatchedCluster(map(read, (*world, *templates)), self.settings, (), time_of(NOW))
         self.grouper = PodGrouper(DEFAULT_SETTINGS.scheduler_names)
         self.workloads, self.to_come = [], {}
         for name, said in case["workloads"].items():
@@ -84,7 +88,7 @@ class Run:
         for group in api.of(PodGroup):
             report = group_report(api.cluster, api.cluster.jobs.get(JobKey(*group.key)), {})
             api.put(msgspec.structs.replace(group, status=pod_group_status(report, group.status, time_of(api.time))))
-        self.played = WatchedCluster(api.objects.values(), DEFAULT_SETTINGS, (), time_of(api.time))
+        self.played = WatchedCluster(api.objects.values(), self.settings, (), time_of(api.time))
 
     def change(self, step):
         api = self.played.api

@@ -90,7 +90,7 @@ def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
             continue
         left = [one for one in running if one not in found and one not in pods]
         is_borrowed = victim.queue != job.queue and all(gpus(books.below(one, left)) >= one.quota for one in path)
-        if books.outranks(job, victim) or (may_reclaim and is_borrowed):
+        if books.outranks(job, victim) or (may_reclaim and is_borrowed and not victim.is_guest):
             found += pods
     return found
 

@@ -253,7 +253,7 @@ class Books:
 
     def is_preemptible(self, workload: ev.Submitted) -> bool:
         return not (workload.is_system or workload.is_kueues) and (
-            not self.queues or workload.priority < NON_PREEMPTIBLE
+            not self.queues or workload.is_guest or workload.priority < NON_PREEMPTIBLE
         )
 
     def outranks(self, one: ev.Submitted, other: ev.Submitted) -> bool:

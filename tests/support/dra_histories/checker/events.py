@@ -86,6 +86,8 @@ class Submitted(NamedTuple):
     """Kueue has admitted it: it has no queue, evicts nobody, and only a faulty device evicts it."""
     is_never_stale: bool = False
     """What is left of a gang is neither evicted nor moved."""
+    is_guest: bool = False
+    """It has no queue, and only a higher priority evicts it: beside queues, that of a guest or a system pod."""
 
 
 SMALL_SECONDS = 600

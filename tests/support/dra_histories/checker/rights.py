@@ -77,6 +77,8 @@ class Evictions:
             yield "right", "for its own gang"
         elif not job.is_system and not books.is_preemptible(victim):
             yield "right", "though it is not preemptible"
+        elif (victim.is_guest or job.is_guest) and (eviction.reason == ev.MOVED or not books.outranks(job, victim)):
+            yield "right", f"for {eviction.preemptor}, though guests only preempt and are only preempted"
         elif eviction.reason == ev.MOVED:
             if victim.priority > job.priority:
                 yield "right", f"for {eviction.preemptor}, whose priority is lower"
@@ -169,6 +171,8 @@ def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
     victim = gang.workload
     if job.is_kueues or not books.is_preemptible(victim):
         return False
+    if job.is_guest or victim.is_guest:
+        return books.outranks(job, victim)
     side = _side(books, victim, job)[:1] if victim.queue != job.queue else ()
     if books.outranks(job, victim) or any(books.charged(one) + books.held_for_later(one) > one.quota for one in side):
         return True

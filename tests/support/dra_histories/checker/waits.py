@@ -204,7 +204,8 @@ class Waits:
 
     def _may_reclaim(self, holder: Ask, victim: ev.Submitted) -> bool:
         """Whether the holder could reclaim from the job if the quotas allowed it. Nobody is evicted for Kueue's."""
-        return not holder.job.is_kueues and victim.queue != holder.job.queue and self._books.is_preemptible(victim)
+        is_outside = holder.job.is_kueues or holder.job.is_guest or victim.is_guest
+        return not is_outside and victim.queue != holder.job.queue and self._books.is_preemptible(victim)
 
     def _may_start(self, ask: Ask, staying: list[Member]) -> bool:
         # `fits` is not exact for these.

@@ -6,7 +6,7 @@ from math import inf
 from dra_histories.checker import events as ev
 from dra_histories.controllers.kueue import Admissions
 from dra_histories.manifests import GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest, reference
-from dra_histories.plans import KUBERNETES, KUEUE, Wish
+from dra_histories.plans import GUEST, KUBERNETES, KUEUE, Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
@@ -24,7 +24,13 @@ class Workload:
         self._needs: dict[str, ev.Needs] = {}
         self.is_exclusive = wish.in_one_rack and wish.kind == "LWS"
         self.kueue = Admissions(self) if wish.source == KUEUE else None
-        terms = "" if self.kueue else wish.queue, VALUES[wish.priority], wish.kind == "System", wish.budget
+        is_guest = wish.source == GUEST
+        terms = (
+            "" if self.kueue else GUEST if is_guest and wish.queue else wish.queue,
+            VALUES[wish.priority],
+            wish.kind == "System",
+            wish.budget,
+        )
         terms += wish.has_claims, wish.in_one_rack, wish.kind == "LWS", wish.is_mig, wish.declared
         terms += (
             wish.kind in {"Deployment", "LWS", "Notebook"},
@@ -32,7 +38,11 @@ class Workload:
             wish.gpus if wish.kind == "Spark" else 0,
         )
         is_never_stale = bool(self.kueue) or wish.is_never_stale
-        world.note(ev.Submitted(self.name, *terms, is_kueues=bool(self.kueue), is_never_stale=is_never_stale))
+        world.note(
+            ev.Submitted(
+                self.name, *terms, is_kueues=bool(self.kueue), is_never_stale=is_never_stale, is_guest=is_guest
+            )
+        )
         self._working: LivePod | None = None
         for gpus in sorted({wish.gpus, wish.head_gpus} - {0}) if wish.has_claims else ():
             spec = {"spec": claim_spec(gpus, is_mig=wish.is_mig)}
@@ -114,6 +124,7 @@ class Workload:
         elif gpus:
             limits[GPU] = str(gpus)
         declared = {RUN_TIME: f"{wish.declared}s"} if wish.declared else {}
+        declared |= {"dra-scheduler.dev/guest": "true"} if wish.source == GUEST else {}
         meta = {"labels": {"app": self.name, **(labels or {})}, "annotations": (annotations or {}) | declared}
         return {"metadata": meta, "spec": spec}
 

@@ -14,6 +14,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.status.group_status import GroupReport, child_reports, group_report
 from dra_scheduling.cycle.status.mixed_groups import PodNote, mixed_notes
+from dra_scheduling.gangs.foreign_members import is_foreign_member
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, POD_GROUP, DisruptionMode, JobKey
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
@@ -125,7 +126,7 @@ class GroupSampler:
             self._count(key, next((fault.reason for fault in faults if fault), ""))
             return None
         members = cluster.jobs.members(job)
-        is_ours = any(pod.spec.scheduler_name in cluster.scheduler_names for pod in members)
+        is_ours = not all(is_foreign_member(cluster, pod) for pod in members)
         if self._is_elsewhere(key, is_ours=is_ours) or (
             not is_ours and (members or (key.kind != POD_GROUP and not victim))
         ):

@@ -1,0 +1,13 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-scheduler
+  namespace: dra-scheduler-system
+spec:
+  template:
+    spec:
+      containers:
+        - name: operator
+          env:
+            - name: DRA_OPT_IN
+              value: '{"allDevices":true}'

@@ -1,0 +1,34 @@
+"""Writes and reads the options of the admission policy for opting in. Each is a variable whose expression is JSON."""
+
+import json
+
+import msgspec
+
+from dra_kube.api import Json
+from dra_scheduling.jobs.opt_in_terms import OptInTerms, opt_in_terms_of
+from dra_scheduling.model.namespaces import OPT_IN_LABEL
+
+DEFAULT_OPTIONS: Json = {one.encode_name: getattr(OptInTerms(), one.name) for one in msgspec.structs.fields(OptInTerms)}
+
+
+def compact_json(value: object) -> str:
+    """Return the value as Helm's `toJson` writes it."""
+    return json.dumps(value, separators=(",", ":"), sort_keys=True)
+
+
+def set_options(policy: Json, options: Json) -> None:
+    """Give the shipped policy these options. It then also matches the namespaces without the label."""
+    for variable in policy["spec"]["variables"]:
+        if variable["name"] in options:
+            variable["expression"] = compact_json(options[variable["name"]])
+    selector = policy["spec"]["matchConstraints"]["namespaceSelector"]
+    selector["matchExpressions"] = [one for one in selector["matchExpressions"] if one["key"] != OPT_IN_LABEL]
+
+
+def terms_of(policy: Json) -> OptInTerms | None:
+    """Return the options of a policy, None if they are not of the shipped form."""
+    variables = (one for one in policy["spec"].get("variables", ()) if one["name"] in DEFAULT_OPTIONS)
+    try:
+        return opt_in_terms_of(json.dumps({one["name"]: json.loads(one["expression"]) for one in variables}))
+    except ValueError:
+        return None

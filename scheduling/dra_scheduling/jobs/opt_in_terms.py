@@ -1,0 +1,61 @@
+"""The options of the admission policy for opting in, as the setting DRA_OPT_IN has them."""
+
+import re
+from fnmatch import fnmatchcase
+
+import msgspec
+
+from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
+from dra_scheduling.extended_resources.resource_names import IMPLICIT_PREFIX
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.node_selectors import Toleration
+
+DEVICE_RESOURCES = (
+    "*/*gpu*",
+    "nvidia.com/*",
+    "amd.com/*",
+    "gpu.intel.com/*",
+    "habana.ai/*",
+    "aws.amazon.com/neuron*",
+    "google.com/tpu",
+    "huawei.com/Ascend*",
+)
+"""Not all extended resources: ordinary pods ask for some, such as the network interfaces of EKS."""
+RESOURCE_PATTERN = r"^[-a-z0-9.*]+/[-A-Za-z0-9_.*]+$"
+TENANT_LABEL = "dra-scheduler.dev/queue"
+EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
+
+
+class OptInTerms(Value, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    """The chart's values under `optIn`. A namespace with the `tenant_label` has no guests."""
+
+    all_devices: bool = False
+    resources: tuple[str, ...] = DEVICE_RESOURCES
+    node_selector: dict[str, str] = msgspec.field(default_factory=dict)
+    tolerations: tuple[Toleration, ...] = ()
+    tenant_label: str = TENANT_LABEL
+
+    def is_device(self, resource: str) -> bool:
+        """Whether `all_devices` takes the pods that ask for this resource."""
+        return resource.startswith(IMPLICIT_PREFIX) or any(fnmatchcase(resource, one) for one in self.resources)
+
+
+BY_LABEL_ONLY = OptInTerms()
+
+
+def opt_in_terms_of(text: str) -> OptInTerms:
+    """Return the terms in this JSON, the defaults for an empty text. Raises `ValueError`."""
+    try:
+        terms = msgspec.json.decode(text or "{}", type=OptInTerms)
+    except msgspec.DecodeError as error:
+        raise ValueError(f'expected JSON such as {{"allDevices":true}}: {error}') from error
+    for name in terms.resources:
+        if not re.fullmatch(RESOURCE_PATTERN, name):
+            raise ValueError(f"expected an extended resource such as example.com/gpu or example.com/*, got {name!r}")
+    for key, value in (*terms.node_selector.items(), *((one.key, one.value) for one in terms.tolerations)):
+        if not (is_label_key(key) and is_label_value(value)):
+            raise ValueError(f"expected the key and value of a label or taint, got {key!r} and {value!r}")
+    for one in terms.tolerations:
+        if one.effect not in {"", *EFFECTS}:
+            raise ValueError(f"expected one of the effects {', '.join(EFFECTS)}, got {one.effect!r}")
+    return terms

@@ -1,0 +1,15 @@
+"""Makes guests of some workloads of a plan, as if their namespaces had not opted in."""
+
+from random import Random
+
+from dra_histories.plans import GUEST, Plan
+
+FIRST_GUESTS = 5_500_000
+AS_GUESTS = {"Pod", "Notebook", "Stream", "Deployment", "Job"}
+
+
+def with_guests(plan: Plan, seed: int) -> Plan:
+    """Return the plan with most workloads that are no gangs as guests. They keep their labels for queues."""
+    dice = Random(f"guests {seed}")
+    chosen = {one for one in plan.wishes if one.kind in AS_GUESTS and not one.source and dice.random() < 0.7}
+    return plan._replace(wishes=tuple(one._replace(source=GUEST) if one in chosen else one for one in plan.wishes))
