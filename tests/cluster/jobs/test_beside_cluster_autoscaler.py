@@ -9,7 +9,7 @@ from dra_builders.staged_workloads import leader_worker_set
 from dra_cluster.cluster_autoscaler import GPU, ClusterAutoscaler
 from dra_cluster.faults import Match, answer
 from dra_cluster.job_sets import definition
-from dra_cluster.mirror import PODS
+from dra_cluster.mirror import EVENTS, PODS
 from dra_cluster.virtual.cluster import NAMESPACE, virtual_cluster
 from dra_cluster.world import NODES, OF_CLUSTER, World
 from dra_controlplane.installation import DEVELOPMENT
@@ -108,6 +108,19 @@ def test_a_small_pod_does_not_take_the_first_node_of_a_gang_also_over_a_restart(
 
     autoscaler.run(90)
     assert (cloud.node_of("small"), autoscaler.bought) == (cloud.named("new-3"), 3)
+
+
+def test_an_event_that_a_broken_watch_did_not_see_go_counts_no_longer(virtual, cloud):
+    started(virtual)
+    ClusterAutoscaler(cloud).add_node("first")
+    event = cloud.create(pod_event(gang(cloud, 2)[1], TRIGGERED, time_of(clock().time_of_day())))
+    wait_until(lambda: held_nodes(cloud), "the node to be held")
+    with virtual.proxy.disturbed(EVENT_LISTS, answer(500)):
+        assert virtual.proxy.end_watches("fieldSelector=source%3Dcluster-autoscaler") == 1
+        clock().sleep(5)
+        cloud.remove(EVENTS, event["metadata"]["name"])
+
+    wait_until(lambda: not held_nodes(cloud), "the hold to end", seconds=120)
 
 
 def test_a_gang_with_a_leader_gets_all_its_nodes_from_zero(virtual, cloud):

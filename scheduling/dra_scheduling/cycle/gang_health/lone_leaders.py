@@ -20,6 +20,7 @@ from dra_scheduling.gangs.empty_nodes import may_fit_when_empty
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.eviction_events import EvictionEvent
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.provisioning.gangs.autoscaled import ShortGang, is_fresh, one_of_each_kind, place_some, short_gangs
@@ -62,7 +63,7 @@ class LoneLeaders(LoopPart):
         """Return when the waiting leaders are reviewed."""
         return self._due
 
-    @hears(Pod, EvictionEvent, wakes=True, foreign=False)
+    @hears(Pod, HoldSet, EvictionEvent, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Have the waiting leaders reviewed soon, if there may be an autoscaler."""
         if self._due is None and self._leaders.has_stand_ins and (self._serves_all or karpenter_pools(self._cluster)):
@@ -109,9 +110,9 @@ class LoneLeaders(LoopPart):
         cluster, real = self._cluster, [pod for pod in gang.pods if not is_stand_in(pod)]
         with cluster.statement() as trial, lent_by_trial(cluster, real):
             places = place_some(cluster, trial, real, by_steps())
-        if len(places) < len(real):
+        if sum(map(len, places.values())) < len(real):
             return False
-        nodes = [cluster.nodes[name] for name in set(places)]
+        nodes = [cluster.nodes[name] for name in places]
         is_pinned = any(one.constraint.required_topology_level for one in gang.job.root.walk())
         may_grow = all(is_fresh(one.node, now) or NODE_POOL_LABEL in one.node.metadata.labels for one in nodes)
         if is_pinned and not (may_grow or self._mode is AutoscalerMode.ASSUME):

@@ -4,10 +4,12 @@ No autoscaler records for whom a node is. So each review deals all fresh nodes o
 two gangs never keep a part each of what would start the first. Room on older nodes is not held.
 """
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import is_usable
 from dra_scheduling.cycle.allocate import by_steps
 from dra_scheduling.cycle.holds.lent_holds import passing_reservations
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
@@ -154,14 +156,15 @@ class AwaitedLaunches(LoopPart):
                 end, _ = self._hold_ends.get(job.key, (now + LAUNCH_SECONDS, 0))
                 if end <= now or not (within := _nodes_for(cluster, gang, fresh)):
                     continue
-                with passing_reservations(cluster, gang.pods, ()):
-                    nodes = set(place_some(cluster, trial, _needed(cluster, gang), by_steps(), within))
-                if nodes:
+                nodes = _still_right(cluster, gang, (one for one in before if one.node in within))
+                needed = _needed(cluster, gang, {uid for uids in nodes.values() for uid in uids})
+                if new := within - nodes.keys():
+                    with passing_reservations(cluster, gang.pods, ()):
+                        nodes |= place_some(cluster, trial, needed, by_steps(), new)
+                for node, uids in sorted(nodes.items()):
                     self._hold_ends[job.key] = (end, gang.bound)
-                found += (
-                    fresh_node_hold(one, NodeHold(job.key, job.priority, frozenset()), end) for one in sorted(nodes)
-                )
-                fresh -= nodes
+                    found.append(fresh_node_hold(node, NodeHold(job.key, job.priority, frozenset(uids)), end))
+                    fresh.remove(node)
         return found
 
 
@@ -177,11 +180,25 @@ def _nodes_for(cluster: Cluster, gang: ShortGang, fresh: Collection[str]) -> set
     return free if domains is None else max(map(free.intersection, domains.values()), key=len, default=set())
 
 
-def _needed(cluster: Cluster, gang: ShortGang) -> Iterator[Pod]:
-    """Yield the members whose subgroup still lacks one, given those that were assumed meanwhile."""
+def _still_right(cluster: Cluster, gang: ShortGang, holds: Iterable[Hold]) -> dict[str, set[str]]:
+    """Return the members of each held node that is still empty and open: a large gang is not placed at each review."""
+    pods = {pod.metadata.uid: pod for pod in gang.pods}
+    return {
+        one.node: set(one.passing_pods)
+        for one in holds
+        if one.passing_pods
+        and one.passing_pods <= pods.keys()
+        and all(charge.is_daemon for charge in cluster.nodes[one.node].charges.values())
+        and is_usable(cluster, one.node, pods[min(one.passing_pods)])
+    }
+
+
+def _needed(cluster: Cluster, gang: ShortGang, served: Collection[str]) -> Iterator[Pod]:
+    """Yield the members whose subgroup still lacks one, besides the `served` UIDs and those assumed meanwhile."""
     jobs, job = cluster.jobs, gang.job
-    minimum = {leaf.name: leaf.minimum for leaf in job.root.leaves()}
-    for pod in gang.pods:
+    wanted = Counter({leaf.name: leaf.minimum for leaf in job.root.leaves()})
+    wanted.subtract(jobs.leaf_of(job, pod) for pod in gang.pods if pod.metadata.uid in served)
+    for pod in (one for one in gang.pods if one.metadata.uid not in served):
         leaf = jobs.leaf_of(job, pod)
-        if jobs.tally(job).counts[leaf] < minimum.get(leaf, 0) and not cluster.placements.plan_of(pod.metadata.uid):
+        if jobs.tally(job).counts[leaf] < wanted[leaf] and not cluster.placements.plan_of(pod.metadata.uid):
             yield pod

@@ -75,13 +75,13 @@ def has_launch(cluster: Cluster, gang: ShortGang, claims: Sequence[NodeClaim], n
 
 def place_some(
     cluster: Cluster, trial: Statement, pods: Iterable[Pod], budget: SearchBudget, within: Collection[str] | None = None
-) -> list[str]:
-    """Assume those of the pods that fit, one by one as an autoscaler does, and return the node of each."""
-    nodes, refused = list[str](), set[Hashable]()
+) -> dict[str, set[str]]:
+    """Assume those of the pods that fit, one by one as an autoscaler does, and return their UIDs by node."""
+    nodes, refused = dict[str, set[str]](), set[Hashable]()
     for pod in (one for one in pods if not (refused and _kind_of(one) in refused)):
         if isinstance(outcome := decide_pod(cluster, pod, budget, NodeHints(within=within))[0], Assignment):
             trial.assume(outcome)
-            nodes.append(outcome.node)
+            nodes.setdefault(outcome.node, set()).add(pod.metadata.uid)
         else:
             refused.add(_kind_of(pod))
     return nodes

@@ -5,6 +5,7 @@ import pytest
 from dra_builders.gpu_worlds import GPU_NAME, NOW
 from dra_builders.scale_ups import NOT_TRIGGERED, TO_BE_DELETED, TRIGGERED, karpenter_claim, pod_event
 from dra_builders.shorthand import merged
+from dra_cases.call_counts import calls_to
 from dra_cases.command import as_list, dra
 from dra_loop.loop import Loop
 from dra_scenarios.scenario import Scenario, Step
@@ -12,6 +13,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.crds.holds import FRESH_NODE
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.provisioning.gangs.autoscaled import place_some
 from dra_scheduling.wire import read, write
 
 
@@ -98,6 +100,14 @@ def test_a_gang_that_requires_one_rack_holds_nodes_of_one():
         cloud.node(name, labels={"rack": "b"})
 
     assert cloud.held() == ["n2", "n3"]
+
+
+def test_a_review_places_no_member_again_until_its_node_is_closed():
+    cloud = holding()
+    assert not any(calls_to(lambda: cloud.held(30), place_some))
+
+    cloud.node(closed=True)
+    assert cloud.held() == []
 
 
 def test_a_higher_priority_passes():
