@@ -26,6 +26,7 @@ OTHER_VALUES = {
     "close_attributes": "none",
     "default_spread": "none",
     "eviction": "report",
+    "autoscaler": "assume",
     "prefer": "evict",
     "budgets": "best-effort",
     "kueue_fractions": "refuse",

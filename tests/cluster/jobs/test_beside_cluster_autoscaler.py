@@ -116,11 +116,23 @@ def test_an_event_that_a_broken_watch_did_not_see_go_counts_no_longer(virtual, c
     event = cloud.create(pod_event(gang(cloud, 2)[1], TRIGGERED, time_of(clock().time_of_day())))
     wait_until(lambda: held_nodes(cloud), "the node to be held")
     with virtual.proxy.disturbed(EVENT_LISTS, answer(500)):
-        assert virtual.proxy.end_watches("fieldSelector=source%3Dcluster-autoscaler") == 1
+        assert virtual.proxy.end_watches("/events") == 1
         clock().sleep(5)
         cloud.remove(EVENTS, event["metadata"]["name"])
 
     wait_until(lambda: not held_nodes(cloud), "the hold to end", seconds=120)
+
+
+def test_the_events_of_other_sources_are_neither_listed_nor_watched(virtual, cloud):
+    ClusterAutoscaler(cloud).add_node("first")
+    now, source = time_of(clock().time_of_day()), {"source": {"component": "kubelet"}}
+    before, after = (pod_event(pod, TRIGGERED, now) | source for pod in gang(cloud, 2))
+    cloud.create(before)
+    started(virtual)
+    cloud.create(after)
+    clock().sleep(20)
+
+    assert held_nodes(cloud) == []
 
 
 def test_a_gang_with_a_leader_gets_all_its_nodes_from_zero(virtual, cloud):
