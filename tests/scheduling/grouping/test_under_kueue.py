@@ -526,6 +526,15 @@ def test_a_workload_in_stages_starts_with_room_for_all_and_leaves_nothing_held(k
     assert (len(staged) >= 3, min(staged) >= 100, 400 < bound["next"] < 415) == (True, True, True)
 
 
+def test_a_sweep_goes_on_without_its_failed_index():
+    wish = Wish("sweep", "Gang", size=3, source=KUEUE, is_sweep=True, ignores_disruptions=True)
+    steps = ((0, "submit"), (50, "crash"), (100, "delete"), (101, "delete"))
+    steps = tuple(Step(time, verb, "sweep") for time, verb in steps)
+    history, found = judged(Plan((NodeSet("n", 4, has_dra=True),), (), (wish,), steps))
+
+    assert (found, sum(time > 100 for time, one in history if isinstance(one, ev.Bound))) == ([], 2)
+
+
 def test_commands_and_pages_show_the_workload_without_a_queue():
     site = ForeignSite(3, queues=[QueueSet("team", 4)])
     site.save(kueue_workload("w", {"main": 4}))

@@ -18,6 +18,10 @@ def with_foreign_jobs(plan: Plan, seed: int) -> Plan:
             time = submitted[wish.name] + dice.choice([2, 30, 200, 1000])
             steps.append(Step(time, "take back", wish.name))
             steps += [Step(time + dice.choice([5, 100, 600]), "admit", wish.name)] * (dice.random() < 0.7)
+    for wish in [one for one in wishes if one.source == KUEUE and one.kind == "Gang" and dice.random() < 0.5]:
+        wishes = tuple(one._replace(is_sweep=True, ignores_disruptions=True) if one is wish else one for one in wishes)
+        time = submitted[wish.name] + dice.choice([20, 300])
+        steps += [Step(time, "crash", wish.name), Step(time + dice.choice([1, 100]), "delete", wish.name)]
     return plan._replace(wishes=wishes, steps=tuple(sorted(steps, key=lambda one: one.time)))
 
 

@@ -69,6 +69,8 @@ class Wish(NamedTuple):
     """The other system that describes it. Kueue admits a gang without its surplus."""
     is_never_stale: bool = False
     """Its PodGroup of another system has no grace period, which is their default."""
+    is_sweep: bool = False
+    """A Job with `backoffLimitPerIndex`, in which a crash fails the index for good."""
 
 
 class Step(NamedTuple):

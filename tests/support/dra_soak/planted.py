@@ -218,7 +218,7 @@ PLANTED = {
         {"dra_scheduling.jobs.sources.kubernetes_podgroups._minimum": lambda _: 1},
         FIRST_FULL,
     ),
-    "split-workload": Plant("a Workload of Kueue needs one pod", {f"{_KUEUE}._counts": lambda _: {"": 1}}, FIRST_FULL),
+    "split-workload": Plant("a Workload of Kueue needs one pod", {f"{_KUEUE}._counts": lambda *_: {"": 1}}, FIRST_FULL),
     "kueue-victim": Plant("the pods of Kueue are victims like any others", {f"{_KUEUE}.KUEUE": ""}, FIRST_FULL),
     "unadmitted": Plant("an evicted Workload counts as admitted", {f"{_KUEUE}._why_stopped": lambda _: ""}, FIRST_FULL),
     "no-readmission": Plant(

@@ -1,5 +1,7 @@
 """Indexed Jobs, after `pkg/controller/job` of Kubernetes 1.37, alone and as gangs."""
 
+from collections import Counter
+
 from dra_histories.checker import events as ev
 from dra_histories.controllers.workload import Workload
 from dra_histories.manifests import GROUPS, RACK, VALUES
@@ -11,12 +13,17 @@ IGNORE_DISRUPTIONS = {
     "rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}]
 }
 INDEX = "batch.kubernetes.io/job-completion-index"
+IGNORED_FAILURES = "batch.kubernetes.io/job-index-ignored-failure-count"
+FAIL_INDEX = {"action": "FailIndex", "onExitCodes": {"operator": "In", "values": [1]}}
 
 
 def job_spec(workload: Workload, size: int, template: dict) -> dict:
     wish = workload.wish
     spec = {"parallelism": size, "completions": size, "completionMode": "Indexed", "backoffLimit": wish.retries}
     spec |= {"podReplacementPolicy": "Failed" if wish.ignores_disruptions else "TerminatingOrFailed"}
+    if wish.is_sweep:
+        policy = {"rules": [*IGNORE_DISRUPTIONS["rules"], FAIL_INDEX]}
+        return spec | {"template": template, "backoffLimitPerIndex": 100, "podFailurePolicy": policy}
     return (
         spec | {"template": template} | ({"podFailurePolicy": IGNORE_DISRUPTIONS} if wish.ignores_disruptions else {})
     )
@@ -32,12 +39,21 @@ class Job:
         self.finished: list[LivePod] = []
         self.raw: dict = {}
         self.state = ""
-        self._failed = self._in_a_row = 0
-        self._waits_until = 0.0
+        self.failed_indexes: set[int] = set()
+        self._failed = 0
+        self._in_a_row, self._waits_until = Counter(), Counter()
+        """By `_backoff_of` an index."""
 
     @property
     def is_ready(self) -> bool:
-        return not self.state and sum(one.is_ready for one in self.pods) >= self.raw["spec"]["parallelism"]
+        ready = sum(one.is_ready for one in self.pods)
+        return not self.state and ready >= len(self.open_indexes(self.raw["spec"]["parallelism"]))
+
+    def open_indexes(self, size: int) -> list[int]:
+        return sorted({*range(size)} - self.failed_indexes)
+
+    def _backoff_of(self, index: int) -> int | None:
+        return index if self._workload.wish.is_sweep else None
 
     def sync(self, spec: dict, owner: dict | None = None, metadata: dict | None = None) -> None:
         size = spec["parallelism"]
@@ -45,14 +61,14 @@ class Job:
             self._count_failures(spec)
             if self._failed > spec["backoffLimit"]:
                 self.state = "Failed"
-            elif sum(one.phase == "Succeeded" for one in self.pods) >= size:
-                self.state = "Complete"
+            elif sum(one.phase == "Succeeded" for one in self.pods) >= len(self.open_indexes(size)):
+                self.state = "Failed" if self.failed_indexes else "Complete"
         for pod in [one for one in self.pods if self.state == "Failed" or one.index >= size]:
             # The controller takes its finalizer off first, so these do not count as failed.
             self.pods.remove(pod)
             self._world.delete(pod)
-        is_waiting = self.state or self._world.now < self._waits_until
-        missing = [] if is_waiting else sorted({*range(size)} - {one.index for one in self.pods})
+        due = {one for one in self.open_indexes(size) if self._world.now >= self._waits_until[self._backoff_of(one)]}
+        missing = [] if self.state else sorted(due - {one.index for one in self.pods})
         status = {
             "active": sum(one.is_active for one in self.pods) + len(missing),
             "ready": sum(one.is_ready for one in self.pods),
@@ -60,6 +76,8 @@ class Job:
             "failed": self._failed,
             "conditions": [{"type": self.state, "status": "True"}] if self.state else [],
         }
+        if self.failed_indexes:
+            status["failedIndexes"] = ",".join(map(str, sorted(self.failed_indexes)))
         self.raw = self._workload.save("batch/v1", "Job", self.name, owner, metadata, spec=spec, status=status)
         for index in missing:
             self._create(index, spec["template"])
@@ -74,6 +92,8 @@ class Job:
         if pod in self.pods:
             self._world.end(pod, "Failed", stays=True)
             self.finished.append(pod)
+            if self._workload.wish.is_sweep:
+                self.failed_indexes.add(pod.index)
 
     def collect(self) -> None:
         """Remove the pods that have finished, as the garbage collector does."""
@@ -88,16 +108,18 @@ class Job:
         self.pods = [one for one in self.pods if one not in failed]
         self._failed += sum(not (one.is_disrupted and "podFailurePolicy" in spec) for one in failed)
         # Failures that the policy ignores lengthen the back-off all the same.
-        self._in_a_row += len(failed)
-        pause = min(FIRST_BACKOFF * 2 ** (self._in_a_row - 1), LONGEST_BACKOFF)
-        self._waits_until = self._world.now + pause
-        self._world.note(ev.BacksOff(self._workload.name, self._waits_until))
-        self._world.after(pause + 0.001, self._workload.wake)
+        for key, count in Counter(self._backoff_of(one.index) for one in failed).items():
+            self._in_a_row[key] += count
+            pause = min(FIRST_BACKOFF * 2 ** (self._in_a_row[key] - 1), LONGEST_BACKOFF)
+            self._waits_until[key] = self._world.now + pause
+            self._world.note(ev.BacksOff(self._workload.name, max(self._waits_until.values())))
+            self._world.after(pause + 0.001, self._workload.wake)
 
     def _create(self, index: int, template: dict) -> None:
         workload, meta = self._workload, template["metadata"]
         own = {INDEX: str(index)}
         labels = meta["labels"] | own | {"batch.kubernetes.io/job-name": self.name}
+        own |= {IGNORED_FAILURES: str(self._in_a_row[index])} if workload.wish.is_sweep else {}
         template = template | {"metadata": {"labels": labels, "annotations": meta["annotations"] | own}}
         name = f"{self.name}-{index}-{next(workload.serial)}"
         made = ev.Created(name, workload.name, workload.name, self._gpus, self._part)
@@ -117,7 +139,7 @@ class BatchJob(Workload):
         stale = {} if wish.is_never_stale else {"annotations": {"kai.scheduler/staleness-grace-period": "60s"}}
         if wish.kind == "Gang":
             minimum = wish.size - wish.surplus
-            self.needs(self.name, {"": minimum})
+            self.needs(self.name, {"": len(self._job.open_indexes(minimum)) or 1}, admitted={"": minimum})
             if wish.source == VOLCANO:
                 spec = {"minMember": minimum, "minTaskMember": {"work": minimum}, "queue": wish.queue or "default"}
                 spec["priorityClassName"] = wish.priority

@@ -90,14 +90,14 @@ class Workload:
             self._is_due = True
             self.world.after(self.wish.lag, self._run)
 
-    def needs(self, gang: str, minimum: dict[str, int], later: dict[str, int] | None = None) -> None:
+    def needs(self, gang: str, minimum: dict[str, int], later: dict[str, int] | None = None, admitted=None) -> None:
         """Tell the history what a gang is of no use without. This is the model's own knowledge, not the grouper's."""
         needs = ev.Needs(gang, minimum, later or {})
         if self._needs.get(gang) != needs:
             self._needs[gang] = needs
             self.world.note(needs)
             if self.kueue:
-                self.kueue.admit(gang, minimum)
+                self.kueue.admit(gang, admitted or minimum)
 
     def save(self, api_version: str, kind: str, name: str, owner=None, metadata=None, **fields) -> dict:
         meta = {"namespace": self.namespace, **(metadata or {})}
