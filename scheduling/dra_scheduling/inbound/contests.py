@@ -36,7 +36,9 @@ def amount_contest(inbound: InboundPods, node: str, left: Mapping[str, int]) -> 
             continue
         asked = {name: amount for name, amount in need.node.items() if amount}
         if not equal.demand.is_chosen:
-            count = min(count, *(state.free[name] // amount for name, amount in asked.items()))
+            count = min(
+                count + inbound.more_expected(key), *(state.free[name] // amount for name, amount in asked.items())
+            )
         coming.update({name: count * amount for name, amount in asked.items()})
         if any(coming[name] > left[name] for name in asked.keys() & left.keys()):
             return Contest(equal.demand.pod.spec.scheduler_name, until)

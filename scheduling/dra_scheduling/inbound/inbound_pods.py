@@ -29,7 +29,8 @@ from dra_scheduling.wire import KubernetesObject, key_of
 LATE_REFUSAL_SECONDS = 5.0
 """A refusal that is seen so soon after room came free may have been decided before."""
 SIBLING_SECONDS = 2.0
-"""Controllers create pods in batches, so one more like a new pod is expected for so long."""
+"""Controllers double their batches of pods. So after a new pod, as many again are expected for so long."""
+LONGEST_DEVICE_BATCH = 300.0
 KEPT_WINS = 64
 EVERYWHERE = ""
 _NEVER = 1e18
@@ -61,7 +62,7 @@ class InboundState(Value, frozen=True, kw_only=True):
     served: dict[str, float] = field(default_factory=dict)
     progress: dict[str, tuple[tuple[float, float], ...]] = field(default_factory=dict)
     renewed: dict[str, float] = field(default_factory=dict)
-    siblings: tuple[tuple[str, float, float], ...] = ()
+    siblings: tuple[tuple[str, float, float, int], ...] = ()
     wins: tuple[Win, ...] = ()
     departures: int = 0
 
@@ -82,8 +83,8 @@ class InboundPods:
         self._seen: dict[ObjectKey, Pod] = {}
         self._pods: dict[str, FollowedPod] = {}
         self._users: dict[ObjectKey, set[str]] = {}
-        self._siblings: dict[str, tuple[float, float]] = {}
-        """By key, when the first and the last pod of a batch appeared. The oldest last pod comes first."""
+        self._siblings: dict[str, tuple[float, float, int]] = {}
+        """By key, when the first and the last pod of a batch appeared, and its size. The oldest last pod comes first."""
         self._fits: dict[str, DemandFit] = {}
 
     def __bool__(self) -> bool:
@@ -120,7 +121,7 @@ class InboundPods:
         for one in state.pods:
             self._set_followed(one.pod.metadata.uid, one)
         self.now, self.renewed, self.departures = state.now, dict(state.renewed), state.departures
-        self._siblings = {key: (first, last) for key, first, last in state.siblings}
+        self._siblings = {key: (first, last, size) for key, first, last, size in state.siblings}
         self.wins = deque(state.wins, maxlen=KEPT_WINS)
 
     def advance(self, now: float) -> None:
@@ -197,6 +198,10 @@ class InboundPods:
         if (need := fit.need_on(state)) is None or not fit.has_room(need, state):
             return False
         return need.query is None or fit.finds_devices(need, state, ledger or self.room.ledger_for(state))
+
+    def more_expected(self, key: str) -> int:
+        """Return how many such pods may exist unseen, beyond the one that stands for them among the waiting."""
+        return self._siblings[key][2] - 1 if key in self.waiting.key_of else 0
 
     def is_foreign(self, pod: Pod) -> bool:
         """Whether another scheduler places the pod. Our other shards have nodes of their own."""
@@ -310,12 +315,11 @@ class InboundPods:
             self.departures += 1
 
     def _expect_sibling(self, key: str, demand: Demand) -> None:
-        first, _ = self._siblings.pop(key, (self.now, 0.0))
-        self._siblings[key] = first, self.now
+        first, _, size = self._siblings.pop(key, (self.now, 0.0, 0))
+        self._siblings[key] = first, self.now, size + 1
+        self.waiting.put(key, key, demand, Way(arrived=_NEVER, since=self.now))
         # Between the pods of an endless stream there has to be a gap for ours.
-        if self.now < first + self.waiting.seconds:
-            self.waiting.put(key, key, demand, Way(arrived=_NEVER, since=self.now))
-        else:
+        if self.now >= first + (LONGEST_DEVICE_BATCH if self.fit_of(key).has_devices else self.waiting.seconds):
             self.waiting.drop(key)
 
     def _forget(self, uid: str) -> None:

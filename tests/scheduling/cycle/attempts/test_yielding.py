@@ -200,6 +200,19 @@ def test_one_more_pod_of_a_batch_is_expected_for_a_moment():
     assert_waits_for(world, 2)
 
 
+@pytest.mark.parametrize(("by", "seconds"), [("plugin", 300), ("cpu", SECONDS)])
+def test_as_many_pods_are_expected_as_a_stream_has_had_but_not_for_ever(by, seconds):
+    world = world_of({"a": node(by, 4)}, {})
+    for number in range(seconds + 2):
+        assert world.placed == {} or number > seconds
+        add(world, **{f"p{number}": asks(by) | THEIRS})
+        world.ends(f"p{number}")
+        if number == 4:
+            add(world, ours=asks(by))
+        passes(world, 1)
+    assert world.placed == {"ours": "a"}
+
+
 def test_the_devices_of_a_bound_pod_are_awaited_while_the_watch_of_claims_is_behind():
     world = world_of({"a": {"gpus": 2}}, {"theirs": {"gpus": 1} | THEIRS, "ours": {"gpus": 1}})
     bind(world, "theirs", "a")
