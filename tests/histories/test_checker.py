@@ -76,6 +76,8 @@ LEADER = [
     1,
     *bound("v", 0),
 ]
+REJECTED = [*pending("v", 4, minimum=1), *bound("v", 0, 1, 2), 1, *(ev.Acted(ev.REJECT, f"v{one}") for one in range(3))]
+COLLIDED, YIELDED = [*running("v"), ev.Acted(ev.COLLIDE, "v0"), 2], ev.Evicted("v0", ev.COLLISION)
 BOOTING = [*BROKEN, ev.Created("v2", "v", "v", 4), ev.Launched("new", 600, ("v2",))]
 SECOND_LEADER = [
     ev.Submitted("w"),
@@ -385,6 +387,10 @@ CASES = {
     "it waits far beyond the launch": ("part", [*BOOTING, 1600, *stale("v0")]),
     "a leader waits alone beside an autoscaler": ("", [ev.Autoscaled(), *LEADER, 2000, ev.Stopped()]),
     "two leaders fill the last node": ("launch", [ev.Autoscaled(), *LEADER, *SECOND_LEADER, 2000, ev.Stopped()]),
+    "a pod follows three rejected ones": ("reject", [*REJECTED, 200, *bound("v", 3)]),
+    "it does so after five minutes": ("", [*REJECTED, 301, *bound("v", 3)]),
+    "a pod gives way in a collision": ("", [*COLLIDED, YIELDED]),
+    "the collision is over": ("right", [*COLLIDED, ev.Acted(ev.PART, "v0"), YIELDED]),
     "there is a place": ("failure", [*BROKEN, ev.Created("v2", "v", "v", 1), 70, *stale("v0"), FAILS]),
 }
 

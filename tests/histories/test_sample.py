@@ -7,6 +7,7 @@ import pytest
 from dra_cases.call_counts import calls_to
 from dra_cases.sampling import sample_size
 from dra_histories.checker import events as ev
+from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
@@ -49,6 +50,15 @@ def test_they_hold_beside_the_jobs_of_kueue_volcano_and_coscheduling():
 
     assert {seed: found for seed, plan in plans.items() if (found := judged(plan)[1])} == {}
     assert {one.source for plan in plans.values() for one in plan.wishes} >= {KUEUE, VOLCANO, COSCHEDULING}
+
+
+def test_they_hold_where_pods_collide_and_are_rejected():
+    played = {seed: judged(plan_of(seed)) for seed in range(FIRST_UNLUCKY + 1, FIRST_UNLUCKY + 12)}
+    events = [one for history, _ in played.values() for _, one in history]
+
+    assert {seed: found for seed, (_, found) in played.items() if found} == {}
+    assert ev.COLLISION in {one.reason for one in events if isinstance(one, ev.Evicted)}
+    assert ev.REJECT in {one.verb for one in events if isinstance(one, ev.Acted)}
 
 
 def test_they_hold_while_victims_are_checked_in_portions():

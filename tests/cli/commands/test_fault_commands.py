@@ -6,8 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_cases.command import dra, findings
 from dra_docs import blocks
+from dra_scheduling.basics.times import time_of
 
 CLUSTER = (Path(__file__).parents[3] / "docs/examples/failures-cluster.yaml").read_text()
 DEVICE, CAUSE = "gpu.nvidia.com/gpu-a/gpu-1", "taint gpu.nvidia.com/xid=79:NoSchedule"
@@ -108,3 +110,30 @@ def test_the_rule_of_the_page_evicts_as_shown() -> None:
     printed = dra("simulate", "-", *flags, text=f"{CLUSTER}---\n{rule}").out.splitlines()
 
     assert set(shown) - set(printed) == {"…"}
+
+
+def manifests_of(**pods):
+    return "\n---\n".join(
+        map(json.dumps, (*gpu_classes(), *gpu_manifests({"nodes": {"n": {"gpus": 2}}, "pods": pods})))
+    )
+
+
+def test_a_collision_is_explained_for_both_pods_and_ours_gives_way():
+    bound = {"gpus": 1, "runs": "n", "holds": ["g0"], "phase": "Pending"}
+    text = manifests_of(ours=bound | {"moves": True}, theirs=bound | {"spec": {"schedulerName": "other"}})
+
+    for name, other in (("ours", "theirs"), ("theirs", "ours")):
+        assert f"collides with pod default/{other}" in str(dra("explain", "pod", name, "-f", "-", text=text))
+    result = answer("simulate", "-", "--for", "1m", text=text)
+    assert [(one["pod"], one["reason"]) for one in result["evictions"]] == [("default/ours", "Collision")]
+
+
+@pytest.mark.parametrize(("seconds", "reasons"), [(299, ["NodeRejectsPods"]), (300, [])])
+def test_a_node_that_rejects_pods_is_explained_while_it_is_avoided(seconds, reasons):
+    text = manifests_of(
+        old={"runs": {"n": 3}, "started": 0, "status": {"phase": "Failed", "reason": "OutOfcpu"}}, new={}
+    )
+
+    (node,) = answer("explain", "pod", "new", "-f", "-", "--now", time_of(NOW + seconds), text=text)["nodes"]
+
+    assert [one["reason"] for one in node["reasons"]] == reasons

@@ -9,6 +9,7 @@ from multiprocessing import get_context
 from dra_histories.autoscaler import FIRST_AUTOSCALED
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS
+from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
@@ -41,6 +42,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_SLOW + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 6:
             yield FIRST_AUTOSCALED + seed // 8
+        if seed < FIRST_MIXED and seed % 8 == 4:
+            yield FIRST_UNLUCKY + seed // 8
 
 
 def run(asked: range, workers: int | None) -> int:

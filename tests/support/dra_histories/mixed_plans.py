@@ -5,6 +5,7 @@ from random import Random
 
 from dra_histories.autoscaler import FIRST_AUTOSCALED, with_autoscaler
 from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
+from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.guest_plans import FIRST_GUESTS, with_guests
 from dra_histories.plans import Plan, Step, Wish, random_plan, random_queues, random_steps, random_wish
@@ -22,6 +23,8 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 def plan_of(seed: int) -> Plan:
     if seed >= FIRST_SLOW:
         return slow_plan(seed)
+    if seed >= FIRST_UNLUCKY:
+        return with_failed_starts(random_plan(seed) if seed % 4 else mixed_plan(seed), seed)
     if seed >= FIRST_AUTOSCALED:
         return with_autoscaler(random_plan(seed), seed)
     if seed >= FIRST_GUESTS:

@@ -90,6 +90,8 @@ class Outside:
         elif step.verb == "restart":
             world.note(ev.Acted(step.verb))
             world.stop_operator(step.number)
+        elif step.verb in {"collide", "reject"}:
+            world.failed_starts.arm(step)
         elif step.verb == "quota":
             world.note(ev.Acted(step.verb, step.target))
             queue = self._queues[step.target]

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from dra_cli.emulation.claims_from_templates import ClaimMaker
 from dra_histories.checker import events as ev
+from dra_histories.failed_starts import FailedStarts
 from dra_histories.manifests import RACK, classes, node_objects
 from dra_histories.stage import RESERVATIONS, Stage
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -61,6 +62,7 @@ class World:
         self._timers: list[tuple[float, int, Callable]] = []
         self._serial = count(1)
         self._told = 0
+        self.failed_starts = FailedStarts(self)
         self.stage = Stage(map(read, classes()), (), START, self, self._settings)
 
     @property
@@ -250,8 +252,14 @@ class World:
             allocations = filter(None, (one.status.allocation for one in self.stage.api.claims_of(value)))
             devices = tuple(result.device for one in allocations for result in one.devices.results)
             self.note(ev.Bound(pod.made.pod, pod.node, devices))
-            if wish.warm_up:
-                self.after(wish.warm_up, lambda: self._get_ready(pod))
+            if self.failed_starts.strike(pod):
+                bound = PodCondition("PodScheduled", "True", last_transition_time=value.status.start_time)
+                value = replace(
+                    value, status=replace(value.status, phase="Pending", start_time="", conditions=(bound,))
+                )
+                pod.is_ready = False
+            elif wish.warm_up:
+                self.after(wish.warm_up, lambda: self.get_ready(pod))
             pod.owner.wake()
             return _with_ready(value, is_ready=pod.is_ready)
         if value.metadata.is_deleting and pod.is_active:
@@ -266,7 +274,7 @@ class World:
             pod.nominated = node
             self.note(ev.Nominated(name, node))
 
-    def _get_ready(self, pod: LivePod) -> None:
+    def get_ready(self, pod: LivePod) -> None:
         if pod.is_active:
             pod.is_ready = True
             self.stage.api.put(_with_ready(self._object(pod), is_ready=True))

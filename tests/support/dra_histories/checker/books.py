@@ -129,15 +129,20 @@ class Books:
         self.held = ev.Held()
         self.confined: Container[str] = ()
         """The workloads whose volumes may keep their pods off a node. No event shows which."""
+        self.colliding: set[str] = set()
+        self.rejected: list[tuple[float, Member]] = []
+        self.lost_at: dict[str, float] = {}
+        """When each node was last lost."""
         self.oldest_view = lambda _: -inf
         """Since when a scheduler that acts at this time may have missed an edit, while it is down or disturbed."""
 
-    def add(self, event: ev.Event) -> None:  # noqa: C901, PLR0912  a line for each kind
+    def add(self, event: ev.Event) -> None:  # noqa: C901, PLR0912, PLR0915  a line for each kind
         match event:
             case ev.QueueSet():
                 self.queues[event.name] = event
             case ev.NodeSet():
                 self.nodes[event.name] = event
+                self.lost_at |= {} if event.gpus else {event.name: self.now}
                 for gang in self.gangs.values() if event.is_cordoned or event.tainted or not event.gpus else ():
                     gang.lost_room |= bool(gang.needs.later and gang.running and gang.reached is None)
             case ev.Submitted():
@@ -170,6 +175,10 @@ class Books:
                 self._brake(event)
             case ev.Held():
                 self._hold(event)
+            case ev.Acted(ev.COLLIDE | ev.PART, name):
+                self.colliding ^= {name}
+            case ev.Acted(ev.REJECT, name):
+                self.rejected.append((self.now, self.pods[name]))
             case ev.PoolSet():
                 self.pool = event
         if isinstance(event, ev.Bound | ev.Needs):
@@ -213,6 +222,11 @@ class Books:
         withdrawn = [one for one in waiting if one.nomination[0] == self.now]
         losers = {one.gang for one in withdrawn if one.nomination in taken}
         return [one for one in withdrawn if one.gang in losers]
+
+    def keeps_rejecting(self, counts=lambda _time, _pod: True, slack: float = 0) -> bool:
+        """Whether three of the rejections that count were within 15 minutes, and the last within the past five."""
+        times = [time for time, pod in self.rejected if counts(time, pod)]
+        return len(times) >= 3 and times[-1] - times[-3] <= 900 + slack and self.now < times[-1] + 300 + slack
 
     def is_spared(self, workload: str) -> bool:
         """Whether the eviction back-off protects it now."""

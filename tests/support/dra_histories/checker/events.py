@@ -20,6 +20,9 @@ class QueueSet(NamedTuple):
 
 
 FAULTY = "DeviceFault"
+COLLISION = "Collision"
+COLLIDE, PART, REJECT = "collide with", "part from", "reject"
+"""What is done to a pod: another scheduler's pod gets its GPUs too, that pod ends, or kubelet rejects it."""
 
 
 class NodeSet(NamedTuple):

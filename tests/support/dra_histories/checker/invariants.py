@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from itertools import groupby
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Gang
+from dra_histories.checker.books import Books, Gang, Member
 from dra_histories.checker.last_retries import LastRetries
 from dra_histories.checker.launches import Launches
 from dra_histories.checker.places import Places
@@ -24,6 +24,7 @@ INVARIANTS = {
     "leak": "a node is reserved only for a job that waits",
     "limit": "no queue and no NodePool exceeds its limit",
     "device": "no device is given out twice",
+    "reject": "no pod goes to a node that keeps rejecting its like",
     "deadlock": "nothing waits for a pod whose end depends on a pod that it keeps out",
     "starve": "a job with a right to room starts within a bound behind a stream of small jobs",
     "waste": "room is kept only if lending it could delay a job that can be expected to start",
@@ -48,9 +49,9 @@ def violations(history: ev.History) -> list[ev.Violation]:
 
 
 def _step_of(entry: tuple[float, ev.Event]) -> tuple[float, type, bool]:
-    """Evictions for faults are a decision of their own, and the next one of that moment knows of them."""
+    """Evictions for faults and collisions are a decision of their own, of which the next one of that moment knows."""
     time, event = entry
-    return time, type(event), isinstance(event, ev.Evicted) and event.reason == ev.FAULTY
+    return time, type(event), isinstance(event, ev.Evicted) and event.reason in {ev.FAULTY, ev.COLLISION}
 
 
 class _Reader:
@@ -88,6 +89,7 @@ class _Reader:
         if kind is ev.Bound:
             bound = [books.pods[one.pod] for one in events]
             yield from bind_faults(books, bound)
+            yield from (("reject", f"{one.made.pod} is bound to {one.node}") for one in bound if self._is_doomed(one))
             self._places.bound([one.gang for one in bound])
         elif kind is ev.Acted:
             self._acted_at = self._disturbed_at = time
@@ -97,6 +99,15 @@ class _Reader:
         gangs = dict.fromkeys(one.gang for one in books.pods.values() if one.node)
         self._in_part = {gang: self._in_part.get(gang, time) for gang in gangs if gang.is_in_part}
         self._awaits = {gang: awaits_victims_until(books, gang) for gang in self._in_part}
+
+    def _is_doomed(self, pod: Member) -> bool:
+        """Whether this scheduler has seen the node's device plugin fail the pod's workload again and again."""
+
+        def counts(time: float, other: Member) -> bool:
+            is_alike = (other.node, other.made.workload) == (pod.node, pod.made.workload)
+            return is_alike and time > max(self._books.down_until, self._books.lost_at.get(pod.node, 0))
+
+        return bool(pod.made.gpus) and not pod.devices and self._books.keeps_rejecting(counts, slack=-1)
 
     def _overdue(self) -> Iterator[tuple[str, str]]:
         books = self._books

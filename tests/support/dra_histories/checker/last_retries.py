@@ -8,7 +8,7 @@ from dra_histories.checker.asks import Ask, can_start, victims_of
 from dra_histories.checker.books import Books, Gang, has
 from dra_histories.checker.places import HARMLESS, POD_FAILURES
 
-OPTIONAL = frozenset({ev.MOVED, ev.GANG_MOVED, ev.FAULTY})
+OPTIONAL = frozenset({ev.MOVED, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION})
 """The evictions to which there is always another way: to leave the pod alone."""
 FOR_OTHERS = frozenset({"Preempt", "Reclaim"})
 """The evictions that may use up a last retry. The invariant `right` judges them."""
@@ -44,7 +44,7 @@ class LastRetries:
                     self._needless[gang.workload.workload] = books.now, event
             case ev.Acted(verb, target) if verb not in HARMLESS:
                 self._needless.clear()
-                self._struck |= {target} if verb in POD_FAILURES else set()
+                self._struck |= {target} if verb in {*POD_FAILURES, ev.REJECT} else set()
             case ev.Gone(pod) if pod in self._struck:
                 self._struck.remove(pod)
                 self._lost_at[books.pods[pod].made.workload] = books.now
@@ -60,7 +60,7 @@ class LastRetries:
         """Whether its replacements exist, and have room or victims that nobody else is promised."""
         books = self._books
         pending = [one for one in gang.members if not one.node]
-        is_busy = books.terminating or books.promised
+        is_busy = books.terminating or books.promised or books.colliding or books.keeps_rejecting()
         if is_busy or books.held.has_others or gang.workload.in_one_rack or gang.workload.workload in books.confined:
             return False
         ask, running = Ask(gang, [one.made.gpus for one in pending]), [one for one in books.pods.values() if one.runs]

@@ -20,13 +20,21 @@ class Evictions:
 
     def __init__(self, books: Books, evicted: list[ev.Evicted], disturbed_at: float) -> None:
         self._books, self._disturbed_at = books, disturbed_at
-        self._victims = {books.pods[one.pod]: one for one in evicted if one.reason != ev.FAULTY}
+        self._victims = {books.pods[one.pod]: one for one in evicted if one.reason not in {ev.FAULTY, ev.COLLISION}}
+        self._giving_way = [one.pod for one in evicted if one.reason == ev.COLLISION]
         self._faulty = [books.pods[one.pod] for one in evicted if one.reason == ev.FAULTY]
 
     def faults(self) -> Iterator[tuple[str, str]]:
         """Yield the invariants that are broken, each with a sentence."""
         for pod in (one for one in self._faulty if not self._books.is_faulty(one)):
             yield "right", f"{pod.made.pod} is evicted for a fault, though its GPUs have none"
+        contested = {self._books.known[one].node for one in self._books.colliding}
+        for name in self._giving_way:
+            pod = self._books.pods[name]
+            # A device plugin's GPUs have no names, so any pod may go that has not started.
+            is_alike = not pod.devices and pod.node in contested and self._books.now <= pod.bound_at + ROUNDING
+            if name not in self._books.colliding and not is_alike:
+                yield "right", f"{name} gives way, though it has started or collides with nobody"
         for pod, eviction in self._victims.items():
             by = self._books.known.get(eviction.preemptor)
             if pod.gang.workload.is_kueues or (by and by.gang.workload.is_kueues):

@@ -52,7 +52,7 @@ class Waits:
         waiting = asks(books) if books.now < end else []
         while books.now < end:
             is_up = books.now >= books.down_until
-            found = list(self._states(waiting)) if waiting and is_up else []
+            found = list(self._states(waiting)) if waiting and is_up and not books.keeps_rejecting() else []
             self._since = {one: self._since.get(one, books.now) for one in found}
             books.now = min(books.now + LOOK_SECONDS, end) if waiting else end
             for (invariant, text), since in self._since.items():

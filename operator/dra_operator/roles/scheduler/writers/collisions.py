@@ -33,8 +33,16 @@ def report_collisions(reports: Iterable[CollisionReport], report_event: ReportEv
 
 async def version_giving_way(api: Api, pod: Pod, rivals: Sequence[Pod]) -> str | None:
     """Return the pod's resourceVersion, or None if one of the pods has moved on since. Raises `ApiError`."""
-    for known in (*rivals, pod):
-        raw = await get_or_none(api, PODS.object_path(known.key))
-        if raw is None or not is_staying(now := read_as(Pod, raw)) or now.metadata.uid != known.metadata.uid:
+    for rival in rivals:
+        if await _still_staying(api, rival) is None:
             return None
-    return None if now.has_started or now.is_admitted != pod.is_admitted else now.metadata.resource_version
+    now = await _still_staying(api, pod)
+    if now is None or now.has_started or now.is_admitted != pod.is_admitted:
+        return None
+    return now.metadata.resource_version
+
+
+async def _still_staying(api: Api, known: Pod) -> Pod | None:
+    raw = await get_or_none(api, PODS.object_path(known.key))
+    now = None if raw is None else read_as(Pod, raw)
+    return now if now is not None and is_staying(now) and now.metadata.uid == known.metadata.uid else None
