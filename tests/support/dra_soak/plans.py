@@ -31,6 +31,8 @@ FIRST_MIXED = 2_000_000
 """From this one on it has one again, and the invariants about waiting. Two seeds in three play a mixed history."""
 FIRST_FULL = 2_700_000
 """From this one on, most seeds also have volumes, forced deletions, and the groups of other systems."""
+FIRST_AUTOSCALED = 4_000_000
+"""From this one on, the seeds without a NodePool have Cluster Autoscaler."""
 GROUPS = {KUBERNETES, VOLCANO, COSCHEDULING}
 
 
@@ -68,6 +70,15 @@ class Storm(NamedTuple):
     rate: float
 
 
+class NodeGroup(NamedTuple):
+    """Cluster Autoscaler has `most` nodes at a time. The second one of a scan takes half as long again to boot."""
+
+    most: int
+    boot_seconds: int
+    unneeded_seconds: int
+    sold_out_until: float = 0
+
+
 class SoakPlan(NamedTuple):
     seed: int
     nodes: tuple[NodeSet, ...]
@@ -85,6 +96,7 @@ class SoakPlan(NamedTuple):
     storage: StoragePlan | None = None
     impatient: tuple[str, ...] = ()
     """The workloads whose terminating pods are deleted by force."""
+    node_group: NodeGroup | None = None
 
     @property
     def is_sharded(self) -> bool:
@@ -102,11 +114,23 @@ def soak_plan(seed: int) -> SoakPlan:
     dice, known = Random(f"full {seed}"), plan.steps
     for add in (_with_other_groups, _with_volumes, _with_forced_deletions):
         plan = add(dice, plan) if dice.random() < 0.75 else plan
+    if seed >= FIRST_AUTOSCALED and not plan.machines:
+        plan = _with_node_group(dice, plan)
     # Idle replicas cost time.
     steps = sorted((one for one in plan.steps if one.time < known[-1].time + 120), key=lambda one: one.time)
     lease = int(dict(plan.settings)["DRA_LEASE_SECONDS"])
     blows = [_blow(dice, one.time - 1, lease) for one in steps if one not in known and dice.random() < 0.25]
     return plan._replace(steps=tuple(steps), blows=tuple(sorted((*plan.blows, *blows))))
+
+
+def _with_node_group(dice: Random, plan: SoakPlan) -> SoakPlan:
+    """Return the plan with an autoscaler, and with no limit far above the size of the cluster."""
+    sold_out = dice.choice([0, dice.choice(plan.steps).time])
+    group = NodeGroup(dice.randint(1, 3), dice.choice([40, 100, 250]), dice.choice([20, 60]), sold_out)
+    most = sum(one.gpus for one in plan.nodes) + dice.choice([0, 4])
+    queues = tuple(one._replace(limit=min(one.limit, most)) for one in plan.queues)
+    turn = "DRA_AUTOSCALER_TURN_SECONDS", dice.choice(["120", "900"])
+    return plan._replace(node_group=group, queues=queues, settings=(*plan.settings, turn))
 
 
 def _with_other_groups(dice: Random, plan: SoakPlan) -> SoakPlan:

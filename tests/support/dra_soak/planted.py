@@ -13,13 +13,16 @@ from dra_binder.plan import Bound
 from dra_binder.steps import read_pod
 from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
+from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
 from dra_scheduling.volumes.node_volumes import NodeVolumes
-from dra_soak.plans import FIRST_FULL, FIRST_MIXED
+from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MIXED
 
 _WRITE_HOLDS = HoldWriter._replace
 _COUNT_VOLUMES = NodeVolumes._count  # noqa: SLF001  it is replaced
+_TAKE_TURNS = PodStatusWriter.take_turns
+_MARKS = "dra_operator.roles.scheduler.writers.node_marks"
 _KUEUE = "dra_scheduling.jobs.sources.kueue_workloads"
 
 
@@ -40,6 +43,10 @@ class Plant(NamedTuple):
 
 def _nothing(*_, **__) -> None:
     return None
+
+
+def _only_begin_turns(writer, asks) -> None:
+    _TAKE_TURNS(writer, {uid: True for uid, is_asking in asks.items() if is_asking})
 
 
 async def _nothing_later(*_, **__) -> int:
@@ -219,6 +226,13 @@ PLANTED = {
         FIRST_FULL,
     ),
     "split-workload": Plant("a Workload of Kueue needs one pod", {f"{_KUEUE}._counts": lambda *_: {"": 1}}, FIRST_FULL),
+    "endless-turn": Plant(
+        "a pod whose turn has ended still asks for a node",
+        {"dra_operator.roles.scheduler.writers.pod_status.PodStatusWriter.take_turns": _only_begin_turns},
+        FIRST_AUTOSCALED,
+    ),
+    "no-marks": Plant("a held node is not marked", {f"{_MARKS}.NodeMarkWriter.submit": _nothing}, FIRST_AUTOSCALED),
+    "kept-marks": Plant("a mark outlasts its hold by a day", {f"{_MARKS}.LINGER_SECONDS": 86_400}, FIRST_AUTOSCALED),
     "kueue-victim": Plant("the pods of Kueue are victims like any others", {f"{_KUEUE}.KUEUE": ""}, FIRST_FULL),
     "unadmitted": Plant("an evicted Workload counts as admitted", {f"{_KUEUE}._why_stopped": lambda _: ""}, FIRST_FULL),
     "no-readmission": Plant(

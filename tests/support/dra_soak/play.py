@@ -15,6 +15,7 @@ from dra_histories.checker import events as ev
 from dra_histories.failures import told
 from dra_histories.manifests import GROUPS
 from dra_histories.plans import COSCHEDULING, KUBERNETES, KUEUE, VOLCANO, Step
+from dra_soak.autoscaler import SoakAutoscaler
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import TwoShards
@@ -86,6 +87,8 @@ class _Game:
         self._network.tap = self._checker.safety.answered
         self._division = TwoShards(self._world, plan) if plan.is_sharded else None
         self._outside = SoakOutside(self._world, plan)
+        if plan.node_group:
+            SoakAutoscaler(self._world, plan, self._counts)
         self._storms = Storms(self._world, self._network, plan, self._checker, self._outside)
 
     def play(self) -> Outcome:

@@ -37,6 +37,8 @@ class SoakWorld:
         self.evicted: Callable[[dict], ev.Evicted] = lambda raw: ev.Evicted(raw["metadata"]["name"], "")
         self.webhooks: list[Callable[[dict], dict]] = []
         """Each returns an object that is about to be written with what it adds."""
+        self.readers: list[Callable[[ev.Event], None]] = []
+        """Each is shown an event before the books are."""
         self._uids: dict[LivePod, str] = {}
         self._saved: dict[tuple[str, str, str], dict] = {}
         self._nodes: dict[str, ev.NodeSet] = {}
@@ -56,6 +58,8 @@ class SoakWorld:
     def note(self, event: ev.Event) -> None:
         self.books.now = self.now
         self.history.append((self.books.now, event))
+        for reader in self.readers:
+            reader(event)
         self.books.add(event)
 
     def after(self, seconds: float, action: Callable, *arguments) -> None:

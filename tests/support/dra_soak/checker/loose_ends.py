@@ -1,10 +1,10 @@
 """What may be so for a while, and must not last: leaks, gangs in part, and jobs that wait beside room."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books
+from dra_histories.checker.books import Books, Gang
 from dra_histories.checker.rights import awaits_victims_until
 from dra_histories.checker.room import idle_faults
 from dra_soak.checker.eviction_rights import announces_terms, has_ended
@@ -18,7 +18,7 @@ SPECIAL = "resource.kubernetes.io/extended-resource-claim"
 Faults = Iterator[tuple[str, str]]
 
 
-def loose_ends(stored: Stored, books: Books) -> Faults:
+def loose_ends(stored: Stored, books: Books, awaits_launch: Callable[[Gang], bool] = lambda _: False) -> Faults:
     """Yield each leak, excess and gang in part. The sentence stays the same while its cause lasts."""
     for leaks in (_claims(stored), _holds(stored, books), _machines(stored, books), _terminating(stored)):
         yield from (("leak", text) for text in leaks)
@@ -28,7 +28,7 @@ def loose_ends(stored: Stored, books: Books) -> Faults:
         # A budget or its own back-off may forbid to evict the rest. `idle_jobs` judges a gang that is never stale.
         braked = books.spared_until.get(gang.workload.workload, 0)
         is_spared = gang.workload.budget or gang.lost_room or books.now < max(gang.waits_until, braked)
-        is_spared = is_spared or gang.workload.is_never_stale
+        is_spared = is_spared or gang.workload.is_never_stale or awaits_launch(gang)
         if gang.is_in_part and not is_spared and awaits_victims_until(books, gang) < books.now:
             yield "part", f"{gang.name} runs in part: {', '.join(one.made.pod for one in gang.running)}"
 

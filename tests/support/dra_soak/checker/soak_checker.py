@@ -5,7 +5,10 @@ from collections.abc import Mapping
 
 from dra_histories.checker import events as ev
 from dra_histories.checker import invariants
+from dra_histories.checker.books import Gang
+from dra_histories.checker.launches import Launches
 from dra_soak.checker.admissions import AdmissionJudge
+from dra_soak.checker.autoscaling import excess_demand, wrong_marks
 from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
 from dra_soak.checker.loose_ends import loose_ends
 from dra_soak.checker.records import braked, held
@@ -24,13 +27,17 @@ INVARIANTS = {
     "right": "every eviction has a right",
     "part": "no gang starts in part, or stays so",
     "leak": "no claim, BindRequest, hold or machine is left over",
+    "demand": "no queue asks autoscalers for more than its limit",
+    "mark": "a node is marked for autoscalers while it is held and no longer, and a user's mark stays",
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
-    **{name: invariants.INVARIANTS[name] for name in ("deadlock", "starve", "waste", "invert", "failure")},
+    **{name: invariants.INVARIANTS[name] for name in ("deadlock", "starve", "waste", "invert", "failure", "launch")},
     "crash": "nothing raises an exception",
 }
 LOOSE_SECONDS = 300.0
 """So long a loose end may last while there are no faults, not even in their aftermath."""
+SHOWN_SECONDS = 30.0
+"""The same for what autoscalers act on."""
 
 
 class SoakChecker:
@@ -49,6 +56,8 @@ class SoakChecker:
             AdmissionJudge(world, self.trouble, counts),
         ):
             self.safety.add(judge.by_kind)
+        self._launches = Launches(world.books)
+        world.readers.append(self._judge_launches)
         self.waiting: Waiting | None = None
         world.stored.listen("EvictionRecord", self._record_changed)
 
@@ -64,12 +73,29 @@ class SoakChecker:
         """Find the loose ends, and report one that has lasted too long."""
         world = self._world
         world.books.now = now = world.now
-        self.loose = {one: self.loose.get(one, now) for one in loose_ends(world.stored, world.books)}
+        stored, books = world.stored, world.books
+        ends = (
+            *loose_ends(stored, books, self._awaits_launch),
+            *excess_demand(stored, books),
+            *wrong_marks(stored, books),
+        )
+        self.loose = {one: self.loose.get(one, now) for one in ends}
         for (invariant, text), since in self.loose.items():
-            if now > max(since, self.trouble.ends_at) + LOOSE_SECONDS:
+            if now > max(since, self.trouble.ends_at) + (
+                SHOWN_SECONDS if invariant in {"demand", "mark"} else LOOSE_SECONDS
+            ):
                 self.broken(invariant, f"{text}, since {since:.0f}s")
         for invariant, text in self.waiting.faults(now) if self.waiting else ():
             self.broken(invariant, text)
+
+    def _awaits_launch(self, gang: Gang) -> bool:
+        # A new leader begins to wait anew.
+        return self._world.now < self._launches.excuse_until(gang, max(gang.lost_at, self.trouble.ends_at))
+
+    def _judge_launches(self, event: ev.Event) -> None:
+        for fault in self._launches.see(event):
+            if self._world.now > self.trouble.ends_at:
+                self.broken(*fault)
 
     def _record_changed(self, old: dict | None, new: dict | None) -> None:
         if (event := braked(new, EPOCH)) not in {None, braked(old, EPOCH)}:
