@@ -13,10 +13,12 @@ from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.queue_limits import CLAIM_OF_ANOTHER_QUEUE, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, QueueSums, Stage
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.inventory.foreign_launches import NOT_TRIGGERED, TRIGGERED
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.holds import whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
 
@@ -67,6 +69,7 @@ class _Request:
     job: Job
     pods: Sequence[Pod]
     line: _Line
+    overtime: float = 0.0
 
 
 class AutoscalerDemand:
@@ -152,12 +155,18 @@ class AutoscalerDemand:
         return changes
 
     def _end_turn(self, request: _Request) -> None:
-        if any(one.is_whole_node for one in self._cluster.holds.held_for(request.job.key)):
-            # Its first nodes have come. These holds end by themselves if the others do not.
+        if request.job.is_gang and request.overtime < LAUNCH_SECONDS and self._has_nodes_coming(request):
+            request.overtime += _OVERTIME_SECONDS
             self._turns[request] = self._now + _OVERTIME_SECONDS
         else:
             self._stop(request)
-            request.line.since = self._now
+            request.line.since, request.overtime = self._now, 0.0
+
+    def _has_nodes_coming(self, request: _Request) -> bool:
+        """Whether it would lose nodes with its turn. The next gang would fit them, and so get no Event and no hold."""
+        last_time = self._cluster.inventory.foreign.last_time
+        is_triggered = any(last_time(pod, TRIGGERED) > last_time(pod, NOT_TRIGGERED) for pod in request.pods)
+        return is_triggered or any(one.is_whole_node for one in self._cluster.holds.held_for(request.job.key))
 
     def _trim(self, line: _Line) -> None:
         """Stop the newest requests for which there is no room any more."""
