@@ -2,6 +2,8 @@
 
 from asyncio import sleep
 
+import pytest
+
 from dra_histories.manifests import manifest
 from dra_soak.small_site import SmallSite
 
@@ -11,8 +13,8 @@ def set_limit(site: SmallSite, gpus: int) -> None:
     site.server.put(manifest("scheduling.run.ai/v2", "Queue", "default-queue", spec=spec))
 
 
-def backlog() -> SmallSite:
-    site = SmallSite(gpus=1, DRA_LEASE_SECONDS="90")
+def backlog(gpus: int = 1, **settings: str) -> SmallSite:
+    site = SmallSite(gpus=gpus, DRA_LEASE_SECONDS="90", **settings)
     set_limit(site, 8)
     for name in "abcdef":
         site.add_pod(name, 4)
@@ -41,6 +43,16 @@ def test_pods_take_turns_and_at_no_moment_ask_for_more_than_the_limit_even_acros
         assert max(map(len, seen)) == 2
 
     backlog().run(story)
+
+
+@pytest.mark.parametrize(("published", "pods"), [(1, "a"), (0, "ab")])
+def test_gpus_that_could_be_partitions_count_as_the_published_ones_do(published: int, pods: str) -> None:
+    async def story(site: SmallSite) -> None:
+        set_limit(site, 7)
+        await sleep(10)
+        assert asking(site) == pods
+
+    backlog(published, DRA_GPU="gpu.nvidia.com,nvidia.com/gpu,counter=memory").run(story)
 
 
 def test_the_demand_follows_the_limit_and_what_the_queue_runs() -> None:

@@ -17,7 +17,7 @@ from dra_scheduling.inventory.foreign_launches import NOT_TRIGGERED, TRIGGERED
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.holds import whole_amounts
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
@@ -56,6 +56,7 @@ class _Line:
     key: Hashable
     rank: _Rank
     entry: ChargeEntry
+    """A request needs room for the least, and then counts as expected."""
     since: float
     """When it began to wait, or its last turn began or ended."""
     asking: dict["_Request", None] = field(default_factory=dict)
@@ -250,15 +251,31 @@ class AutoscalerDemand:
         return request
 
     def _line_for(self, job: Job, pods: Sequence[Pod], rank: _Rank) -> _Line:
-        least = Counter(self._cluster.charges.least_demand(pods))
+        charges, paid = self._cluster.charges, Counter[str]()
+        expected, least = Counter(charges.demand(pods)), Counter(charges.least_demand(pods))
+        if least != expected and not self._may_cost_less(pods, expected - least):
+            least = expected
         for hold in self._cluster.holds.held_for(job.key) if rank is _Rank.REPAIR else ():
             # The queue pays for the places of lost members already.
-            least -= Counter(whole_amounts(hold.charge.amounts) if hold.charge else {})
+            paid += Counter(whole_amounts(hold.charge.amounts) if hold.charge else {})
+        demand = ChargeRange(dict(least - paid), dict(expected - paid))
         payer, selector = Payer(job.queue, Stage.PLACED, job.is_preemptible), pods[0].spec.node_selector
         gang = job.key if rank is _Rank.SURPLUS else None
         # Other machines may be on sale, so a pod that selects them does not wait for a whole backlog.
-        key = rank, payer, job.priority, gang, frozenset(least.items()), frozenset(selector.items())
-        return _Line(key, rank, ChargeEntry(payer, ChargeRange.exactly(dict(least))), self._now)
+        key = (
+            rank,
+            payer,
+            job.priority,
+            gang,
+            *(frozenset(one.items()) for one in (demand.least, demand.expected, selector)),
+        )
+        return _Line(key, rank, ChargeEntry(payer, demand), self._now)
+
+    def _may_cost_less(self, pods: Sequence[Pod], resources: Iterable[str]) -> bool:
+        """Whether the expected charge is a guess: a claim has alternatives, or no device shows what one counts."""
+        claims = filter(None, (self._cluster.claims.get(key) for pod in pods for key in claim_keys(pod).values()))
+        has_alternatives = any(one.first_available for claim in claims for one in claim.spec.devices.requests)
+        return has_alternatives or not all(map(self._cluster.charges.total().get, resources))
 
     def _remove(self, keys: set[ObjectKey]) -> float | None:
         """Take pods out of their requests, and return when the first of their turns would have ended."""
