@@ -31,13 +31,14 @@ def excess_demand(stored: Stored, books: Books) -> Iterator[tuple[str, str]]:
             yield "demand", f"the pods of queue {queue.name} ask for more than its limit"
 
 
-def wrong_marks(stored: Stored, books: Books) -> Iterator[tuple[str, str]]:
+def wrong_marks(stored: Stored, books: Books, *, is_autoscaled: bool) -> Iterator[tuple[str, str]]:
+    """Without an autoscaler no mark is missed, so that a HoldSet that is left over shows as the leak that it is."""
     holds = (one for one in all_holds(stored) if one["kind"] not in {"cooldown", "quota"})
     held = {one["node"] for one in holds if not one.get("reservation", {}).get("isEmptied")}
     for (_, name), node in stored.of("Node").items():
         annotations = node["metadata"].get("annotations", {})
         wanted = MARKS if name in held else {SCALE_DOWN_DISABLED} if KEPT_BY_USER in annotations else set()
-        if lacking := wanted - annotations.keys():
+        if is_autoscaled and (lacking := wanted - annotations.keys()):
             yield "mark", f"node {name} lacks {min(lacking)}"
         # No HoldSet shows that a machine is held for a gang, or has the rest of one.
         is_awaited = stored.get("NodeClaim", "", name) and (held or not all(one.node for one in books.pods.values()))

@@ -56,7 +56,7 @@ class SoakChecker:
             AdmissionJudge(world, self.trouble, counts),
         ):
             self.safety.add(judge.by_kind)
-        self._launches = Launches(world.books)
+        self._launches, self._is_autoscaled = Launches(world.books), False
         world.readers.append(self._judge_launches)
         self.waiting: Waiting | None = None
         world.stored.listen("EvictionRecord", self._record_changed)
@@ -77,7 +77,7 @@ class SoakChecker:
         ends = (
             *loose_ends(stored, books, self._awaits_launch),
             *excess_demand(stored, books),
-            *wrong_marks(stored, books),
+            *wrong_marks(stored, books, is_autoscaled=self._is_autoscaled),
         )
         self.loose = {one: self.loose.get(one, now) for one in ends}
         for (invariant, text), since in self.loose.items():
@@ -93,6 +93,7 @@ class SoakChecker:
         return self._world.now < self._launches.excuse_until(gang, max(gang.lost_at, self.trouble.ends_at))
 
     def _judge_launches(self, event: ev.Event) -> None:
+        self._is_autoscaled |= isinstance(event, ev.Autoscaled)
         for fault in self._launches.see(event):
             if self._world.now > self.trouble.ends_at:
                 self.broken(*fault)

@@ -23,13 +23,12 @@ class DemandSampler:
 
     def beyond_limits(self, decisions: Decisions, ignored: Container[str]) -> frozenset[str]:
         """Return the UIDs of the refused pods that have to wait for their turn."""
-        beyond = frozenset[str]()
         with self._delivering():
             if not self._is_in_term():
                 self._is_in_term = self._term.of_decisions()
                 self._demand.take_over(monotonic())
-            beyond = self._demand.beyond_limits(decisions.conditions, monotonic(), ignored)
-        return beyond
+            return self._demand.beyond_limits(decisions.conditions, monotonic(), ignored)
+        return frozenset()
 
     def run(self, now: float) -> float:
         """Review the turns, and return when to do so again."""
