@@ -8,8 +8,10 @@ from dra_operator.settings import DEFAULT_NAMESPACE, Role, Settings
 USUAL = Settings(namespace=DEFAULT_NAMESPACE)
 
 
-def deployed(*, is_of_helm):
-    settings = Settings(roles=frozenset({Role.SCHEDULER}), namespace="own", scheduler_name=frozenset({"gpu"}))
+def deployed(*, is_of_helm, opt_in=""):
+    settings = Settings(
+        roles=frozenset({Role.SCHEDULER}), namespace="own", scheduler_name=frozenset({"gpu"}), opt_in=opt_in
+    )
     parts = {"namespace": "own", "name": "a", "account": "a", "image": "a", "wanted": 1, "ready": 1}
     return (OperatorDeployment(**parts, settings=settings, is_of_helm=is_of_helm),)
 
@@ -19,6 +21,7 @@ def deployed(*, is_of_helm):
     [
         ((), "`dra install --no-operator | kubectl apply -f -`"),
         (deployed(is_of_helm=False), "`dra install --no-operator --namespace own --set DRA_SCHEDULER_NAME=gpu |"),
+        (deployed(is_of_helm=False, opt_in='{"allDevices":true}'), "with the same --all-devices"),
         (deployed(is_of_helm=True), "(Helm: optIn.enabled=true)"),
     ],
 )

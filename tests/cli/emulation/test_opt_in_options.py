@@ -3,6 +3,7 @@
 import json
 
 from dra_cases.command import dra
+from dra_cases.web_sites import site_of_files
 
 INPUT = """
 {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: team}}
@@ -37,3 +38,13 @@ def test_check_misses_no_queue_for_a_guest():
 
 def test_explain_says_that_a_pod_is_a_guest():
     assert "a guest" in dra("explain", "pod", "train-1", "-f", "-", "-o", "wide", OPTIONS, text=INPUT).out
+
+
+def test_the_web_view_shows_a_guest_and_misses_no_queue(tmp_path):
+    (tmp_path / "input.yaml").write_text(INPUT)
+    site = site_of_files("-f", tmp_path, OPTIONS)
+
+    link = "/jobs/default/train-1/Pod"
+
+    assert "a guest" in site.get(link).html
+    assert not any("does not exist" in site.get(path).html for path in ("/", "/queues", link))
