@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.ledger import Ledger
-from dra_scheduling.inbound.inbound_pods import EVERYWHERE, InboundPods
+from dra_scheduling.inbound.inbound_pods import InboundPods
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.state.node_state import NodeState
 
@@ -30,7 +30,7 @@ def amount_contest(inbound: InboundPods, node: str, left: Mapping[str, int]) -> 
         return None
     coming = Counter[str]()
     for key, equal in sorted(inbound.waiting.for_node(node)):
-        count, until = inbound.waiting.under_way(key, _opened(inbound, key, state), inbound.now)
+        count, until = inbound.waiting.under_way(key, inbound.opened(key, state), inbound.now)
         need = inbound.fit_of(key).need_on(state) if count and not equal.demand.pod.spec.node_name else None
         if need is None or not inbound.fits(key, state):
             continue
@@ -62,7 +62,7 @@ def device_contest(inbound: InboundPods, node: str, ours: Selects, written_at: f
             fit = inbound.fit_of(key)
             if not fit.selects(fit.need_on(state), pool) & wanted:
                 continue
-            opened = max((_opened(inbound, key, state), *(equal.opened.values() if is_wide else ())))
+            opened = max((inbound.opened(key, state), *(equal.opened.values() if is_wide else ())))
             count, until = waiting.under_way(key, opened, inbound.now, written_at)
             if count and (is_wide or inbound.fits(key, state, ledger)):
                 return Contest(equal.demand.pod.spec.scheduler_name, until)
@@ -82,11 +82,3 @@ def left_with(state: NodeState, asked: Mapping[str, int], uncounted: Iterable[Ma
         for name in left:
             left[name] -= amounts.get(name, 0)
     return left
-
-
-def _opened(inbound: InboundPods, key: str, state: NodeState) -> float:
-    """Return when the node last came to have room for such pods, as far as that can be told."""
-    node, renewed, fit = state.node.name, inbound.renewed, inbound.fit_of(key)
-    pools = (one for one in inbound.pools.on_node(state.place) if str(one.key) in renewed) if fit.has_devices else ()
-    places = (EVERYWHERE, node, *(str(one.key) for one in pools if fit.selects(fit.need_on(state), one)))
-    return max(inbound.waiting.by_key[key].opened.get(node, 0.0), *(renewed.get(one, 0.0) for one in places))

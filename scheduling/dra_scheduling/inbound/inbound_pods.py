@@ -4,7 +4,7 @@ The loop has one for its decisions. Each writing process has another for the mom
 appear after a decision.
 """
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
@@ -26,8 +26,6 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.state.node_state import NodeState, charge_of
 from dra_scheduling.wire import KubernetesObject, key_of
 
-LATE_REFUSAL_SECONDS = 5.0
-"""A refusal that is seen so soon after room came free may have been decided before."""
 SIBLING_SECONDS = 2.0
 """Controllers double their batches of pods. So after a new pod, as many again are expected for so long."""
 LONGEST_DEVICE_BATCH = 300.0
@@ -59,7 +57,7 @@ class InboundState(Value, frozen=True, kw_only=True):
     now: float = 0.0
     pods: tuple[FollowedPod, ...] = ()
     equal: dict[str, EqualPods] = field(default_factory=dict)
-    served: dict[str, float] = field(default_factory=dict)
+    served: dict[str, tuple[tuple[float, float], ...]] = field(default_factory=dict)
     progress: dict[str, tuple[tuple[float, float], ...]] = field(default_factory=dict)
     renewed: dict[str, float] = field(default_factory=dict)
     siblings: tuple[tuple[str, float, float, int], ...] = ()
@@ -98,9 +96,10 @@ class InboundPods:
             now=self.now,
             pods=tuple(self._pods.values()),
             equal={
-                key: replace(one, ways=dict(one.ways), opened=dict(one.opened)) for key, one in waiting.by_key.items()
+                key: replace(one, ways=dict(one.ways), opened=dict(one.opened), reopened=dict(one.reopened))
+                for key, one in waiting.by_key.items()
             },
-            served=dict(waiting.served),
+            served={key: tuple(times) for key, times in waiting.served.items()},
             progress={name: tuple(times) for name, times in waiting.progress.items()},
             renewed=dict(self.renewed),
             siblings=tuple((key, *times) for key, times in self._siblings.items()),
@@ -115,7 +114,8 @@ class InboundPods:
             for name, way in equal.ways.items():
                 waiting.put(name, key, equal.demand, way)
             waiting.by_key[key].opened.update(equal.opened)
-        waiting.served.update(state.served)
+            waiting.by_key[key].reopened.update(equal.reopened)
+        waiting.served.update((key, list(times)) for key, times in state.served.items())
         waiting.progress.update((name, list(times)) for name, times in state.progress.items())
         self._pods, self._users = {}, {}
         for one in state.pods:
@@ -129,8 +129,8 @@ class InboundPods:
         is_first, self.now = not self.now, max(now, self.now)
         if is_first:
             for key, equal in self.waiting.by_key.items():
-                for name in equal.ways:
-                    self.waiting.put(name, key, equal.demand, Way(arrived=now, since=now))
+                for name, way in equal.ways.items():
+                    self.waiting.put(name, key, equal.demand, replace(way, arrived=now, since=now))
         while self._siblings and self.next_time() <= now:
             del self._siblings[key := next(iter(self._siblings))]
             self.waiting.drop(key)
@@ -162,9 +162,9 @@ class InboundPods:
             self._templates[key_of(value)] = value
         elif self and isinstance(value, ResourceSlice):
             self.renewed[value.spec.node_name or str(PoolKey(value.spec.driver, value.spec.pool.name))] = self.now
-        elif self and isinstance(value, DeviceClass):
+        elif isinstance(value, DeviceClass):
             self._fits.clear()
-            self.renewed[EVERYWHERE] = self.now
+            self.renewed.update({EVERYWHERE: self.now} if self else {})
 
     def remove(self, kind: type[KubernetesObject], key: ObjectKey) -> None:
         """Forget an object."""
@@ -175,8 +175,10 @@ class InboundPods:
             self._set_claim(key, None)
         elif kind is Node:
             self.room.set_node(key.name, None)
-            for times in (self.renewed, *(one.opened for _, one in self.waiting.for_node(key.name))):
-                times.pop(key.name, None)
+            self.renewed.pop(key.name, None)
+            for _, equal in self.waiting.for_node(key.name):
+                equal.opened.pop(key.name, None)
+                equal.reopened.pop(key.name, None)
         elif kind is ResourceClaimTemplate:
             self._templates.pop(key, None)
         elif kind is DeviceClass:
@@ -212,19 +214,54 @@ class InboundPods:
         reach = self.pools.reach_of(pool)
         return reach.is_everywhere or len(reach.nodes) > 1
 
+    def opened(self, key: str, state: NodeState) -> float:
+        """Return when the node may last have come to have room for such pods."""
+        again = self.waiting.by_key[key].reopened
+        return max(self._seen_to_open(key, state), again.get(state.node.name, 0.0), again.get(EVERYWHERE, 0.0))
+
+    def _seen_to_open(self, key: str, state: NodeState) -> float:
+        node, renewed, fit = state.node.name, self.renewed, self.fit_of(key)
+        pools = (one for one in self.pools.on_node(state.place) if str(one.key) in renewed) if fit.has_devices else ()
+        places = (EVERYWHERE, node, *(str(one.key) for one in pools if fit.selects(fit.need_on(state), one)))
+        return max(self.waiting.by_key[key].opened.get(node, 0.0), *(renewed.get(one, 0.0) for one in places))
+
     @contextmanager
-    def _freeing(self, nodes: Iterable[str]) -> Iterator[None]:
-        """Note for which pods the block makes room. One that fitted before and did not come stays where it is."""
-        pairs = (
-            (key, one)
-            for one in filter(None, map(self.room.state, nodes))
-            for key, _ in self.waiting.for_node(one.node.name)
-        )
-        closed = [pair for pair in pairs if not self.fits(*pair)]
+    def _freeing(self, nodes: Iterable[str], *, of_devices: bool = False) -> Iterator[None]:
+        """Note for which pods the block makes room. One that surely fitted before and did not come stays away."""
+        closed: list[tuple[str, NodeState]] = []
+        for state in filter(None, map(self.room.state, nodes)):
+            fits = {key: self.fits(key, state) for key, _ in self.waiting.for_node(state.node.name)}
+            closed += ((key, state) for key in fits if not fits[key])
+            for key in self._crowded_out(filter(fits.get, fits), state, of_devices=of_devices):
+                self.waiting.by_key[key].reopened[state.node.name] = self.now
         yield
         for key, state in closed:
             if self.fits(key, state):
                 self.waiting.by_key[key].opened[state.node.name] = self.now
+
+    def _crowded_out(self, keys: Iterable[str], state: NodeState, *, of_devices: bool) -> list[str]:
+        """Return those of the fitting demands whose room may have gone to pods that are not written yet.
+
+        Pods that are on their way only for this reason do not count, or each release would prolong the last wait.
+        """
+        needs = {key: need for key in keys if (need := self.fit_of(key).need_on(state)) is not None}
+        counts = {key: self.waiting.under_way(key, self._seen_to_open(key, state), self.now)[0] for key in needs}
+        if of_devices:
+            wanting = [key for key, need in needs.items() if need.query is not None]
+            return wanting if any(map(counts.get, wanting)) else []
+        coming = Counter[str]()
+        for key, need in needs.items():
+            coming.update({name: counts[key] * amount for name, amount in need.node.items()})
+        left = {name: state.free.get(name, 0) - amount for name, amount in coming.items() if amount}
+        return [key for key, need in needs.items() if any(n and n > left.get(name, n) for name, n in need.node.items())]
+
+    def _call_off(self, pod: Pod) -> None:
+        """Take note that room may be free again which the pod was given unseen, and for which others were refused."""
+        waiting = self.waiting
+        waiting.note_progress(pod.spec.scheduler_name, self.now, self.now)
+        for key, equal in waiting.by_key.items():
+            if self.now < waiting.last_news(key) + waiting.seconds:
+                equal.reopened[EVERYWHERE] = self.now
 
     def _set_pod(self, pod: Pod, *, is_gone: bool) -> None:
         spec, meta = pod.spec, pod.metadata
@@ -233,6 +270,8 @@ class InboundPods:
         if (spec.node_name and meta.uid not in self._pods) or not self.is_foreign(pod):
             return
         if is_gone or meta.is_deleting or spec.scheduling_gates:
+            if meta.uid in self._pods and not spec.node_name:
+                self._call_off(pod)
             self._forget(meta.uid)
         else:
             self._follow(replace(self._pods[meta.uid], pod=pod) if meta.uid in self._pods else FollowedPod(pod=pod))
@@ -254,14 +293,16 @@ class InboundPods:
         old, new = (held_by("", one and one.status.allocation) for one in (before, claim))
         pools = sorted({one.pool_key for one in old.everything}) if old != new else []
         self.renewed.update((str(one), self.now) for one in pools if self.is_wide(one))
-        with self._freeing({node for one in pools if not self.is_wide(one) for node in self.pools.reach_of(one).nodes}):
+        nodes = {node for one in pools if not self.is_wide(one) for node in self.pools.reach_of(one).nodes}
+        with self._freeing(nodes, of_devices=True):
             self.room.set_claim(key, claim)
         if claim is not None and (owner := special_owner(claim)) in self._pods:
             self._set_followed(owner, replace(self._pods[owner], special=key))
         for uid in sorted(self._users.get(key, ())):
             # A throttled kube-scheduler writes the finalizers of all claims before the first allocation.
             if claim is not None and claim.status.allocation is None and claim.metadata.finalizers:
-                self.waiting.note_progress(uid, self.now, is_served=True)
+                self.waiting.note_served(uid, self.now)
+                self._note_progress(self._pods[uid].pod)
             self._follow(self._pods[uid])
 
     def _follow(self, followed: FollowedPod) -> None:
@@ -271,7 +312,8 @@ class InboundPods:
         name, before = demand.key, self._pods.get(uid)
         if before is None:
             way = Way(arrived=self.now, since=self.now)
-            if _refusal(pod) is None and not demand.node:
+            # A standby has no clock, and would expect it for ever.
+            if self.now and _refusal(pod) is None and not demand.node:
                 self._expect_sibling(name, demand)
         else:
             way = self._next_way(before, demand, name)
@@ -286,22 +328,45 @@ class InboundPods:
         """Return the times of a known pod after a change of it or of its claims."""
         pod, waiting, now = demand.pod, self.waiting, self.now
         uid, refusal = pod.metadata.uid, _refusal(pod)
-        known = waiting.key_of[uid]
-        way = waiting.by_key[known].ways[uid]
+        known, way = waiting.key_of[uid], waiting.way_of(uid)
         is_bound = pod.spec.node_name and not before.pod.spec.node_name
         if is_bound and (pod.has_claims or _refusal(before.pod) or self.fit_of(known).has_devices):
             self.wins.append(Win(time=now, scheduler=pod.spec.scheduler_name, node=demand.node, key=before.key))
-        if key != known or pod.status.nominated_node_name not in {"", before.pod.status.nominated_node_name}:
-            waiting.note_progress(uid, now, is_served=True)
+        named, was_named = pod.status.nominated_node_name, before.pod.status.nominated_node_name
+        if key != known or named not in {"", was_named}:
+            waiting.note_served(uid, now)
+            self._note_progress(pod, demand.node or named)
             self.departures += 1
             way = replace(way, since=now)
-        if refusal == _refusal(before.pod):
+        elif pod.status.resource_claim_statuses != before.pod.status.resource_claim_statuses:
+            # It is not tried before it has its claims.
+            way = replace(way, since=now)
+        is_news = _condition(pod) != _condition(before.pod)
+        if refusal is None and not pod.spec.node_name and (is_news or (was_named and not named)):
+            self._call_off(pod)
+            return Way(arrived=now, since=now)
+        if refusal is None or not is_news:
             return way
-        if refusal is None:
-            return replace(way, since=now)
-        waiting.note_progress(uid, now, is_served=False)
+        self._note_progress(pod)
         self.departures += 1
-        return replace(way, since=0.0, refused_for=max(way.arrived, now - LATE_REFUSAL_SECONDS))
+        # A refusal is written as late as anything else, but is decided after the last one was written.
+        return Way(
+            arrived=way.arrived,
+            since=0.0,
+            refused_for=max(way.arrived, way.refused_at, now - waiting.seconds),
+            refused_at=now,
+        )
+
+    def _note_progress(self, pod: Pod, node: str = "") -> None:
+        """Take note of a write for the pod. One that was refused joined the queue of writes when its `node` opened."""
+        waiting, uid = self.waiting, pod.metadata.uid
+        key, way = waiting.key_of[uid], waiting.way_of(uid)
+        if way.since and not way.refused_for:
+            waiting.note_progress(pod.spec.scheduler_name, way.arrived, self.now)
+        elif (state := self.room.state(node)) is not None:
+            start = way.since or self.opened(key, state)
+            if start and self.now < waiting.end(key, start):
+                waiting.note_progress(pod.spec.scheduler_name, start, self.now)
 
     def _nominate(self, demand: Demand, way: Way) -> None:
         """Count the pod once more on the node that its scheduler has named, whether or not it fits there yet."""
@@ -344,11 +409,13 @@ def _nominee(uid: str) -> str:
     return f"{uid} nominated"
 
 
+def _condition(pod: Pod) -> PodCondition | None:
+    return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
+
+
 def _refusal(pod: Pod) -> PodCondition | None:
     """Return the condition that no node takes the pod. After `SchedulerError` it is tried again at once."""
-    return next(
-        (one for one in pod.status.conditions if one.type == POD_SCHEDULED and one.reason == "Unschedulable"), None
-    )
+    return found if (found := _condition(pod)) and found.reason == "Unschedulable" else None
 
 
 def _special_key(followed: FollowedPod) -> ObjectKey | None:

@@ -5,9 +5,11 @@ refused. kube-scheduler does not write the same refusal twice, and may be dead, 
 progress. Progress with the pods that came before it counts, since a throttled scheduler writes in order.
 """
 
-from bisect import bisect_right
+from bisect import bisect_right, insort
 from collections.abc import Iterator
+from functools import partial
 from math import inf
+from typing import NamedTuple
 
 from msgspec import field
 
@@ -16,25 +18,40 @@ from dra_scheduling.model.base import Value
 
 NOMINATED_SECONDS = 600.0
 """As long as kube-scheduler waits for volumes and binding conditions on the node that it has named."""
+Progress = list[tuple[float, float]]
+"""When a pod came, and when it was worked on. Both rise."""
 
 
 class Way(Value, frozen=True, kw_only=True):
     """The times of one pod. It has set out at `since`, 0 if it was refused after that.
 
-    Its last refusal holds for the room that was free at `refused_for`.
+    Its last refusal was seen at `refused_at`, and holds for the room that was free at `refused_for`.
     """
 
     arrived: float
     since: float
     refused_for: float = 0.0
+    refused_at: float = 0.0
+
+
+class _Times(NamedTuple):
+    """The times of equal pods, each list sorted by itself."""
+
+    since: list[float]
+    refused_for: list[float]
+    refused_at: list[float]
 
 
 class EqualPods(Value, frozen=True, kw_only=True):
-    """The pods with one demand, by name. `opened` says when nodes last came to have room for one."""
+    """The pods with one demand, by name. `opened` says when nodes last came to have room for one.
+
+    `reopened` says the same of nodes that seemed to have room before, which unwritten decisions may have taken.
+    """
 
     demand: Demand
     ways: dict[str, Way] = field(default_factory=dict)
     opened: dict[str, float] = field(default_factory=dict)
+    reopened: dict[str, float] = field(default_factory=dict)
 
 
 class WaitingPods:
@@ -44,16 +61,16 @@ class WaitingPods:
         self.seconds = seconds
         self.by_key: dict[str, EqualPods] = {}
         self.key_of: dict[str, str] = {}
-        self.served: dict[str, float] = {}
-        """By key, when such a pod last got something."""
-        self.progress: dict[str, list[tuple[float, float]]] = {}
-        """By scheduler, the arrival of a new pod and when it was worked on. Both rise."""
+        self.served: dict[str, Progress] = {}
+        """By key."""
+        self.progress: dict[str, Progress] = {}
+        """By scheduler."""
         self._by_node: dict[str, dict[str, EqualPods]] = {}
-        self._times: dict[str, tuple[list[float], list[float]]] = {}
+        self._times: dict[str, _Times] = {}
 
-    def way_of(self, name: str) -> Way | None:
+    def way_of(self, name: str) -> Way:
         """Return the times of a pod."""
-        return self.by_key[self.key_of[name]].ways[name] if name in self.key_of else None
+        return self.by_key[self.key_of[name]].ways[name]
 
     def put(self, name: str, key: str, demand: Demand, way: Way) -> None:
         """Add a pod, or change its demand or times."""
@@ -61,18 +78,21 @@ class WaitingPods:
             self.drop(name)
         if key not in self.by_key:
             self.by_key[key] = self._by_node.setdefault(demand.node, {})[key] = EqualPods(demand=demand)
+            self._times[key] = _Times([], [], [])
+        if name in self.key_of:
+            self._uncount(key, self.way_of(name))
         self.by_key[key].ways[name], self.key_of[name] = way, key
-        self._times.pop(key, None)
+        for times, time in zip(self._times[key], _times_of(way), strict=True):
+            insort(times, time)
 
     def drop(self, name: str) -> None:
         """Forget a pod, if it is there."""
         if (key := self.key_of.pop(name, None)) is None:
             return
         equal = self.by_key[key]
-        del equal.ways[name]
-        self._times.pop(key, None)
+        self._uncount(key, equal.ways.pop(name))
         if not equal.ways:
-            del self.by_key[key], self._by_node[equal.demand.node][key]
+            del self.by_key[key], self._times[key], self._by_node[equal.demand.node][key]
             self.served.pop(key, None)
             if not self._by_node[equal.demand.node]:
                 del self._by_node[equal.demand.node]
@@ -84,36 +104,59 @@ class WaitingPods:
         for place in ("", node):
             yield from self._by_node.get(place, {}).items()
 
-    def note_progress(self, name: str, now: float, *, is_served: bool) -> None:
-        """Take note that the pod's scheduler has written something for it."""
+    def note_served(self, name: str, now: float) -> None:
+        """Take note that the pod has got something, which the equal pods that waited with it may get next."""
         key = self.key_of[name]
-        equal = self.by_key[key]
-        if is_served:
-            self.served[key] = now
-        # A backlog of refused pods moves for hours, and says nothing of a queue of writes.
-        if (way := equal.ways[name]).since and not way.refused_for:
-            times = self.progress.setdefault(equal.demand.pod.spec.scheduler_name, [])
-            times[bisect_right(times, (way.arrived, -inf)) :] = [(way.arrived, now)]
-            del times[: bisect_right(times, now - self.seconds, key=lambda one: one[1])]
+        self._note(self.served.setdefault(key, []), self.by_key[key].ways[name].arrived, now)
+
+    def note_progress(self, scheduler: str, start: float, now: float) -> None:
+        """Take note that the scheduler has got to a pod that set out at `start`."""
+        self._note(self.progress.setdefault(scheduler, []), start, now)
+
+    def last_news(self, key: str) -> float:
+        """Return when such a pod last set out by itself, or was refused."""
+        return max(self._times[key].since[-1], self._times[key].refused_at[-1])
 
     def under_way(self, key: str, opened: float, now: float, arrived_by: float = inf) -> tuple[int, float]:
         """Return how many of the pods may be on their way to a node that has room since `opened`, and until when."""
-        if arrived_by < inf or (times := self._times.get(key)) is None:
-            ways = [one for one in self.by_key[key].ways.values() if one.arrived <= arrived_by]
-            times = sorted(one.since for one in ways if one.since), sorted(one.refused_for for one in ways)
-            if arrived_by == inf:
-                self._times[key] = times
-        starts, refusals = times
-        count = len(starts) - bisect_right(starts, now, key=lambda start: self._end(key, start))
-        until = self._end(key, starts[-1]) if count else 0.0
-        if refusals and refusals[0] < opened and (end := self._end(key, opened)) > now:
-            return len(refusals), max(until, end)
-        return count, until
+        count, until = self._count(key, self._times[key], opened, now)
+        if not count or arrived_by == inf:
+            return count, until
+        early = [_times_of(one) for one in self.by_key[key].ways.values() if one.arrived <= arrived_by]
+        return self._count(key, _Times(*map(sorted, zip(*early, strict=True))), opened, now) if early else (0, 0.0)
 
-    def _end(self, key: str, start: float) -> float:
+    def end(self, key: str, start: float) -> float:
+        """Return when the way of such a pod ends that has set out at `start`, unless there is progress."""
         demand = self.by_key[key].demand
         if demand.is_chosen and not demand.pod.spec.node_name:
             return start + max(self.seconds, NOMINATED_SECONDS)
-        times = self.progress.get(demand.pod.spec.scheduler_name, [])
+        # A backlog of refused pods can move for hours.
+        served = min(self._last(self.served.get(key, []), start), start + NOMINATED_SECONDS)
+        progress = self._last(self.progress.get(demand.pod.spec.scheduler_name, []), start)
+        return max(start, served, progress) + self.seconds
+
+    def _count(self, key: str, times: _Times, opened: float, now: float) -> tuple[int, float]:
+        starts = times.since
+        count = len(starts) - bisect_right(starts, now, bisect_right(starts, 0.0), key=partial(self.end, key))
+        until = self.end(key, starts[-1]) if count else 0.0
+        # A pod is tried again only after its outdated refusal is written.
+        start = max(opened, min(times.refused_at[-1], opened + self.seconds))
+        if times.refused_for[0] < opened and (end := self.end(key, start)) > now:
+            return len(starts), max(until, end)
+        return count, until
+
+    def _uncount(self, key: str, way: Way) -> None:
+        for times, time in zip(self._times[key], _times_of(way), strict=True):
+            del times[bisect_right(times, time) - 1]
+
+    def _note(self, times: Progress, start: float, now: float) -> None:
+        times[bisect_right(times, (start, -inf)) :] = [(start, now)]
+        del times[: bisect_right(times, now - self.seconds, key=lambda one: one[1])]
+
+    def _last(self, times: Progress, start: float) -> float:
         ahead = bisect_right(times, (start + self.seconds, inf))
-        return max(start, self.served.get(key, 0.0), times[ahead - 1][1] if ahead else 0.0) + self.seconds
+        return times[ahead - 1][1] if ahead else 0.0
+
+
+def _times_of(way: Way) -> tuple[float, float, float]:
+    return way.since, way.refused_for, way.refused_at

@@ -22,6 +22,7 @@ from dra_cli.reports.explain.hold_rows import why_it_is_held
 from dra_cli.reports.explain.job_rows import promise_text
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
+from dra_cli.reports.explain.other_schedulers import contesting_scheduler
 from dra_cli.reports.explain.own_changes import flavor_cause, near_queue, with_new_claims
 from dra_cli.reports.explain.plain_causes import (
     EACH_POD,
@@ -40,6 +41,8 @@ from dra_scheduling.basics.refusals import Refusal, in_short
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.attempts.lost_room import written_loss
+from dra_scheduling.cycle.attempts.yielding import yield_text
 from dra_scheduling.cycle.nodes.nomination_messages import WaitFor, stored_nomination
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, group_report
 from dra_scheduling.cycle.status.wait_messages import in_other_shard
@@ -135,14 +138,15 @@ def summary_in(
 
 
 def warnings_about(cluster: Cluster, pod: Pod) -> tuple[str, ...]:
-    """Return a mistake in the Job of the pod's gang, the loss of a member, and a fraction outside any quota."""
+    """Return a mistake in the Job of the pod's gang, the loss of a member or of room, and an uncounted fraction."""
     gang = cluster.jobs.job_of(pod)
     job = cluster.jobs.batch_job_of(pod) if gang.is_gang else None
     mistake = job and job_at_risk(cluster.jobs, pod, job)
     loss = _loss(cluster, gang) if gang.key in cluster.jobs.groups else ""
     # A refusal is the cause already.
     is_uncounted = not cluster.jobs.kueue.refuses_fractions and has_uncounted_fraction(cluster.jobs, pod)
-    return tuple(str(one) for one in (mistake, loss, is_uncounted and UNCOUNTED_FRACTION) if one)
+    losing = (written := written_reason([pod])) and written_loss(written.message)
+    return tuple(str(one) for one in (mistake, loss, losing, is_uncounted and UNCOUNTED_FRACTION) if one)
 
 
 def _loss(cluster: Cluster, gang: Job) -> str:
@@ -271,6 +275,9 @@ def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeG
 
 def _with_room(trial: JobTrial, found: Explanation, placement: JobPlacement) -> WaitSummary:
     nodes = in_short(sorted({one.node for one in placement.assignments}), SHOWN)
+    if scheduler := contesting_scheduler(trial.cluster, placement.assignments):
+        start = "once those pods are bound elsewhere or refused, or have made no progress for DRA_YIELD_SECONDS"
+        return WaitSummary(subject="", cause=f"it fits on {nodes} now, but {yield_text(scheduler)}", start=start)
     if not trial.starts() and not trial.is_spent:
         cause = f"there is room on {nodes}, but {RIVALS}"
         return WaitSummary(subject="", cause=cause, start=_start(found.line))

@@ -4,7 +4,7 @@ Refused jobs that are equal wait as one set. A change wakes only the first of a 
 Once that one has a place or a promise, the next is ready, so a release costs about as many attempts as it starts jobs.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
 
 from msgspec.structs import replace
 
@@ -18,6 +18,7 @@ from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey,
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import JobPositions
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
+from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.model.crds.holds import MOVE, QUOTA, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
@@ -36,9 +37,17 @@ class EqualJobs:
 
     after_turn = OldAttribute("after_attempt")
 
-    def __init__(self, cluster: Cluster, queue: SchedulingQueue, preemption: Preemption, *, has_plans: bool) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        queue: SchedulingQueue,
+        preemption: Preemption,
+        *,
+        has_plans: bool,
+        yielding: Container[str] = (),
+    ) -> None:
         self._cluster, self._queue, self._sets = cluster, queue, queue.sets
-        self._has_plans = has_plans
+        self._has_plans, self._yielding = has_plans, yielding
         self._prechecks = Prechecks(cluster, preemption)
         self._to_report: dict[EquivalenceKey, str] = {}
         """By set, the UID of the pod whose refusal is to be reported for the other jobs, too."""
@@ -89,6 +98,9 @@ class EqualJobs:
 
     def after_attempt(self, pod: Pod, found: Sequence[Outcome], now: float) -> None:
         """Let a refused job wait with equal ones. If it is no longer like its set, the next one there is ready."""
+        if found and is_yielding(found[0]):
+            # The next one would only yield too.
+            return
         refused = [one for one in found if type(one) is Unschedulable]
         is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
         if not is_refused:
@@ -191,7 +203,8 @@ class EqualJobs:
         self._has_hold_ended = True
 
     def _is_hopeless(self, equal: WaitingSet) -> bool:
-        return not equal.terms.is_owed_turn and not self._precheck(equal)
+        is_owed = equal.terms.is_owed_turn or equal.first[0].uid in self._yielding
+        return not is_owed and not self._precheck(equal)
 
     def _precheck(self, equal: WaitingSet) -> PrecheckResult:
         try:

@@ -18,7 +18,7 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints
 from dra_scheduling.cycle.allocate import TO_THE_END, PlaceSearch, allocate_job, other_members
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
 from dra_scheduling.cycle.attempts.lost_room import LostRoom
-from dra_scheduling.cycle.attempts.yielding import Yielding, is_yielding
+from dra_scheduling.cycle.attempts.yielding import Yielding
 from dra_scheduling.cycle.background.attempt_search import BackgroundAttempts, ForegroundSearch
 from dra_scheduling.cycle.background.plan_search import find_plan
 from dra_scheduling.cycle.background.search_results import FoundVictims
@@ -42,6 +42,7 @@ from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import CALL_PART, MOST_RENEWALS, attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
+from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import nominated_nodeclaim, plan_in_steps
@@ -79,7 +80,13 @@ class JobAttempts:
         self._deadlines, self._reporter = deadlines, reporter
         self._reservations, self._searches = reservations, searches
         self._order = JobOrder(cluster, pods.queue)
-        self._equal = EqualJobs(cluster, pods.queue, preemption, has_plans=provisioner is not None)
+        self._equal = EqualJobs(
+            cluster,
+            pods.queue,
+            preemption,
+            yielding=yielding.since if yielding else (),
+            has_plans=provisioner is not None,
+        )
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
         self._lent = NOTHING_LENT

@@ -1,5 +1,6 @@
 """The jobs that lose room to another scheduler. They say so, and do not go on evicting for that scheduler's pods."""
 
+import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
@@ -18,9 +19,14 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, PreemptionDelay, RefusalRemark, RemarkKind, Unschedulable
 
 REPEATED = 2
-REPORT_SECONDS = 10.0
-"""How long after a loss the waiting pods are tried again, for their messages."""
+REPORT_SECONDS, SECONDS_A_POD = 10.0, 0.1
+"""How long after a loss the waiting pods are tried again, for their messages. A backlog waits longer."""
 EVICTION_PAUSE = 3_600.0
+
+
+def written_loss(message: str) -> str:
+    """Return the remark of `LostRoom` in a pod's condition, if it has one."""
+    return found[0] if (found := re.search(r"it keeps losing room to \S+ \(.*?\)", message)) else ""
 
 
 class LostState(Value, frozen=True, kw_only=True):
@@ -54,7 +60,7 @@ class LostRoom(LoopPart):
         self._promises = {uid: one for uid, one in self._promises.items() if uid in self._queue}
         self._promises.update((uid, win) for uid in at.charges_on(win.node) if at.promise_of(uid))
         if self._queue and self._report_at is None:
-            self._report_at = change.now + REPORT_SECONDS
+            self._report_at = change.now + max(REPORT_SECONDS, SECONDS_A_POD * len(self._queue))
 
     def next_time(self) -> float | None:
         """Return when the messages are brought up to date."""

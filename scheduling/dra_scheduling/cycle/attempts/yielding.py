@@ -20,7 +20,7 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, SchedulingQueue
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.fit.contested_room import selected_by
-from dra_scheduling.fit.plugins.other_schedulers import YIELDING
+from dra_scheduling.fit.plugins.other_schedulers import YIELDING, is_yielding
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.inbound.contests import Contest, amount_contest, device_contest, left_with, these
@@ -42,9 +42,22 @@ class YieldState(Value, frozen=True, kw_only=True):
     due: tuple[float, float, int] | None = None
 
 
-def is_yielding(outcome: object) -> bool:
-    """Whether the pod has room, and leaves it to another scheduler for now."""
-    return isinstance(outcome, Waiting) and bool(outcome.reasons) and outcome.reasons[0].reason == YIELDING
+def contest_for(
+    cluster: Cluster, inbound: InboundPods, place: Assignment, uncounted: Sequence[Assignment]
+) -> Contest | None:
+    """Return the contest for a place. The `uncounted` places are on its node, and not in the cluster yet."""
+    asked, *more = (charge_of(one.pod, one.of_node).amounts for one in (place, *uncounted))
+    left = left_with(cluster.nodes[place.node], asked, more)
+    stored = zip(place.claims, map(cluster.claims.get, place.claim_keys), strict=True)
+    new = [one.allocation for one, claim in stored if not (claim and claim.status.allocation)]
+    new += [place.extended.allocation] if place.extended else []
+    devices = {device for one in new for device in held_by("", one).everything}
+    return amount_contest(inbound, place.node, left) or device_contest(inbound, place.node, these(devices))
+
+
+def yield_text(scheduler: str) -> str:
+    """Return why a job that fits is not placed."""
+    return f"yields to pods of {scheduler} that may be on their way to the same room; if that lasts, see `dra doctor`"
 
 
 class Yielding(LoopPart):
@@ -78,7 +91,9 @@ class Yielding(LoopPart):
         """Give the pods another attempt when that time has come."""
         self._inbound.advance(now)
         if self._due is not None and self.is_due(now):
-            self._due, self.since = None, {uid: time for uid, time in self.since.items() if uid in self._queue}
+            self._due = None
+            for uid in [uid for uid in self.since if uid not in self._queue]:
+                del self.since[uid]
             self._queue.resume(sorted(self.since))
 
     def around(self, search: PlaceSearch) -> PlaceSearch:
@@ -88,7 +103,7 @@ class Yielding(LoopPart):
     def is_reported(self, outcome: Outcome, now: float) -> bool:
         """Follow an outcome, and return whether the pod is to show it.
 
-        One freed GPU makes a whole backlog yield. Its conditions, which autoscalers read, stay unless that lasts.
+        One freed GPU makes many refused jobs yield. Their conditions, which autoscalers read, stay unless that lasts.
         """
         uid = outcome.pod.metadata.uid
         if not is_yielding(outcome):
@@ -100,19 +115,7 @@ class Yielding(LoopPart):
 
     def contest_for(self, place: Assignment, *, is_assumed: bool) -> Contest | None:
         """Return the contest for a place, if there is one."""
-        cluster, asked = self._cluster, charge_of(place.pod, place.of_node).amounts
-        left = left_with(cluster.nodes[place.node], asked, () if is_assumed else (asked,))
-        stored = map(cluster.claims.get, place.claim_keys)
-        new = [
-            one.allocation
-            for one, claim in zip(place.claims, stored, strict=True)
-            if not (claim and claim.status.allocation)
-        ]
-        new += [place.extended.allocation] if place.extended else []
-        devices = {device for one in new for device in held_by("", one).everything}
-        return amount_contest(self._inbound, place.node, left) or device_contest(
-            self._inbound, place.node, these(devices)
-        )
+        return contest_for(self._cluster, self._inbound, place, () if is_assumed else (place,))
 
     @contextmanager
     def avoiding_contests(self) -> Iterator[None]:
@@ -130,10 +133,7 @@ class Yielding(LoopPart):
         began, until, departures = self._due or (inbound.now, inf, inbound.departures)
         # The contest for another node may end sooner.
         self._due = began, min(until, contest.until, inbound.now + inbound.waiting.seconds), departures
-        message = (
-            f"it fits, but yields to pods of {contest.scheduler} that may be on their way to the same room; "
-            "if that lasts, see `dra doctor`"
-        )
+        message = f"it fits, but {yield_text(contest.scheduler)}"
         return tuple(waiting(pod, Refusal(reason=YIELDING, message=message, wake=FREES_ROOM)) for pod in pods)
 
     def _is_contested(self, needs: PodNeeds, node: str) -> bool:

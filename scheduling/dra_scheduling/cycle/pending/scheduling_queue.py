@@ -22,6 +22,7 @@ from dra_scheduling.cycle.pending.sort_keys import SortKey
 from dra_scheduling.cycle.pending.tenant_rate_limit import TenantRateLimiter
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSets
 from dra_scheduling.devices.ledger import special_owner
+from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.jobs.members.membership import named_membership
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import time_terms
@@ -327,7 +328,7 @@ class SchedulingQueue:
         if isinstance(outcome, Assignment):
             self.withdraw(uid)
             return
-        if not isinstance(outcome, Unschedulable):
+        if not isinstance(outcome, Unschedulable) and not is_yielding(outcome):
             self._single_out(entry)
         # First, since a member of a gang may still be listed under what it waited for.
         self._enter(uid, entry, EntryState.WAITING)

@@ -11,9 +11,15 @@ from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Waiting
 
 YIELDING = "YieldingToScheduler"
 _CONTESTED = refused(YIELDING, "a pod of another scheduler may be on its way there")
+
+
+def is_yielding(outcome: object) -> bool:
+    """Whether the pod has room, and leaves it to another scheduler for now."""
+    return isinstance(outcome, Waiting) and bool(outcome.reasons) and outcome.reasons[0].reason == YIELDING
 
 
 class OtherSchedulers(Rule[Callable[[str], bool]]):

@@ -4,10 +4,14 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import GPU_NAME
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.allocate import allocate_job
+from dra_scheduling.cycle.attempts.lost_room import written_loss
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
-from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.cycle.warm_cluster import WarmCluster
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate, ResourceClaimTemplateSpec
 from dra_scheduling.model.pods import Pod, PodCondition
 
 SECONDS = 30
@@ -83,6 +87,7 @@ def test_the_wait_ends_once_the_other_pod_is_refused_or_gone(by, end):
 
 def test_an_error_of_the_other_scheduler_is_no_refusal():
     world = world_of({"a": node("cpu")}, {"theirs": THEIRS, "ours": {}})
+    passes(world, 20)
     refuse(world, "theirs", reason="SchedulerError")
     assert_waits_for(world, SECONDS)
 
@@ -103,14 +108,23 @@ def test_a_refused_pod_sets_out_for_a_new_node():
     assert_waits_for(world, SECONDS)
 
 
-@pytest.mark.parametrize(("after", "placed"), [(1, {}), (10, {"ours": "a"})])
-def test_a_refusal_right_after_room_came_free_may_be_older_than_that(after, placed):
+@pytest.mark.parametrize("after", [1, 20])
+def test_the_first_refusal_after_room_came_free_may_be_older_than_that(after):
     world = full_node("plugin")
     world.ends("old0")
     passes(world, after)
     refuse(world, "theirs", "still no room")
-    passes(world, 2)
-    assert world.placed == placed
+    assert_waits_for(world, SECONDS)
+
+
+def test_the_second_one_is_not():
+    world = full_node("plugin")
+    world.ends("old0")
+    for message in ("still no room", "no volume"):
+        passes(world, 1)
+        refuse(world, "theirs", message)
+    passes(world, 1)
+    assert world.placed == {"ours": "a"}
 
 
 @WAYS
@@ -244,7 +258,7 @@ def test_a_job_that_keeps_losing_says_so(has_attempts):
         passes(world, int(has_attempts))
         bind(world, f"theirs{n}", "a")
         passes(world, 12)
-    assert {name for name, one in world.says.items() if "keeps losing room to default-scheduler" in one} == set("pqr")
+    assert {name for name, one in world.says.items() if "default-scheduler" in written_loss(one)} == set("pqr")
 
 
 def preempting():
@@ -273,3 +287,129 @@ def test_a_job_does_not_go_on_evicting_for_the_pods_of_another_scheduler():
     world.ends("theirs1")
     passes(world, 301)
     assert set(world.victims) == {"low0", "low1"}
+
+
+@WAYS
+def test_a_pod_that_was_refused_for_an_unwritten_decision_sets_out_when_more_room_comes_free(by):
+    pods = {"old": asks(by) | {"runs": "a"}, "first": asks(by) | THEIRS, "second": asks(by) | THEIRS, "ours": asks(by)}
+    world = world_of({"a": node(by, 2)}, pods)
+    refuse(world, "second")
+    passes(world, 10)
+    world.ends("old")
+    assert_waits_for(world, SECONDS)
+
+
+def test_it_also_sets_out_when_the_pod_of_that_decision_is_deleted():
+    world = world_of({"a": node("cpu")}, {"first": THEIRS, "second": THEIRS, "ours": {}})
+    refuse(world, "second")
+    passes(world, 10)
+    world.ends("first")
+    assert_waits_for(world, SECONDS)
+
+
+def test_releases_do_not_prolong_the_wait_for_pods_that_only_seem_to_fit_for_ever():
+    pods = {f"old{n}": {"gpus": 1, "runs": "a"} for n in range(7)}
+    world = world_of({"a": {"gpus": 8}}, pods | {"theirs": {"gpus": 1, "count": 2} | THEIRS, "ours": {"gpus": 1}})
+    for name in pods:
+        world.ends(name)
+        passes(world, 10)
+    assert world.placed == {"ours": "a"}
+
+
+def test_nor_do_equal_pods_that_come_later_and_are_bound():
+    nodes = {"a": node("cpu") | {"labels": {"for": "us"}}, "b": node("cpu", 8)}
+    world = world_of(nodes, {"stuck": THEIRS, "ours": {"selector": {"for": "us"}}})
+    for name in (f"p{n}" for n in range(7)):
+        add(world, **{name: THEIRS})
+        bind(world, name, "b")
+        passes(world, 10)
+    assert world.placed == {"ours": "a"}
+
+
+def test_a_refused_pod_is_awaited_while_others_are_bound_to_room_that_came_free_as_early():
+    others = {f"p{n}": THEIRS | {"selector": {"pool": "cpus"}} for n in range(3)}
+    world = full_node("plugin")
+    add(world, **others)
+    for name in others:
+        refuse(world, name)
+    passes(world, SECONDS)
+    world.put(*objects({"nodes": {"b": {"labels": {"pool": "cpus"}}}}))
+    world.ends("old0")
+    for name in others:
+        passes(world, 20)
+        bind(world, name, "b")
+    assert_waits_for(world, SECONDS)
+
+
+def test_a_pod_sets_out_when_it_gets_its_claim_at_last():
+    world = world_of({"a": {"gpus": 1}}, {})
+    *claims, pod = sorted(objects({"pods": {"theirs": {"gpus": 1} | THEIRS}}), key=lambda one: isinstance(one, Pod))
+    meta = replace(pod.metadata, name=pod.spec.resource_claims[0].resource_claim_template_name)
+    world.put(ResourceClaimTemplate(metadata=meta, spec=ResourceClaimTemplateSpec(spec=claims[-1].spec)))
+    world.put(replace(pod, status=replace(pod.status, resource_claim_statuses=())))
+    passes(world, 2 * SECONDS)
+    world.put(*claims, pod)
+    add(world, ours={"gpus": 1})
+    assert_waits_for(world, SECONDS)
+
+
+def test_a_standby_keeps_nothing_of_pods_that_are_gone():
+    warm = WarmCluster(SchedulerSettings(yield_seconds=SECONDS))
+    (pod,) = objects({"pods": {"theirs": THEIRS}})
+    warm.put(pod)
+    warm.remove(Pod, pod.key)
+    assert not warm.cluster.inbound
+
+
+@pytest.mark.parametrize("is_lost", [True, False])
+def test_one_job_yields_for_a_backlog_of_equal_ones(is_lost):
+    world = full_node("plugin", count=2)
+    add(world, later=asks("plugin") | {"count": 200})
+    passes(world, 1)
+
+    def release():
+        world.ends("old0", "old1")
+        passes(world, 2)
+        bind(world, "theirs", "a") if is_lost else world.ends("theirs")
+        passes(world, 2)
+
+    assert calls_to(release, allocate_job)[0] < 10
+    assert ("ours" in world.placed, len(world.placed)) == (True, 2 - is_lost)
+
+
+def broken_gang(nodes, **pods):
+    """The replacement `ours` waits, and its gang has a member on node a."""
+    member = asks("plugin") | {"group": "g", "priority": 9}
+    pods |= {"healthy": member | {"runs": "a"}, "lost": member | {"runs": "b"}}
+    world = world_of(dict.fromkeys("ab", node("plugin")) | nodes, pods, groups={"g": {"min": 2}})
+    passes(world, 2)
+    world.ends("lost")
+    add(world, ours=member)
+    return world
+
+
+def test_a_gang_is_not_evicted_while_its_replacement_yields():
+    world = broken_gang({}, theirs=asks("plugin") | THEIRS)
+    refuse(world, "theirs", nominated_node_name="b")
+    assert_waits_for(world, 600)
+    assert world.stranded == []
+
+
+def test_it_is_evicted_once_the_other_scheduler_has_taken_the_room():
+    world = broken_gang({}, theirs=asks("plugin") | THEIRS)
+    bind(world, "theirs", "b")
+    passes(world, 70)
+    assert set(world.stranded) == {"healthy"}
+
+
+def test_a_repair_does_not_go_on_evicting_for_the_pods_of_another_scheduler():
+    pods = {f"low{n}": asks("plugin") | {"runs": "c"} for n in range(3)}
+    world = broken_gang({"c": node("plugin", 3)}, **pods, **{f"t{n}": asks("plugin") | THEIRS for n in range(4)})
+    bind(world, "t0", "b")
+    passes(world, 10)
+    (victim,) = {*world.victims, *world.stranded}
+    world.ends(victim)
+    passes(world, 1)
+    bind(world, "t1", "c")
+    passes(world, 100)
+    assert {*world.victims, *world.stranded} == {victim}
