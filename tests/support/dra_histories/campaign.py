@@ -14,6 +14,7 @@ from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_MIXED, plan_of
+from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.slow_plans import FIRST_SLOW
 
 PROGRESS_EVERY = 500
@@ -36,6 +37,8 @@ def with_mixed(seeds: range) -> Iterator[int]:
             yield FIRST_MIXED + seed // 4
         if seed < FIRST_MIXED and seed % 8 == 3:
             yield FIRST_GUESTS + seed // 8
+        if seed < FIRST_MIXED and seed % 8 == 5:
+            yield FIRST_SHARED + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 7:
             yield FIRST_FOREIGN + seed // 8
         if seed < FIRST_MIXED and seed % 8 == 2:

@@ -9,6 +9,7 @@ from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.guest_plans import FIRST_GUESTS, with_guests
 from dra_histories.plans import Plan, Step, Wish, random_plan, random_queues, random_steps, random_wish
+from dra_histories.rival_plans import FIRST_SHARED, with_rival
 from dra_histories.slow_plans import FIRST_SLOW, slow_plan
 from dra_soak.cluster_objects import MACHINE_GPUS
 
@@ -27,6 +28,9 @@ def plan_of(seed: int) -> Plan:
         return with_failed_starts(random_plan(seed) if seed % 4 else mixed_plan(seed), seed)
     if seed >= FIRST_AUTOSCALED:
         return with_autoscaler(random_plan(seed), seed)
+    if seed >= FIRST_SHARED:
+        first = (0, FIRST_MIXED, 0, FIRST_GUESTS, 0, FIRST_AUTOSCALED, FIRST_SLOW)[seed % 7]
+        return with_rival(plan_of(first + (seed - FIRST_SHARED) % 500_000), seed)
     if seed >= FIRST_GUESTS:
         return with_guests(plan_of((0, FIRST_MIXED, FIRST_FOREIGN)[seed % 3] + seed - FIRST_GUESTS), seed)
     if seed >= FIRST_FOREIGN:

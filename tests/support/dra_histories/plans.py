@@ -21,7 +21,7 @@ VERBS = {
     "restart": 4,
 }
 KUEUE, VOLCANO, COSCHEDULING, KUBERNETES = "Kueue", "Volcano", "coscheduling", "Kubernetes"
-GUEST = "guest"
+GUEST, RIVAL = "guest", "default-scheduler"
 SCATTERED = 0.25
 """The share of plans that begin with a reason to move pods, which seldom comes by chance."""
 
@@ -90,6 +90,18 @@ class Cloud(NamedTuple):
     has_dra: bool = False
 
 
+class Rival(NamedTuple):
+    """A second scheduler, which takes one of the `lags` from a decision to its last write.
+
+    Each of its `deaths` has a time and a length. Since Kubernetes 1.35 it `nominates` a node before it writes claims.
+    """
+
+    lags: tuple[float, ...]
+    deaths: tuple[tuple[int, int], ...] = ()
+    nominates: bool = True
+    seed: int = 0
+
+
 class Plan(NamedTuple):
     nodes: tuple[NodeSet, ...]
     queues: tuple[QueueSet, ...]
@@ -103,6 +115,7 @@ class Plan(NamedTuple):
     """The limit of the NodePool; without machines there is none."""
     slow_seed: int = 0
     """Unless it is 0, searches take long, by dice with this seed."""
+    rival: Rival | None = None
     cloud: Cloud | None = None
     autoscaler: str = ""
     """The scheduler's setting, unless it is the default."""

@@ -2,6 +2,7 @@
 
 from functools import partial
 
+from dra_histories.as_manifests import AsManifests
 from dra_histories.autoscaler import Autoscaler
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import card
@@ -18,6 +19,7 @@ from dra_histories.plans import Plan, Step
 from dra_histories.stage import settings_of
 from dra_histories.world import World
 from dra_soak.cluster_objects import MACHINE_GPUS, MACHINE_RACK, POOL, instance_type, node_pool
+from dra_soak.late_scheduler import LateScheduler
 
 ENDING_SECONDS = 5
 """So long after its work is done a workload is not scaled: the checker does not count completed members."""
@@ -52,6 +54,8 @@ def play(plan: Plan) -> ev.History:
         world.save(instance_type())
         world.save(node_pool(plan.machines))
     outside = Outside(world, plan)
+    if plan.rival:
+        LateScheduler(world, AsManifests(world), plan.rival)
     if plan.cloud:
         Autoscaler(world, plan.cloud)
     for step in plan.steps:

@@ -59,6 +59,8 @@ def settings_of(plan) -> dict:
     settings = {"staleness_seconds": plan.staleness_seconds, "reservation_seconds": plan.reservation_seconds}
     if plan.slow_seed and HAS_PORTIONS:
         settings["ports"] = {"scheduler_of": partial(SlowScheduler, Random(f"slow {plan.slow_seed}"))}
+    if plan.rival:
+        settings["yield_seconds"] = 30.0
     if plan.cloud:
         settings["node_class_groups"] = frozenset({OWN_GROUP})
     if plan.autoscaler:

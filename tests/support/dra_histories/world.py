@@ -63,6 +63,8 @@ class World:
         self._serial = count(1)
         self._told = 0
         self.failed_starts = FailedStarts(self)
+        self.listeners: list[Callable] = []
+        """Each is called with an object that is about to be stored or removed."""
         self.stage = Stage(map(read, classes()), (), START, self, self._settings)
 
     @property
@@ -234,12 +236,18 @@ class World:
                 self._braked.add(braked)
                 self.note(braked)
 
+    def _announce(self, value) -> None:
+        for listener in self.listeners:
+            listener(value)
+
     def removed(self, value) -> None:
+        self._announce(value)
         if isinstance(value, BindRequest):
             self._nominate(value.pod_key.name, "")
 
     def admit(self, value):
         """Note promises, and play the kubelet of a pod that was just bound, or deleted."""
+        self._announce(value)
         self._note_object(value)
         if isinstance(value, BindRequest) and value.spec.promise:
             self._nominate(value.pod_key.name, "" if value.status.phase == FAILED else value.spec.selected_node)

@@ -7,7 +7,18 @@ from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.foreign_plans import with_foreign_jobs
 from dra_histories.manifests import DRIVER, GPU, MIG
 from dra_histories.mixed_plans import MONTH, mixed_plan, resident
-from dra_histories.plans import COSCHEDULING, KUBERNETES, VOLCANO, Step, Wish, random_queues, random_steps, random_wish
+from dra_histories.plans import (
+    COSCHEDULING,
+    KUBERNETES,
+    VOLCANO,
+    Rival,
+    Step,
+    Wish,
+    random_queues,
+    random_steps,
+    random_wish,
+)
+from dra_histories.rival_plans import FIRST_SHARED, with_rival
 from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
 from dra_soak.storage.storage_plans import StoragePlan, provisioner_faults, random_storage
 
@@ -93,6 +104,7 @@ class SoakPlan(NamedTuple):
     """The limit of the NodePool; without machines there is none."""
     settings: tuple[tuple[str, str], ...] = ()
     ambushes: tuple[Ambush, ...] = ()
+    rival: Rival | None = None
     storage: StoragePlan | None = None
     impatient: tuple[str, ...] = ()
     """The workloads whose terminating pods are deleted by force."""
@@ -100,16 +112,20 @@ class SoakPlan(NamedTuple):
 
     @property
     def is_sharded(self) -> bool:
-        return FIRST_SHARDED <= self.seed < FIRST_MIXED
+        return FIRST_SHARDED <= self.seed < FIRST_MIXED or (self.seed >= FIRST_SHARED and self.seed % 6 == 3)
 
     @property
     def is_mixed(self) -> bool:
-        return self.seed >= FIRST_MIXED
+        return self.seed >= FIRST_MIXED and not self.is_sharded
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    return with_rival(_alone(seed), seed) if seed >= FIRST_SHARED else _alone(seed)
+
+
+def _alone(seed: int) -> SoakPlan:
     plan = _history(seed) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
-    if seed < FIRST_FULL:
+    if seed < FIRST_FULL or plan.is_sharded:
         return plan
     dice, known = Random(f"full {seed}"), plan.steps
     for add in (_with_other_groups, _with_volumes, _with_forced_deletions):

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from dra_binder.outcomes import GiveUp
 from dra_binder.plan import Bound
 from dra_binder.steps import read_pod
+from dra_histories.rival_plans import FIRST_SHARED
 from dra_kube.errors import UnclearError
 from dra_operator.roles.scheduler.writers.holds import HoldWriter
 from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
@@ -219,6 +220,11 @@ PLANTED = {
         "the GPUs of a force-deleted pod are free at once",
         {"dra_scheduling.cycle.holds.forced_deletions.CooldownHolds.replacing": lambda *_: ClusterEvent.NOTHING},
         FIRST_FULL,
+    ),
+    "no-yielding": Plant(
+        "no pod of another scheduler is taken to be on its way",
+        {"dra_scheduling.inbound.waiting_pods.WaitingPods.under_way": lambda *_: (0, 0.0)},
+        FIRST_SHARED,
     ),
     "no-min-count": Plant(
         "a PodGroup of Kubernetes needs one pod",

@@ -19,6 +19,7 @@ from dra_soak.autoscaler import SoakAutoscaler
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import TwoShards
+from dra_soak.late_scheduler import LateScheduler
 from dra_soak.network import Network
 from dra_soak.outside import SoakOutside
 from dra_soak.plans import SoakPlan
@@ -73,7 +74,7 @@ class _Game:
         self._counts, self._seconds_to_rest = Counter(), 0.0
         self._loop, ids = VirtualLoop(), Random(f"uids {plan.seed}")
         server = MemoryServer(self._loop.wall_time, lambda: f"{ids.getrandbits(48):012x}")
-        for source in sorted({one.source for one in plan.wishes} - {""}):
+        for source in sorted({one.source for one in plan.wishes} & KINDS_OF_SOURCES.keys()):
             server.serve(KINDS_OF_SOURCES[source])
         stored = Stored(server, self._loop.wall_time)
         self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing)
@@ -83,6 +84,8 @@ class _Game:
             self._checker.judge_waits(plan.machines)
         if on_change:
             server.store.listeners.append(lambda change: on_change(self._loop.now, change))
+        if plan.rival:
+            LateScheduler(self._world, stored, plan.rival)
         self._network = Network(server, self._loop)
         self._network.tap = self._checker.safety.answered
         self._division = TwoShards(self._world, plan) if plan.is_sharded else None

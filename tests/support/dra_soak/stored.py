@@ -11,6 +11,7 @@ from dra_soak.kubelet import claim_names, is_finished
 
 JSON, MERGE_PATCH = "application/json", "application/merge-patch+json"
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
+SPECIAL = "resource.kubernetes.io/extended-resource-claim"
 CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
 WORKLOAD_KINDS = {
     "JobSet": "jobset.x-k8s.io/v1alpha2",
@@ -84,6 +85,10 @@ class Stored:
     def report(self, pod: dict, status: dict) -> None:
         """Write a status as kubelet does."""
         self._call("PATCH", f"{self.server.path_of(pod)}/status", {"status": status}, STRATEGIC_PATCH)
+
+    def bind(self, pod: dict, node: str) -> None:
+        binding = {"metadata": {"name": pod["metadata"]["name"]}, "target": {"name": node}}
+        self._call("POST", f"{self.server.path_of(pod)}/binding", binding)
 
     def delete(self, raw: dict, grace: int | None = None) -> None:
         if self.find(raw):

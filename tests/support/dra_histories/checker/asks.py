@@ -28,7 +28,7 @@ class Ask(NamedTuple):
 def asks(books: Books) -> list[Ask]:
     found = []
     for gang in dict.fromkeys(one.gang for one in books.pods.values() if not one.node):
-        if gang.workload.workload in books.confined:
+        if gang.workload.workload in books.confined or gang.workload.is_rivals:
             continue
         running = gang.running
         children = [one for one in gang.members if one.made.parent and not one.node]

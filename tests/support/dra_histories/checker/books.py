@@ -25,6 +25,9 @@ class Member:
     nomination: tuple[float, str] = (-inf, "")
     """When it was last nominated or that was withdrawn, and to which node."""
     is_leaving: bool = False
+    created_at: float = 0.0
+    assumed_at: float = inf
+    is_overdue: bool = False
 
     @property
     def runs(self) -> bool:
@@ -152,10 +155,12 @@ class Books:
             case ev.Created():
                 gang = self._gang(event.gang)
                 gang.workload = self.workloads[event.workload]
-                self.pods[event.pod] = self.known[event.pod] = Member(event, gang)
+                self.pods[event.pod] = self.known[event.pod] = Member(event, gang, created_at=self.now)
                 gang.members.append(self.pods[event.pod])
             case ev.Bound():
                 self._bind(self.pods[event.pod], event)
+            case ev.Assumed():
+                self.pods[event.pod].assumed_at, self.pods[event.pod].is_overdue = self.now, event.is_overdue
             case ev.Nominated():
                 pod = self.pods[event.pod]
                 pod.is_nominated, pod.nomination = bool(event.node), (self.now, event.node or pod.nomination[1])
@@ -266,17 +271,21 @@ class Books:
         return all(self.charged(one) + more <= one.quota for one in self.path(workload.queue))
 
     def is_preemptible(self, workload: ev.Submitted) -> bool:
-        return not (workload.is_system or workload.is_kueues) and (
+        return not (workload.is_system or workload.is_kueues or workload.is_rivals) and (
             not self.queues or workload.is_guest or workload.priority < NON_PREEMPTIBLE
         )
 
     def outranks(self, one: ev.Submitted, other: ev.Submitted) -> bool:
         """Whether the one may preempt the other, whatever their queues hold."""
         is_allowed = one.is_system or (one.queue == other.queue and self.is_preemptible(other))
-        return is_allowed and one.priority > other.priority and not (one.is_kueues or other.is_kueues)
+        return (
+            is_allowed and one.priority > other.priority and not (one.is_kueues or other.is_kueues or other.is_rivals)
+        )
 
-    def taken(self, node: str) -> int:
-        return gpus(one for one in self.pods.values() if one.node == node)
+    def peers(self, pod: Member) -> list[Member]:
+        """Return the pods that its scheduler has bound to its node."""
+        side = pod.node, pod.gang.workload.is_rivals
+        return [one for one in self.pods.values() if (one.node, one.gang.workload.is_rivals) == side]
 
     def is_faulty(self, pod: Member) -> bool:
         return bool(pod.node) and not {*map(card, pod.devices)}.isdisjoint(self.nodes[pod.node].tainted)

@@ -91,6 +91,8 @@ class Submitted(NamedTuple):
     """What is left of a gang is neither evicted nor moved."""
     is_guest: bool = False
     """It has no queue, and only a higher priority evicts it: beside queues, that of a guest or a system pod."""
+    is_rivals: bool = False
+    """The second scheduler places its pods, and they are never victims."""
 
 
 SMALL_SECONDS = 600
@@ -127,6 +129,18 @@ class Bound(NamedTuple):
     pod: str
     node: str
     devices: tuple[str, ...] = ()
+
+
+class Assumed(NamedTuple):
+    """The second scheduler has decided, unseen. The pod `is_overdue` if it has waited while that was dead."""
+
+    pod: str
+    node: str
+    is_overdue: bool = False
+
+
+OVERTAKE = "overtake with"
+"""The second scheduler is about to bind a pod, whatever we hold or have promised."""
 
 
 class Nominated(NamedTuple):
@@ -220,6 +234,7 @@ Event = (
     | Needs
     | Created
     | Bound
+    | Assumed
     | Nominated
     | Evicted
     | Deleted

@@ -6,6 +6,7 @@ from math import ceil
 
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.events import IN_QUEUES
+from dra_histories.checker.rivals import collision_fault, collisions
 
 CanMount = Callable[[Gang, int, dict[str, int]], bool]
 """Whether so many waiting pods of a gang find their volumes where they fit, given the free GPUs of each node."""
@@ -13,15 +14,19 @@ CanMount = Callable[[Gang, int, dict[str, int]], bool]
 
 def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
     """Yield what is wrong with the binds of one moment, which are in the books."""
-    users = Counter((one.node, device) for one in books.pods.values() for device in one.devices)
     for pod in bound:
         name, node, workload = pod.made.pod, books.nodes[pod.node], pod.gang.workload
         is_share = pod.made.gpus < 1 and not workload.needs_mig
-        is_twice = not is_share and any(users[pod.node, one] > 1 for one in pod.devices)
-        is_overdrawn = max(loads(books.pods.values(), pod.node).values(), default=0) > 1
-        if books.taken(pod.node) > node.gpus or is_twice or is_overdrawn:
+        peers = books.peers(pod)
+        users = Counter(device for one in peers for device in one.devices)
+        is_twice = not is_share and any(users[one] > 1 for one in pod.devices)
+        is_overdrawn = max(loads(peers, pod.node).values(), default=0) > 1
+        if gpus(peers) > node.gpus or is_twice or is_overdrawn:
             yield "device", f"{name} gets a GPU of {pod.node} that another pod has"
-        if books.is_faulty(pod):
+        yield from (
+            collision_fault(pod) for why in collisions(books, pod, None if node.has_dra else node.gpus) if not why
+        )
+        if books.is_faulty(pod) and not workload.is_rivals:
             yield "device", f"{name} gets a tainted GPU of {pod.node}"
         if len(pod.devices) != ceil(pod.made.gpus) * node.has_dra:
             yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
@@ -46,7 +51,7 @@ def idle_faults(
             yield "leak", f"{node} is reserved for a job without pending pods"
     names = (name for node, pods in reserved if node.startswith(IN_QUEUES) for name in pods)
     in_queues = {books.pods[name].gang for name in names if name in books.pods and not books.pods[name].node}
-    for gang in books.gangs.values():
+    for gang in (one for one in books.gangs.values() if not one.workload.is_rivals):
         own = {one.made.pod for one in gang.members}
         closed = {node for node, pods in reserved if own.isdisjoint(pods)}
         ahead = {one for one in in_queues if one is not gang}

@@ -6,7 +6,7 @@ from math import inf
 from dra_histories.checker import events as ev
 from dra_histories.controllers.kueue import Admissions
 from dra_histories.manifests import GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest, reference
-from dra_histories.plans import GUEST, KUBERNETES, KUEUE, Wish
+from dra_histories.plans import GUEST, KUBERNETES, KUEUE, RIVAL, Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
@@ -40,7 +40,12 @@ class Workload:
         is_never_stale = bool(self.kueue) or wish.is_never_stale
         world.note(
             ev.Submitted(
-                self.name, *terms, is_kueues=bool(self.kueue), is_never_stale=is_never_stale, is_guest=is_guest
+                self.name,
+                *terms,
+                is_kueues=bool(self.kueue),
+                is_never_stale=is_never_stale,
+                is_guest=is_guest,
+                is_rivals=wish.source == RIVAL,
             )
         )
         self._working: LivePod | None = None
@@ -113,7 +118,7 @@ class Workload:
     def template(self, gpus: int, restart_policy: str = "Always", labels=None, annotations=None) -> dict:
         wish, limits = self.wish, {"cpu": "100m"}
         spec = {
-            "schedulerName": "dra-scheduler",
+            "schedulerName": RIVAL if wish.source == RIVAL else "dra-scheduler",
             "priorityClassName": wish.priority,
             "restartPolicy": restart_policy,
             "terminationGracePeriodSeconds": wish.linger + 10,

@@ -38,7 +38,7 @@ class CooldownJudge:
         elif new is None and _runs(old) and pod.devices:
             self._counts["cool-downs"] += 1
             self._vanished[meta["uid"]] = Vanished(pod, self._started_at[meta["uid"]], now)
-        if is_binding(old, new):
+        if is_binding(old, new) and not pod.gang.workload.is_rivals:
             yield from self._bound(pod)
 
     def _holds(self, _: dict | None, new: dict | None) -> None:
@@ -54,7 +54,7 @@ class CooldownJudge:
 
     def _bound(self, pod: Member) -> Iterator[tuple[str, str]]:
         cooling = [one for one in self._vanished.values() if one.pod.node == pod.node and self._is_owed(one)]
-        load = loads([*self._world.books.pods.values(), *(one.pod for one in cooling)], pod.node)
+        load = loads([*self._world.books.peers(pod), *(one.pod for one in cooling)], pod.node)
         is_share = pod.made.gpus < 1 and not pod.gang.workload.needs_mig
         for one in cooling:
             is_same = not is_share and {*pod.devices} & {*one.pod.devices}

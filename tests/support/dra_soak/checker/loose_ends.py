@@ -12,9 +12,8 @@ from dra_soak.checker.records import RESERVATIONS, all_holds, workload_of
 from dra_soak.checker.volumes import can_mount
 from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE
 from dra_soak.storage.storage_plans import StoragePlan
-from dra_soak.stored import Stored, devices_of, live_machines, machine_limit
+from dra_soak.stored import SPECIAL, Stored, devices_of, live_machines, machine_limit
 
-SPECIAL = "resource.kubernetes.io/extended-resource-claim"
 Faults = Iterator[tuple[str, str]]
 
 

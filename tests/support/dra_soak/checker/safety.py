@@ -7,9 +7,11 @@ from http import HTTPStatus
 from math import ceil
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Gang, Member, card, has, loads
+from dra_histories.checker.books import Books, Gang, Member, card, gpus, has, loads
 from dra_histories.manifests import DRIVER
+from dra_histories.plans import RIVAL
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
+from dra_soak.checker.shared_nodes import SharedNodes
 from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.kubelet import claim_names
 from dra_soak.stored import Stored, devices_of, is_binding, is_launched, live_machines, machine_limit
@@ -25,6 +27,7 @@ class Safety:
         self._stored: Stored = world.stored
         self._books: Books = world.books
         self._rights = EvictionRights(world.history, world.books, trouble)
+        self.shared = SharedNodes(world.books, trouble, counts)
         self._plugin_gpus: dict[str, int] = {}
         self._to_undo: dict[str, set[str]] = {}
         """By a claim's UID, the pods whose Binding was refused while it was reserved for them, as it is still."""
@@ -104,8 +107,11 @@ class Safety:
         if old and new and _bind_failure(new) not in (None, _bind_failure(old)):
             self._unreported.discard(new["metadata"]["name"])
         if is_binding(old, new):
-            self._counts["binds"] += 1
             pod = self._books.pods[new["metadata"]["name"]]
+            yield from self.shared.bound(pod, self._plugin_gpus.get(pod.node))
+            if pod.gang.workload.is_rivals:
+                return
+            self._counts["binds"] += 1
             yield from self._devices(pod, new)
             for queue in self._books.path(pod.gang.workload.queue) if pod.made.gpus else ():
                 if self._books.used(queue) > queue.limit:
@@ -123,7 +129,7 @@ class Safety:
                 yield "device", f"{name} is bound with a claim that is not allocated and reserved for it"
                 return
         if pod.node in self._plugin_gpus:
-            if self._books.taken(pod.node) > self._plugin_gpus[pod.node]:
+            if gpus(self._books.peers(pod)) > self._plugin_gpus[pod.node]:
                 yield "device", f"{name} gets a GPU of {pod.node} that another pod has"
         elif len(pod.devices) != ceil(pod.made.gpus):
             yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
@@ -138,13 +144,13 @@ class Safety:
                 yield "device", f"{pod.made.pod} is bound to {pod.node} with a GPU of {device[1]}"
             if len(holders[device]) > 1 and not (is_share and device[0] == DRIVER):
                 yield "device", f"{'/'.join(device[1:])} is in use by {' and '.join(holders[device].values())}"
-        if max(loads(self._books.pods.values(), pod.node).values(), default=0) > 1:
+        if max(loads(self._books.peers(pod), pod.node).values(), default=0) > 1:
             yield "device", f"{pod.made.pod} gets a part of a GPU of {pod.node} that another pod has"
 
     def _holders(self) -> dict[tuple, dict[str, str]]:
-        """Return for each device in use a pod of each claim that has it."""
+        """Return for each device in use a pod of ours of each claim that has it."""
         holders: dict[tuple, dict[str, str]] = {}
-        for raw in self._stored.running_pods():
+        for raw in (one for one in self._stored.running_pods() if one["spec"]["schedulerName"] != RIVAL):
             for claim in filter(None, self._stored.claims_of(raw)):
                 for device in devices_of(claim):
                     holders.setdefault(device, {})[claim["metadata"]["uid"]] = raw["metadata"]["name"]

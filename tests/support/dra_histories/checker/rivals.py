@@ -1,0 +1,30 @@
+"""Finds a GPU that both schedulers have given out, and says whether the manual allows that."""
+
+from collections.abc import Callable, Iterator
+
+from dra_histories.checker.books import Books, Member, card, gpus
+
+Excuse = Callable[[Member, Member], str]
+"""Why our pod and theirs may collide; nothing if they may not."""
+
+
+def was_dead(_ours: Member, theirs: Member) -> str:
+    return "its scheduler was dead" if theirs.is_overdue else ""
+
+
+def collisions(books: Books, pod: Member, plugin_gpus: int | None, excuse: Excuse = was_dead) -> Iterator[str]:
+    """Yield the excuse for each collision of a pod that was just bound. It is empty if there is none."""
+    on_node = [one for one in books.pods.values() if one.node == pod.node]
+    ours, theirs = ([one for one in on_node if one.gang.workload.is_rivals == side] for side in (False, True))
+    # Only what was bound after the other's decision can have been unknown to it.
+    raced = {(one, other): excuse(one, other) for one in ours for other in theirs if one.bound_at >= other.assumed_at}
+    if plugin_gpus is None:
+        for pair in ((one, other) for one in ours for other in theirs if pod in {one, other}):
+            if {*map(card, pair[0].devices)} & {*pair[1].devices}:
+                yield raced.get(pair, "")
+    elif theirs and pod.made.gpus and gpus(on_node) > plugin_gpus:
+        yield max((why for (one, _), why in raced.items() if pod in theirs or one is pod), default="")
+
+
+def collision_fault(pod: Member) -> tuple[str, str]:
+    return "device", f"{pod.made.pod} gets a GPU of {pod.node} that a pod of the other scheduler has"

@@ -1,0 +1,30 @@
+"""Adds a second scheduler to a plan, with workloads that come just when ours want room or give it up."""
+
+from random import Random
+
+from dra_histories.plans import RIVAL, Rival, Step, Wish
+
+FIRST_SHARED = 6_000_000
+LAGS = ((0.03, 0.03, 1), (0.03, 3, 9, 19), (12, 19))
+
+
+def with_rival(plan, seed: int):
+    """Return the plan of a history or a soak with that scheduler."""
+    dice, wishes, steps = Random(f"rival {seed}"), [], []
+    has_dra = any(one.has_dra for one in plan.nodes)
+    times = [max(one.time - dice.choice([0, 0, 1, 8, 50]), 0) for one in dice.choices(plan.steps, k=dice.randint(3, 6))]
+    for index, time in enumerate(times):
+        name, kind = f"rival{index}", dice.choice(["Pod", "Deployment", "Deployment"])
+        wish = Wish(name, kind, gpus=dice.choice([1, 1, 2]), size=dice.randint(1, 4), source=RIVAL)
+        wishes.append(wish._replace(has_claims=has_dra and dice.random() < 0.5))
+        seconds = dice.choice([5, 40, 100, 300])
+        steps += [Step(time, "submit", name), Step(time + seconds, "cancel", name)]
+        steps.append(
+            Step(time + dice.randrange(1, seconds), dice.choice(["scale", "delete"]), name, dice.randint(1, 4))
+        )
+    deaths = ((dice.choice(times) + dice.choice([0, 5, 15]), dice.choice([10, 120])),) * (dice.random() < 0.4)
+    return plan._replace(
+        wishes=(*plan.wishes, *wishes),
+        steps=tuple(sorted((*plan.steps, *steps), key=lambda one: one.time)),
+        rival=Rival(dice.choice(LAGS), deaths, nominates=dice.random() < 0.6, seed=seed),
+    )
