@@ -13,6 +13,7 @@ from dra_histories.foreign_plans import FIRST_FOREIGN
 from dra_histories.guest_plans import FIRST_GUESTS
 from dra_histories.mixed_plans import FIRST_MIXED, mixed_plan, plan_of
 from dra_histories.plans import COSCHEDULING, KINDS, KUEUE, VERBS, VOLCANO, random_plan
+from dra_histories.rival_plans import FIRST_SHARED
 from dra_histories.slow_plans import FIRST_SLOW
 from dra_scheduling.cycle.background.early_checks import EarlyChecks
 
@@ -36,6 +37,13 @@ def test_the_invariants_hold_in_histories_of_every_kind_of_workload_step_and_evi
 @pytest.mark.parametrize("seed", range(FIRST_MIXED, FIRST_MIXED + 12))
 def test_they_hold_where_all_features_meet(seed):
     assert judged(mixed_plan(seed))[1] == [], f"make histories SEED={seed}"
+
+
+def test_they_hold_beside_a_scheduler_that_writes_late():
+    played = {seed: judged(plan_of(seed)) for seed in range(FIRST_SHARED, FIRST_SHARED + sample_size(18))}
+
+    assert {seed: found for seed, (_, found) in played.items() if found} == {}
+    assert any(isinstance(one, ev.Assumed) for history, _ in played.values() for _, one in history)
 
 
 def test_they_hold_beside_guests():

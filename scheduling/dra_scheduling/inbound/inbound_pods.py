@@ -82,7 +82,7 @@ class InboundPods:
         self._pods: dict[str, FollowedPod] = {}
         self._users: dict[ObjectKey, set[str]] = {}
         self._siblings: dict[str, tuple[float, float, int]] = {}
-        """By key, when the first and the last pod of a batch appeared, and its size. The oldest last pod comes first."""
+        """By key, when a batch's first and last pod appeared, and its size. The oldest last pod comes first."""
         self._fits: dict[str, DemandFit] = {}
 
     def __bool__(self) -> bool:

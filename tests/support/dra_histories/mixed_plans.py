@@ -9,7 +9,7 @@ from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.guest_plans import FIRST_GUESTS, with_guests
 from dra_histories.plans import Plan, Step, Wish, random_plan, random_queues, random_steps, random_wish
-from dra_histories.rival_plans import FIRST_SHARED, with_rival
+from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
 from dra_histories.slow_plans import FIRST_SLOW, slow_plan
 from dra_soak.cluster_objects import MACHINE_GPUS
 
@@ -21,7 +21,7 @@ VERBS = {"crash": 2, "scale": 1, "quota": 1, "lose": 1, "cordon": 1, "die": 3, "
 MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
-def plan_of(seed: int) -> Plan:
+def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
     if seed >= FIRST_SLOW:
         return slow_plan(seed)
     if seed >= FIRST_UNLUCKY:
@@ -29,8 +29,8 @@ def plan_of(seed: int) -> Plan:
     if seed >= FIRST_AUTOSCALED:
         return with_autoscaler(random_plan(seed), seed)
     if seed >= FIRST_SHARED:
-        first = (0, FIRST_MIXED, 0, FIRST_GUESTS, 0, FIRST_AUTOSCALED, FIRST_SLOW)[seed % 7]
-        return with_rival(plan_of(first + (seed - FIRST_SHARED) % 500_000), seed)
+        first = (0, FIRST_MIXED, FIRST_GUESTS, FIRST_AUTOSCALED, FIRST_SLOW)[seed % 5]
+        return with_rival(crowded_plan(seed) if seed % 2 else plan_of(first + (seed - FIRST_SHARED) // 2), seed)
     if seed >= FIRST_GUESTS:
         return with_guests(plan_of((0, FIRST_MIXED, FIRST_FOREIGN)[seed % 3] + seed - FIRST_GUESTS), seed)
     if seed >= FIRST_FOREIGN:

@@ -2,10 +2,22 @@
 
 from random import Random
 
-from dra_histories.plans import RIVAL, Rival, Step, Wish
+from dra_histories.checker.events import NodeSet
+from dra_histories.plans import RIVAL, Plan, Rival, Step, Wish
 
 FIRST_SHARED = 6_000_000
 LAGS = ((0.03, 0.03, 1), (0.03, 3, 9, 19), (12, 19))
+
+
+def crowded_plan(seed: int) -> Plan:
+    """Return two minutes in which the GPUs of one or two nodes change hands every few seconds."""
+    dice = Random(f"crowded {seed}")
+    nodes = tuple(NodeSet(f"n{i}", dice.choice([2, 4]), dice.random() < 0.5) for i in range(dice.randint(1, 2)))
+    wishes = tuple(Wish(f"serve{gpus}", "Deployment", gpus=gpus, size=dice.randint(1, 4)) for gpus in (1, 2))
+    steps = [Step(0, "submit", one.name) for one in wishes]
+    for verb in dice.choices(["delete", "scale", "restart"], [6, 4, 1], k=12):
+        steps.append(Step(dice.randint(1, 120), verb, dice.choice(wishes).name, dice.randint(1, 4)))
+    return Plan(nodes, (), wishes, tuple(sorted(steps)))
 
 
 def with_rival(plan, seed: int):

@@ -6,6 +6,7 @@ from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
 
 GRACE_SECONDS = 60.0
@@ -33,7 +34,8 @@ class Evictions:
             pod = self._books.pods[name]
             # A device plugin's GPUs have no names, so any pod may go that has not started.
             is_alike = not pod.devices and pod.node in contested and self._books.now <= pod.bound_at + ROUNDING
-            if name not in self._books.colliding and not is_alike:
+            has_rival = [*collisions(self._books, pod, None if pod.devices else self._books.nodes[pod.node].gpus)]
+            if name not in self._books.colliding and not is_alike and not has_rival:
                 yield "right", f"{name} gives way, though it has started or collides with nobody"
         for pod, eviction in self._victims.items():
             by = self._books.known.get(eviction.preemptor)

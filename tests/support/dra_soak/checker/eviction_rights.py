@@ -101,8 +101,8 @@ def _runs(books: Books, made: ev.Created) -> bool:
 
 
 def _unpromised(books: Books, made: ev.Created) -> Iterator[ev.Evicted]:
-    """Yield the evictions that need no BindRequest: of a broken gang, from a faulty GPU, and for a gang's spare."""
-    yield from (ev.Evicted(made.pod, reason) for reason in (ev.STALE, ev.GANG_MOVED, ev.FAULTY))
+    """Yield the evictions that need no BindRequest: of a broken gang, from a faulty or taken GPU, and for a spare."""
+    yield from (ev.Evicted(made.pod, reason) for reason in (ev.STALE, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION))
     for gang in books.gangs.values():
         if gang.is_in_part and gang.reached is not None:
             yield from (ev.Evicted(made.pod, reason, gang.running[0].made.pod) for reason in (REPAIR, ev.MOVED))
@@ -113,7 +113,14 @@ def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:
     now = books.now
     books.now += 2 * LONGEST_SKEW
     try:
-        return next((text for _, text in Evictions(books, evicted, now).faults() if text.startswith(f"{name} is")), "")
+        return next(
+            (
+                text
+                for _, text in Evictions(books, evicted, now).faults()
+                if text.startswith((f"{name} is", f"{name} gives"))
+            ),
+            "",
+        )
     finally:
         books.now = now
 
