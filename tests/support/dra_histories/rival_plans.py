@@ -15,8 +15,8 @@ def crowded_plan(seed: int) -> Plan:
     nodes = tuple(NodeSet(f"n{i}", dice.choice([2, 4]), dice.random() < 0.5) for i in range(dice.randint(1, 2)))
     wishes = tuple(Wish(f"serve{gpus}", "Deployment", gpus=gpus, size=dice.randint(1, 4)) for gpus in (1, 2))
     steps = [Step(0, "submit", one.name) for one in wishes]
-    for verb in dice.choices(["delete", "scale", "restart"], [6, 4, 1], k=12):
-        steps.append(Step(dice.randint(1, 120), verb, dice.choice(wishes).name, dice.randint(1, 4)))
+    verbs = dice.choices(["delete", "scale", "restart"], [6, 4, 1], k=12)
+    steps += (Step(dice.randint(1, 120), verb, dice.choice(wishes).name, dice.randint(1, 4)) for verb in verbs)
     return Plan(nodes, (), wishes, tuple(sorted(steps)))
 
 

@@ -296,6 +296,8 @@ def test_a_pod_that_was_refused_for_an_unwritten_decision_sets_out_when_more_roo
     refuse(world, "second")
     passes(world, 10)
     world.ends("old")
+    world.run()
+    world.resume()
     assert_waits_for(world, SECONDS)
 
 
