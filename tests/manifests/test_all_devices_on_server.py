@@ -148,5 +148,5 @@ def test_the_doctor_knows_the_set_up_and_the_way_back_is_one_step(admin):
     assert "races ok: one scheduler for the devices" in before
     assert "opt-in warning" not in before
     assert 'set DRA_OPT_IN={"allDevices":true}' in edited
-    assert "one scheduler for the devices" not in doctor(admin)
+    assert "DRA_OPT_IN" not in str(admin.api.get("apps/v1/deployments", "dra-scheduler", namespace=OPERATOR_NAMESPACE))
     install(admin, "--all-devices")

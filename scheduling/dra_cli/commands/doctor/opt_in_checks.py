@@ -1,10 +1,8 @@
 """The namespaces that have opted in by their label, the admission policy that this needs, and its options."""
 
-import msgspec
-
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
-from dra_cli.commands.install.opt_in_policy import terms_of
+from dra_cli.commands.install.opt_in_policy import setting_for, terms_of
 from dra_cli.commands.install.run import OPT_IN_POLICY, opt_in_name_of
 from dra_cli.commands.install.target_cluster import POLICIES, serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
@@ -68,7 +66,7 @@ def _of_terms(terms: OptInTerms | None, installation: Installation) -> list[Diag
         remedy = "install again with the same options on Kubernetes 1.36 or newer, unless your policy engine does this"
     else:
         message = f"DRA_OPT_IN of {other} differs from the policy {OPT_IN_POLICY}, so it mispredicts pods"
-        remedy = f"install again, or set DRA_OPT_IN={msgspec.json.encode(terms).decode()}"
+        remedy = f"install again, or set DRA_OPT_IN={setting_for(terms)}"
     return [Diagnosis(Health.WARNING, message, remedy)]
 
 

@@ -16,6 +16,12 @@ def compact_json(value: object) -> str:
     return json.dumps(value, separators=(",", ":"), sort_keys=True)
 
 
+def setting_for(terms: OptInTerms) -> str:
+    """Return the value of DRA_OPT_IN, without the defaults."""
+    options = msgspec.to_builtins(terms)
+    return compact_json({name: value for name, value in options.items() if value != DEFAULT_OPTIONS[name]})
+
+
 def set_options(policy: Json, options: Json) -> None:
     """Give the shipped policy these options. It then also matches the namespaces without the label."""
     for variable in policy["spec"]["variables"]:
