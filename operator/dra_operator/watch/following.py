@@ -9,6 +9,8 @@ from dra_kube.api import JSON, Api, Json
 from dra_operator.watch.freshness import list_pages
 
 RECONNECT_SECONDS = 1.0
+CAUGHT_UP_SECONDS = 30.0
+"""A watch that has lasted so long has sent all that happened before it began."""
 METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 LISTED = "LISTED"
 
@@ -33,15 +35,22 @@ async def follow_collection(
             yield "ADDED", raw
     yield LISTED, page
     version = str(page["metadata"]["resourceVersion"])
+    at_start, time = "", asyncio.get_running_loop().time
     while version:
-        before = version
+        before, began = version, time()
         async for event in api.watch(selected, version, accept=accept.format("")):
             raw = event["object"]
             # After an error, which is mostly an expired version, the server ends the watch.
             version = "" if event["type"] == "ERROR" else raw["metadata"]["resourceVersion"]
             if event["type"] in {"ADDED", "MODIFIED", "DELETED"}:
                 yield event["type"], raw
-        if version == before:
+        if version != before:
+            at_start = ""
+        else:
+            if at_start and time() - began >= CAUGHT_UP_SECONDS:
+                # Events have no bookmarks. The version would expire, and each new list reads all of them from etcd.
+                version = at_start
             # A mute watch looks like a quiet one, so the server has to show that it still answers.
-            await api.request("GET", f"{path}?limit=1", accept=METADATA.format("List"))
+            page = await api.request("GET", f"{path}?limit=1", accept=METADATA.format("List"))
+            at_start = str(page["metadata"]["resourceVersion"]) if fields else ""
         await asyncio.sleep(RECONNECT_SECONDS)
