@@ -14,10 +14,12 @@ from dra_scheduling.cycle.allocate import by_steps
 from dra_scheduling.cycle.holds.lent_holds import passing_reservations
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.gangs.empty_nodes import may_fit_when_empty
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.inventory.foreign_launches import TRIGGERED
 from dra_scheduling.jobs.gang_nodes import NodeHold, fresh_node_hold
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.opt_in import asks_for_devices
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import FRESH_NODE, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -31,6 +33,7 @@ from dra_scheduling.provisioning.gangs.autoscaled import (
     foreign_claims_in_flight,
     has_launch,
     is_fresh,
+    one_of_each_kind,
     place_some,
     short_gangs,
 )
@@ -132,7 +135,8 @@ class AwaitedLaunches(LoopPart):
         awaited, ends, self._awaited, self._hold_ends = self._awaited, self._hold_ends, {}, {}
         for gang in gangs:
             key = gang.job.key
-            if key in inherited or has_launch(cluster, gang, claims, now, is_assumed=is_assumed):
+            has_sign = key in inherited or has_launch(cluster, gang, claims, now, is_assumed=is_assumed)
+            if has_sign or (gang.bound and _seems_to_fit(cluster, gang, holds)):
                 self._awaited[key] = now + LINGER_SECONDS
             elif now < awaited.get(key, 0.0):
                 self._awaited[key] = awaited[key]
@@ -168,6 +172,16 @@ class AwaitedLaunches(LoopPart):
         return found
 
 
+def _seems_to_fit(cluster: Cluster, gang: ShortGang, holds: Iterable[Hold]) -> bool:
+    """Whether an autoscaler sees room for a member on a node that is held for another gang, and so gives it no sign."""
+    nodes = [one.node for one in holds if JobKey(*one.beneficiary) != gang.job.key]
+    return any(
+        is_usable(cluster, node, pod) and may_fit_when_empty(cluster, cluster.nodes[node], pod)
+        for pod in one_of_each_kind(gang.asking)
+        for node in nodes
+    )
+
+
 def _is_planned_for_pods(cluster: Cluster, node: str) -> bool:
     claims = (cluster.inventory.claims[name] for name in cluster.inventory.claims_of_node(cluster.nodes[node].node))
     return any(cluster.is_pending(pod) for claim in claims for pod in cluster.nominated_pods(claim))
@@ -198,7 +212,9 @@ def _needed(cluster: Cluster, gang: ShortGang, served: Collection[str]) -> Itera
     jobs, job = cluster.jobs, gang.job
     wanted = Counter({leaf.name: leaf.minimum for leaf in job.root.leaves()})
     wanted.subtract(jobs.leaf_of(job, pod) for pod in gang.pods if pod.metadata.uid in served)
-    for pod in (one for one in gang.pods if one.metadata.uid not in served):
+    # A launcher or head fits any node, and would keep a whole one from the pods that it was bought for.
+    pods = [pod for pod in gang.pods if asks_for_devices(pod, cluster.opt_in.terms)] or gang.pods
+    for pod in (one for one in pods if one.metadata.uid not in served):
         leaf = jobs.leaf_of(job, pod)
         if jobs.tally(job).counts[leaf] < wanted[leaf] and not cluster.placements.plan_of(pod.metadata.uid):
             yield pod

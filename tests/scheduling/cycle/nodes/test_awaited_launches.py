@@ -94,6 +94,17 @@ def test_only_fresh_nodes_are_held_that_take_a_member():
     assert cloud.held() == ["n1"]
 
 
+def test_a_launcher_holds_no_node_that_was_bought_for_another_pod():
+    cloud = Cloud(min=4)
+    launcher = {"gpus": 0, "group": "g", "status": write(cloud.find(Pod, "g-01"))["status"]}
+    cloud.create(*Step(pods={"launcher": launcher}).manifests(cloud.now))
+    cloud.claim(gpus=1)
+    cloud.node(gpus=1)
+    cloud.pod(gpus=1)
+
+    assert (cloud.held(), cloud.find(Pod, "small").spec.node_name) == ([], "n1")
+
+
 def test_a_gang_that_requires_one_rack_holds_nodes_of_one():
     cloud = holding(required="rack")
     for name in ("n2", "n3"):
@@ -108,6 +119,25 @@ def test_a_review_places_no_member_again_until_its_node_is_closed():
 
     cloud.node(closed=True)
     assert cloud.held() == []
+
+
+@pytest.mark.parametrize(("priority", "node"), [(50, "n1"), (10, "")])
+def test_a_running_gang_is_not_evicted_beside_a_held_node_on_which_the_autoscaler_sees_its_replacement(priority, node):
+    cloud, member = Cloud(), {"gpus": 2, "group": "r", "priority": priority}
+    running = {name: member | {"runs": name} for name in ("kept", "lost")}
+    world = {"groups": {"r": {"min": 2}}, "nodes": {name: {"gpus": 2} for name in running}}
+    cloud.create(*Step(adds=world, pods=running).manifests(cloud.now), age=3600)
+    cloud.event()
+    cloud.node()
+    assert cloud.held(10) == ["n1"]
+
+    cloud.drop(Node, "lost")
+    cloud.drop(Pod, "lost")
+    cloud.pod(**member, status=write(cloud.find(Pod, "g-01"))["status"])
+    cloud.held(10)
+
+    assert not any(one.stale for one in cloud.due(120))
+    assert cloud.find(Pod, "small").spec.node_name == node
 
 
 def test_a_higher_priority_passes():
