@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, resolve
 from dra_scheduling.allocation.claims.validation import Called
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import on_new_nodes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
@@ -31,6 +31,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import Variant, preferred_terms, variants
+from dra_scheduling.state.kubelet_rejections import SUSPECT
 from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -181,6 +182,8 @@ def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> Pen
         # Its replacement has the whole run time ahead, which decides whether it passes a reservation.
         unplaced = replace(pod, spec=replace(pod.spec, node_name=""), status=replace(pod.status, start_time=""))
         return _asked(cluster, unplaced, _anew(cluster, pod, replanning))
+    if cluster.rejections.is_suspect(pod):
+        return Refusal(reason="NodeRejectsPods", message=SUSPECT, wake=ClusterEvent.NODE)
     resolved = usable_claims(cluster, pod)
     if not isinstance(resolved, Refusal) and any(replanning.concerns(item.claim) for item in resolved.claims):
         resolved = _anew(cluster, pod, replanning)

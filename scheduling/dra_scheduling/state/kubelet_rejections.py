@@ -21,6 +21,9 @@ MOST_REJECTIONS = 3
 AVOID_SECONDS = 300.0
 WINDOW_SECONDS = 900.0
 """Longer than a node is avoided, so that one more rejection closes it again."""
+OF_NODES = (ADMISSION_ERROR, OUT_OF, "Evicted", "NodeShutdown")
+"""How the reasons begin that point to a fault of the node."""
+SUSPECT = "another kubelet may reject it too"
 
 
 class Concerned(NamedTuple):
@@ -97,6 +100,16 @@ class KubeletRejections:
         asked = _concerned(pod, [name for name, amount in charge.amounts.items() if amount])
         found = sorted((node, self._avoided[node][one]) for one in asked for node in self._nodes_of.get(one, ()))
         return {node: one for node, one in found if one.until > self.now}
+
+    def is_suspect(self, pod: Pod) -> bool:
+        """Whether the pod itself may be the cause. It would empty or buy one node after the other, and run on none."""
+        self._update()
+        if not self._nodes_of:
+            return False
+        (own,) = _concerned(pod, ())
+        found = [one for node in self._nodes_of.get(own, ()) if (one := self._avoided[node][own]).until > self.now]
+        is_of_one_node = len(found) <= 1 and all(one.reason.startswith(OF_NODES) for one in found)
+        return not (is_of_one_node or charge_of(pod).is_daemon)
 
     def next_end(self) -> float | None:
         """Return when the first avoided node opens to some pods again."""

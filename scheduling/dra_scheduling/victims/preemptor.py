@@ -18,6 +18,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
+from dra_scheduling.state.kubelet_rejections import SUSPECT
 from dra_scheduling.victims.search.bounds import PodDemand
 
 NEVER = "Never"
@@ -43,6 +44,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """The pods by which its queue's share is judged; empty for the first `count`."""
     takes_over: bool = True
     """Whether it may displace a nominee whose victims still run."""
+    is_suspect: bool = False
+    """Whether kubelets keep rejecting its pods, perhaps wherever they go."""
 
     @property
     def uid(self) -> str:
@@ -68,6 +71,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         job = self.job
         if job.admitted_by:
             return f"left to {job.manager}"
+        if self.is_suspect:
+            return f"not tried, because {SUSPECT}"
         overrides = job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy
         of_pods = not overrides and any(pod.spec.preemption_policy == NEVER for pod in self.pods)
         return "not eligible due to preemptionPolicy=Never" if of_pods or job.preemption_policy == NEVER else ""
@@ -134,6 +139,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         is_over_limit=is_refused_by_queue or cluster.limits.would_exceed(minimum or pods[:count] or pods),
         is_undecided=isinstance(refused[0], OutOfBudget),
         minimum=minimum,
+        is_suspect=any(map(cluster.rejections.is_suspect, pods)),
     )
 
 

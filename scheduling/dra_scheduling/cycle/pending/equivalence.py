@@ -91,9 +91,9 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     # Reserved room is not lent to a pod that might not be evicted.
     protected = ("protected",) if is_protected(cluster, pod, cluster.reservations.now) else ()
     key = cluster.pod_classes.lasting_key(pod, resolved)
-    return digest_of(
-        (key, across, cluster.jobs.leaf_of(job, pod), *needed, *protected, *cluster.rejections.avoided_by(pod))
-    )
+    avoided = cluster.rejections.avoided_by(pod)
+    rejected = (*avoided, cluster.rejections.is_suspect(pod)) if avoided else ()
+    return digest_of((key, across, cluster.jobs.leaf_of(job, pod), *needed, *protected, *rejected))
 
 
 def kind_of(cluster: Cluster, pod: Pod) -> str:

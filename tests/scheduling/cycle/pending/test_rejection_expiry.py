@@ -7,6 +7,7 @@ from dra_builders.shorthand import merged
 from dra_cases.gpu_clusters import objects
 from dra_cases.restarted_worlds import MEMBER, OWNER, RESTARTS, RestartedWorld
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.pods import Node, Pod
 
@@ -145,3 +146,38 @@ def test_the_places_that_are_held_for_rejected_members_move_to_another_node():
     assert [one.node for one in world.cluster.holds] == ["good"] * 3
     world.adds(*"xyz", by="plugin")
     assert (world.step(5), world.placed) == ([], dict.fromkeys("xyz", "good"))
+
+
+BY_CAUSE = pytest.mark.parametrize(
+    ("reason", "nodes", "pod", "gets_room"),
+    [
+        (ADMISSION, ["bad"], {}, True),
+        ("Evicted", ["bad"], {}, True),
+        ("SysctlForbidden", ["bad"], {}, False),
+        (ADMISSION, ["bad", "worse"], {}, False),
+        (ADMISSION, ["bad", "worse"], OTHER, True),
+    ],
+)
+
+
+@BY_CAUSE
+def test_a_pod_that_every_kubelet_may_reject_evicts_nobody(reason, nodes, pod, gets_room):
+    running = {"pods": {"low": {"gpus": 1, "by": "plugin", "runs": "full"}}}
+    world = world_of(more=running, full=1, **dict.fromkeys(nodes, 2))
+    for node in nodes:
+        rejects(world, [node + one for one in "abc"], reason, runs=node)
+    node_of_next(world, priority=10, **pod)
+
+    assert world.victims == ["low"] * gets_room
+
+
+@BY_CAUSE
+def test_no_node_is_bought_for_it(reason, nodes, pod, gets_room):
+    supply = {"pools": {"default": {}}, "types": {"t": {"has": {GPU_NAME: 2}}}}
+    fleet = {"nodes": {name: {"has": {GPU_NAME: 2}} for name in nodes}}
+    world = RestartedWorld(fleet | supply, SchedulerSettings(plan=PlanSettings()))
+    for node in nodes:
+        rejects(world, [node + one for one in "abc"], reason, runs=node)
+    node_of_next(world, **pod)
+
+    assert any(one.node_claims for one in world.run(15)) == gets_room
