@@ -10,7 +10,7 @@ import msgspec
 
 from dra_binder.outcomes import GiveUp, Gone, Retry, Stop, stop_after
 from dra_binder.plan import Bound
-from dra_binder.ports import OtherSchedulers, PodBindings
+from dra_binder.ports import PodBindings, SchedulersBeside
 from dra_binder.rollback import MAX_CONFLICTS
 from dra_binder.settings import ATTEMPTS
 from dra_binder.steps import Unbound, post_binding, read_pod
@@ -31,7 +31,7 @@ class DirectPorts(msgspec.Struct, frozen=True, kw_only=True):
     sleep: Sleep
     may_write: Callable[[], bool]
     unsettled: Callable[[str], None]
-    other_schedulers: OtherSchedulers | None = None
+    other_schedulers: SchedulersBeside | None = None
 
 
 class DirectBind:

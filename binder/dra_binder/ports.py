@@ -213,22 +213,22 @@ class View(Protocol):
         """
 
 
-class Obstacle(NamedTuple):
+class RoomObstacle(NamedTuple):
     """Why room must not be taken now. Unless it `is_taken`, it may be free in a moment."""
 
     reason: str
     is_taken: bool = False
 
 
-class OtherSchedulers(Protocol):
+class SchedulersBeside(Protocol):
     """What the pods of other schedulers may be about to get."""
 
-    def for_room(self, pod: Pod, node: str) -> Obstacle | None:
+    def for_room(self, pod: Pod, node: str) -> RoomObstacle | None:
         """Return why the pod must not take its amounts of the node now."""
 
     def for_devices(
         self, devices: Collection[DeviceID], node: str, written_ago: float | None = None
-    ) -> Obstacle | None:
+    ) -> RoomObstacle | None:
         """Return why the devices must not be put into claims now, or are not safe in them after so many seconds."""
 
 
@@ -306,5 +306,5 @@ class Ports(msgspec.Struct, frozen=True, kw_only=True):
     """Makes the Bindings of an unbound pod fail that are still on their way. Given where writes can arrive late."""
     is_late: Callable[[BindRequest], bool] | None = None
     """Whether a request arrived after the next scheduler had taken over, which may have given its room away."""
-    other_schedulers: OtherSchedulers | None = None
+    other_schedulers: SchedulersBeside | None = None
     """Without it, a fixed pause stands in for the wait for their pods."""

@@ -10,7 +10,7 @@ from math import inf
 
 from dra_binder.outcomes import GiveUp, Stop
 from dra_binder.plan import Bound, Plan
-from dra_binder.ports import Obstacle, OtherSchedulers, WaitCause
+from dra_binder.ports import RoomObstacle, SchedulersBeside, WaitCause
 from dra_binder.progress import Progress
 from dra_scheduling.model.ids import DeviceID
 
@@ -48,7 +48,7 @@ class Yield:
         ]
         return await self._wait(lambda others, _: next(filter(None, starmap(others.for_room, places)), None))
 
-    async def _wait(self, ask: Callable[[OtherSchedulers, float], Obstacle | None]) -> Bound | Stop | None:
+    async def _wait(self, ask: Callable[[SchedulersBeside, float], RoomObstacle | None]) -> Bound | Stop | None:
         progress, ports, others = self._progress, self._progress.ports, self._progress.ports.other_schedulers
         self.has_waited = others is not None and ask(others, 0.0) is not None
         if others is None or not self.has_waited:

@@ -7,7 +7,7 @@ to that room, or have it already.
 from collections.abc import Callable, Collection
 from math import inf
 
-from dra_binder.ports import Obstacle
+from dra_binder.ports import RoomObstacle
 from dra_operator.watch.cache import Cache
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -25,7 +25,7 @@ DECISION_AGE = 60.0
 
 
 class SharedRoom:
-    """`dra_binder.ports.OtherSchedulers` over the cache. Its owner keeps `pools` current."""
+    """`dra_binder.ports.SchedulersBeside` over the cache. Its owner keeps `pools` current."""
 
     def __init__(
         self, cache: Cache, pools: PoolIndex, names: frozenset[str], seconds: float, clock: Callable[[], float]
@@ -81,7 +81,7 @@ class SharedRoom:
             if not self._decided[node]:
                 del self._decided[node]
 
-    def for_room(self, pod: Pod, node: str) -> Obstacle | None:
+    def for_room(self, pod: Pod, node: str) -> RoomObstacle | None:
         """Return why the pod must not take its amounts of the node now."""
         inbound, decided = self._inbound, self._decided.get(node, {})
         inbound.advance(self._clock())
@@ -93,12 +93,14 @@ class SharedRoom:
         ours = (one for one in cached if not one.spec.node_name and not one.metadata.is_deleting)
         left = left_with(state, charge_of(pod).amounts, (charge_of(one).amounts for one in ours))
         if has_newcomer and (lacking := sorted(name for name, amount in left.items() if amount < 0)):
-            return Obstacle(f"{scheduler} has bound a pod there, and too little {lacking[0]} is left", is_taken=True)
+            return RoomObstacle(
+                f"{scheduler} has bound a pod there, and too little {lacking[0]} is left", is_taken=True
+            )
         return _obstacle(amount_contest(inbound, node, left))
 
     def for_devices(
         self, devices: Collection[DeviceID], node: str, written_ago: float | None = None
-    ) -> Obstacle | None:
+    ) -> RoomObstacle | None:
         """Return why the devices must not be put into claims now, or are not safe in them yet."""
         inbound = self._inbound
         inbound.advance(self._clock())
@@ -108,5 +110,5 @@ class SharedRoom:
         return _obstacle(device_contest(inbound, node, these(devices), written_at))
 
 
-def _obstacle(contest: Contest | None) -> Obstacle | None:
-    return contest and Obstacle(f"pods of {contest.scheduler} may be on their way to the same room")
+def _obstacle(contest: Contest | None) -> RoomObstacle | None:
+    return contest and RoomObstacle(f"pods of {contest.scheduler} may be on their way to the same room")

@@ -37,7 +37,7 @@ _FEATURES = Features.of({COMPARISON_OPERATORS: True})
 _encoder = msgspec.json.Encoder(enc_hook=str, order="deterministic")
 
 
-class Demand(Value, frozen=True, kw_only=True):
+class InboundDemand(Value, frozen=True, kw_only=True):
     """What equal pods ask for. `pod` is one of them, and `claims` are not allocated yet; None is one that is not seen.
 
     `node` is the only one that they can go to, if there is such. With `is_chosen`, their scheduler has named it.
@@ -70,7 +70,7 @@ def demand_of(
     claims: Mapping[ObjectKey, ResourceClaim],
     templates: Mapping[ObjectKey, ResourceClaimTemplate],
     special: ResourceClaim | None,
-) -> Demand:
+) -> InboundDemand:
     """Return what the pod asks for beyond its allocated claims."""
     names, namespace = claim_names(pod), pod.metadata.namespace
     wanted: list[ResourceClaimSpec | None] = []
@@ -86,7 +86,7 @@ def demand_of(
             wanted.append(None if template is None else template.spec.spec)
     if (extended := None if special is None else special.status.allocation) is not None:
         selectors.append(extended.node_selector)
-    return Demand(
+    return InboundDemand(
         pod=pod,
         claims=tuple(wanted),
         has_special_claim=extended is not None,
@@ -104,7 +104,7 @@ def _named_nodes(selectors: Iterable[NodeSelector | None]) -> Iterator[str]:
 class DemandFit:
     """A demand, prepared to be asked of nodes. It holds until a DeviceClass changes."""
 
-    def __init__(self, demand: Demand, pools: PoolIndex, classes: ClassIndex) -> None:
+    def __init__(self, demand: InboundDemand, pools: PoolIndex, classes: ClassIndex) -> None:
         self._demand, self._pools, self._classes = demand, pools, classes
         self._checks = prepare(_RULES, BarePod(demand.pod, features=_FEATURES)).checks
         parsed = [one and parse_claim("claim", one, classes.classes, pools.features) for one in demand.claims]

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Ledger, held_by, special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.inbound.demands import Demand, DemandFit, demand_of
+from dra_scheduling.inbound.demands import DemandFit, InboundDemand, demand_of
 from dra_scheduling.inbound.stored_room import StoredRoom
 from dra_scheduling.inbound.waiting_pods import EqualPods, WaitingPods, Way
 from dra_scheduling.model.base import Value
@@ -290,7 +290,7 @@ class InboundPods:
         if not self:
             self.room.set_claim(key, claim)
             return
-        old, new = (held_by("", one and one.status.allocation) for one in (before, claim))
+        old, new = (held_by("", None if one is None else one.status.allocation) for one in (before, claim))
         pools = sorted({one.pool_key for one in old.everything}) if old != new else []
         self.renewed.update((str(one), self.now) for one in pools if self.is_wide(one))
         nodes = {node for one in pools if not self.is_wide(one) for node in self.pools.reach_of(one).nodes}
@@ -324,7 +324,7 @@ class InboundPods:
         self.waiting.put(uid, name, demand, way)
         self._nominate(demand, way)
 
-    def _next_way(self, before: FollowedPod, demand: Demand, key: str) -> Way:
+    def _next_way(self, before: FollowedPod, demand: InboundDemand, key: str) -> Way:
         """Return the times of a known pod after a change of it or of its claims."""
         pod, waiting, now = demand.pod, self.waiting, self.now
         uid, refusal = pod.metadata.uid, _refusal(pod)
@@ -368,7 +368,7 @@ class InboundPods:
             if start and self.now < waiting.end(key, start):
                 waiting.note_progress(pod.spec.scheduler_name, start, self.now)
 
-    def _nominate(self, demand: Demand, way: Way) -> None:
+    def _nominate(self, demand: InboundDemand, way: Way) -> None:
         """Count the pod once more on the node that its scheduler has named, whether or not it fits there yet."""
         pod, name = demand.pod, _nominee(demand.pod.metadata.uid)
         if pod.status.nominated_node_name and not pod.spec.node_name:
@@ -379,7 +379,7 @@ class InboundPods:
             self.waiting.drop(name)
             self.departures += 1
 
-    def _expect_sibling(self, key: str, demand: Demand) -> None:
+    def _expect_sibling(self, key: str, demand: InboundDemand) -> None:
         first, _, size = self._siblings.pop(key, (self.now, 0.0, 0))
         self._siblings[key] = first, self.now, size + 1
         self.waiting.put(key, key, demand, Way(arrived=_NEVER, since=self.now))

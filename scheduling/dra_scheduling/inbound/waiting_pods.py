@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from msgspec import field
 
-from dra_scheduling.inbound.demands import Demand
+from dra_scheduling.inbound.demands import InboundDemand
 from dra_scheduling.model.base import Value
 
 NOMINATED_SECONDS = 600.0
@@ -48,7 +48,7 @@ class EqualPods(Value, frozen=True, kw_only=True):
     `reopened` says the same of nodes that seemed to have room before, which unwritten decisions may have taken.
     """
 
-    demand: Demand
+    demand: InboundDemand
     ways: dict[str, Way] = field(default_factory=dict)
     opened: dict[str, float] = field(default_factory=dict)
     reopened: dict[str, float] = field(default_factory=dict)
@@ -72,7 +72,7 @@ class WaitingPods:
         """Return the times of a pod."""
         return self.by_key[self.key_of[name]].ways[name]
 
-    def put(self, name: str, key: str, demand: Demand, way: Way) -> None:
+    def put(self, name: str, key: str, demand: InboundDemand, way: Way) -> None:
         """Add a pod, or change its demand or times."""
         if self.key_of.get(name, key) != key:
             self.drop(name)

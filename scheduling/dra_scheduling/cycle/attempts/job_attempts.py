@@ -244,7 +244,7 @@ class JobAttempts:
             self._pods.queue.failed(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
-        remarks = (*remarks_on(self.cluster, found), self._lost and self._lost.remark(found))
+        remarks = (*remarks_on(self.cluster, found), self._lost.remark(found) if self._lost else None)
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             explained = self._forced.explained(outcome)
