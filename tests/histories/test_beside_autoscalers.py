@@ -76,6 +76,14 @@ def test_a_leader_that_fits_needs_the_setting_if_cluster_autoscaler_has_left_no_
     assert len(bound(plan(Cloud((100, 100)), LWS, nodes=1)._replace(autoscaler=mode))) == pods
 
 
+@pytest.mark.parametrize(("mode", "is_alone"), [("auto", False), ("assume", True)])
+def test_a_leader_idles_no_gpus_of_fixed_nodes_that_will_hold_its_gang(mode, is_alone):
+    steps = (Step(0, "submit", "busy"), Step(2000, "submit", "g"), Step(2500, "finish", "busy"))
+    fixed = plan(Cloud((), is_karpenter=True), LWS, Wish("busy", "Pod", gpus=4), nodes=3)
+
+    assert (bound(fixed._replace(steps=steps, autoscaler=mode))["g-0"] < 2500) == is_alone
+
+
 def test_a_leader_does_not_tie_its_gang_to_a_rack_of_fixed_nodes():
     fixed = plan(Cloud((100,) * 3, is_karpenter=True), LWS._replace(in_one_rack=True), nodes=1)
 

@@ -72,8 +72,14 @@ def too_large(cluster: Cluster, pod: Pod, known: KnownRoom | None = None) -> Too
 
 def may_fit_when_empty(cluster: Cluster, state: NodeState, pod: Pod) -> bool:
     """Whether the node has as much of everything as the pod takes."""
-    demands = demands_of(cluster, pod)
-    return all((one.devices or one.resource in state.offered) and _pods_on(cluster, state, one, 1) for one in demands)
+    return bool(pods_when_empty(cluster, state, demands_of(cluster, pod), 1))
+
+
+def pods_when_empty(cluster: Cluster, state: NodeState, demands: tuple[LeastAmount, ...], wanted: int) -> int:
+    """Return how many of the `wanted` pods with these demands the node could hold."""
+    if not all(one.devices or one.resource in state.offered for one in demands):
+        return 0
+    return min((wanted, *(_pods_on(cluster, state, one, wanted) for one in demands)))
 
 
 def demands_of(cluster: Cluster, pod: Pod, shared: Container[ObjectKey] = ()) -> tuple[LeastAmount, ...]:

@@ -5,7 +5,10 @@ needs: leaders would otherwise fill the last nodes, and no gang could ever becom
 """
 
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -16,13 +19,14 @@ from dra_scheduling.cycle.holds.lent_holds import lent_by_trial
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.gangs.empty_nodes import may_fit_when_empty
+from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
+from dra_scheduling.gangs.empty_nodes import demands_of, may_fit_when_empty, pods_when_empty
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.eviction_events import EvictionEvent
-from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.provisioning.gangs.autoscaled import ShortGang, is_fresh, one_of_each_kind, place_some, short_gangs
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.provisioning.who_provisions import karpenter_pools, suits
@@ -38,6 +42,14 @@ class LoneState(Value, frozen=True):
 
     due: float | None = None
     gang: JobKey | None = None
+
+
+def _may_be_autoscaled(node: Node, now: float) -> bool:
+    return is_fresh(node, now) or NODE_POOL_LABEL in node.metadata.labels
+
+
+def _has_devices(pod: Pod) -> bool:
+    return bool(pod.spec.resource_claims or extended_names(pod_requests(pod)))
 
 
 class LoneLeaders(LoopPart):
@@ -94,7 +106,7 @@ class LoneLeaders(LoopPart):
             is_new = now < seconds_of(gang.asking[0].metadata.creation_timestamp) + PATIENCE_SECONDS
             if is_new or self._state_of(gang.asking[0].metadata.uid) is EntryState.READY:
                 self._due = now + REVIEW_SECONDS
-            elif self._has_room(gang, started, now):
+            elif self._has_room(gang, started, now) and not self._suits_fixed_nodes(gang, now):
                 return gang.job.key
         return None
 
@@ -106,6 +118,18 @@ class LoneLeaders(LoopPart):
         pools = karpenter_pools(cluster)
         return self._serves_all or any(suits(pool, pod) for pod in one_of_each_kind(later) for pool in pools)
 
+    def _suits_fixed_nodes(self, gang: ShortGang, now: float) -> bool:
+        """Whether the leader would idle devices of nodes that nobody is seen to add to, and that can hold its gang."""
+        if self._mode is AutoscalerMode.ASSUME or not any(map(_has_devices, gang.asking)):
+            return False
+        cluster = self._cluster
+        for demands, pods in grouped_by(filter(_has_devices, gang.pods), partial(demands_of, cluster)).items():
+            room = ((one.node, pods_when_empty(cluster, one, demands, len(pods))) for one in cluster.nodes.values())
+            usable = [(node, count) for node, count in room if count and is_usable(cluster, node.name, pods[-1])]
+            if sum(count for _, count in usable) < len(pods) or any(_may_be_autoscaled(one, now) for one, _ in usable):
+                return False
+        return True
+
     def _has_room(self, gang: ShortGang, started: Sequence[ShortGang], now: float) -> bool:
         cluster, real = self._cluster, [pod for pod in gang.pods if not is_stand_in(pod)]
         with cluster.statement() as trial, lent_by_trial(cluster, real):
@@ -114,7 +138,7 @@ class LoneLeaders(LoopPart):
             return False
         nodes = [cluster.nodes[name] for name in places]
         is_pinned = any(one.constraint.required_topology_level for one in gang.job.root.walk())
-        may_grow = all(is_fresh(one.node, now) or NODE_POOL_LABEL in one.node.metadata.labels for one in nodes)
+        may_grow = all(_may_be_autoscaled(one.node, now) for one in nodes)
         if is_pinned and not (may_grow or self._mode is AutoscalerMode.ASSUME):
             # The leader would tie its gang to a domain that no autoscaler is known to add to.
             return False
