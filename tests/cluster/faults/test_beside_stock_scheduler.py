@@ -78,11 +78,12 @@ def test_a_freed_gpu_goes_to_one_pod_and_the_loser_says_so(contest, by):
         contest.pending(name, "0/")
 
     for number in range(FREED):
-        time.sleep(FREED_SECONDS)
         contest.remove(PODS, f"ours-old{number}")
         contest.mirror.see(PODS, contest.namespace, f"ours-old{number}")
         until_bound(contest, 2 * GPUS)
+        time.sleep(FREED_SECONDS)
+        contest.mirror.catch_up(contest.namespace)
+        # The next release would hide an overbooked node.
+        assert given_twice(contest, by) == 0
 
-    contest.mirror.catch_up(contest.namespace)
-    assert given_twice(contest, by) == 0
     contest.pending("ours-15", "keeps losing room to default-scheduler")
