@@ -158,12 +158,7 @@ class Settings(SchedulingOptions, frozen=True, kw_only=True):
     ] = True
     autoscaler_turn_seconds: Annotated[
         float,
-        duration(
-            "Pods ask autoscalers for this long before others under the same limit of a queue do.",
-            10,
-            86_400,
-            is_advanced=True,
-        ),
+        duration("Pods ask autoscalers for this long before others under the same limit of a queue do.", 10, 86_400),
     ] = COUNTED_SECONDS
     owner_kinds: Annotated[
         frozenset[Annotated[str, Meta(pattern=FURTHER_KIND)]],
