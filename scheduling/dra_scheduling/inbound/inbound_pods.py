@@ -350,9 +350,10 @@ class InboundPods:
         self._note_progress(pod)
         self.departures += 1
         # A refusal is written as late as anything else, but is decided after the last one was written.
+        is_older_than_our_start = not way.refused_at and _refusal(before.pod) and now < way.arrived + waiting.seconds
         return Way(
             arrived=way.arrived,
-            since=0.0,
+            since=now if is_older_than_our_start else 0.0,
             refused_for=max(way.arrived, way.refused_at, now - waiting.seconds),
             refused_at=now,
         )

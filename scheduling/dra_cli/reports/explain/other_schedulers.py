@@ -6,6 +6,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.attempts.yielding import contest_for
 from dra_scheduling.inbound.inbound_pods import InboundPods
 from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.wire import KubernetesObject
 
 
 def contesting_scheduler(cluster: Cluster, places: Sequence[Assignment]) -> str:
@@ -17,10 +18,10 @@ def contesting_scheduler(cluster: Cluster, places: Sequence[Assignment]) -> str:
     if not (unbound := [one for one in pods.values() if not one.spec.node_name and inbound.is_foreign(one)]):
         return ""
     nodes = {one.node: cluster.nodes[one.node].node for one in places}
-    for value in (*nodes.values(), *cluster.claims.values()):
+    bound = (one for one in pods.values() if one.spec.node_name in nodes)
+    objects: list[KubernetesObject] = [*nodes.values(), *cluster.claims.values(), *bound, *unbound]
+    for value in objects:
         inbound.apply(value)
-    for pod in (*(one for one in pods.values() if one.spec.node_name in nodes), *unbound):
-        inbound.apply(pod)
     inbound.advance(1.0)
     contests = (
         contest_for(cluster, inbound, one, [each for each in places if each.node == one.node]) for one in places

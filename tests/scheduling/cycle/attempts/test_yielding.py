@@ -102,6 +102,15 @@ def test_a_refused_pod_sets_out_again_when_room_comes_free(by, then):
     assert_waits_for(world, SECONDS)
 
 
+def test_the_first_refusal_after_our_restart_may_be_older_than_the_free_room():
+    world = full_node("plugin")
+    world.ends("old0")
+    world.restart()
+    passes(world, 3)
+    refuse(world, "theirs", "still no room")
+    assert_waits_for(world, SECONDS)
+
+
 def test_a_refused_pod_sets_out_for_a_new_node():
     world = full_node("template")
     world.put(*objects({"nodes": {"b": node("template")}}))
