@@ -1,5 +1,6 @@
 """Runs Kueue beside a control plane, with the CRDs and webhooks that its module ships."""
 
+import re
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -24,8 +25,15 @@ TOPOLOGY_GATES = (
     "TASFailedNodeReplacement",
     "TASFailedNodeReplacementFailFast",
     "TASReplaceNodeOnPodTermination",
-    "TASReplaceNodeDueToNotReadyOverFixedTime",
     "TASReplaceNodeOnNodeTaints",
+    "TASHandleOverlappingFlavors",
+    "TASMultiLayerTopology",
+    "TASRecomputeAssignmentWithinSchedulingCycle",
+)
+CLAIM_GATES = (
+    "KueueDRAIntegration",
+    "KueueDRAIntegrationPartitionableDevices",
+    "KueueDRARejectWorkloadsWhenDRADisabled",
 )
 
 
@@ -51,7 +59,9 @@ def start_kueue(plane: ControlPlane, setup: KueueSetup) -> None:
 
 def _configuration(setup: KueueSetup) -> Json:
     # The server of VisibilityOnDemand would listen on every address.
-    gates = {"VisibilityOnDemand": False, "DynamicResourceAllocation": setup.claims}
+    gates = {"VisibilityOnDemand": False} | dict.fromkeys(CLAIM_GATES, setup.claims)
+    # It would count the GPUs of device plugins as claimed ones, since the DeviceClass has their name.
+    gates["KueueDRAIntegrationExtendedResource"] = False
     configuration = {
         "apiVersion": "config.kueue.x-k8s.io/v1beta2",
         "clientConnection": {"qps": 500, "burst": 500},
@@ -83,9 +93,12 @@ def _crds(folder: Path, port: int, ca: Path) -> Iterator[Json]:
 
 
 def _webhooks(folder: Path) -> list[Json]:
-    """The configurations after their kustomization, whose patches add fields to hooks by name."""
-    patches = (yaml.safe_load(one["patch"]) for one in documents(folder / "kustomization.yaml")[0]["patches"])
-    changes = {hook["name"]: hook for patch in patches for hook in patch["webhooks"]}
+    """The configurations after their kustomization, which copies the selector in its patch to other hooks."""
+    kustomization = documents(folder / "kustomization.yaml")[0]
+    (patch,), (copying,) = kustomization["patches"], kustomization["replacements"]
+    (source,) = yaml.safe_load(patch["patch"])["webhooks"]
+    names = (re.search(r"name=(.+)]", path)[1] for one in copying["targets"] for path in one["fieldPaths"])
+    changes = {name: source | {"name": name} for name in names}
     return [
         one | {"webhooks": [hook | changes.get(hook["name"], {}) for hook in one["webhooks"]]}
         for one in documents(folder / "manifests.yaml")

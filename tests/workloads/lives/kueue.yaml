@@ -69,6 +69,21 @@ lives:
         pending: {second: 1}
       - {fail: [worker], keeps: [train-1-*, train-2-*], running: {worker: 3, first: 1}, pending: {second: 1}}
 
+  # The last index fails for good. The others are tried again without it.
+  job-with-a-failed-index:
+    nodes: {a1: 3}
+    kueue: {}
+    steps:
+      - create:
+          sweep:
+            kind: Job
+            local_queue: team
+            spec: {parallelism: 3, completions: 3, completionMode: Indexed, backoffLimitPerIndex: 1, template: *worker}
+        running: {worker: 3}
+      - {fail: [sweep-2-*], running: {worker: 3}}
+      - {fail: [sweep-2-*], keeps: [sweep-0-*, sweep-1-*], running: {worker: 2}}
+      - {fail: [sweep-0-*, sweep-1-*], running: {worker: 2}}
+
   job-admitted-in-part:
     nodes: {a1: 2}
     kueue: {queues: {team: {quota: 3, limit: 3}}}
