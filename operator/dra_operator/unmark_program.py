@@ -40,7 +40,10 @@ async def unmark_nodes(settings: Settings) -> int:
 
 async def _unmark_all(api: Api) -> bool:
     pages, is_done = list_pages(api, NODES.path, JSON), True
-    for name in [one["metadata"]["name"] async for page in pages for one in page["items"] if unmarking_patch(one)]:
+    marked = [one["metadata"]["name"] async for page in pages for one in page["items"] if unmarking_patch(one)]
+    if not marked:
+        _log.info("no node has our marks")
+    for name in marked:
         try:
             if await retry(partial(_unmark, api, NODES.object_path(ObjectKey("", name))), WRITES, asyncio.sleep):
                 _log.info("removed the marks", node=name)

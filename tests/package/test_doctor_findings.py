@@ -15,7 +15,7 @@ from dra_cli.commands.doctor.crd_checks import check_crds
 from dra_cli.commands.doctor.driver_checks import gpu_operator_policies
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.doctor.operator_checks import check_operator
-from dra_cli.commands.doctor.race_checks import races_in
+from dra_cli.commands.doctor.race_checks import check_races, races_in
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_kube.errors import ApiError
 from dra_operator.api_resources import WATCHED
@@ -99,7 +99,11 @@ RUNS, RIVAL = pod("train", "dra-scheduler", **CLAIMING), pod("rival", **CLAIMING
         ([pod("a", "dra-scheduler", **FPGA), pod("b", **FPGA)], ALL_DEVICES, [], "warning .*optIn.resources.*"),
         ([RIVAL], OWN, [TAINT], "ok own nodes.*"),
         ([RUNS, RIVAL], {}, [TAINT], "ok own nodes.*"),
-        ([RIVAL], OWN, [], "warning .* for devices .*"),
+        ([RIVAL], OWN, [], "warning .* for devices .*kubectl taint.*\nwarning .*no taint.*"),
+        ([], OWN, [], "warning .*sent to gpus.*taint nodes -l pool=gpus example.com/dra-scheduler=:NoSchedule`"),
+        ([], OWN | ALL_DEVICES, [TAINT | {"effect": "PreferNoSchedule"}], "warning .*no taint.*"),
+        ([], {"nodeSelector": {"pool": "gpus"}}, [], "warning .*no taint.*--own-taint.*"),
+        ([], OWN | {"nodeSelector": {"pool": "none"}}, [TAINT], "warning no node has the labels.*"),
         ([], OWN, [TAINT | {"key": "misspelt"}], "warning no node has the labels.*"),
     ],
 )
@@ -109,6 +113,40 @@ def test_a_race_has_two_remedies_and_either_is_recognised(pods, options, taints,
     found = races_in(map(read, [node, *pods]), {"dra-scheduler"}, opt_in_terms_of(json.dumps(options)))
 
     assert re.fullmatch(expected, "\n".join(f"{one.status} {one.message} {one.remedy}" for one in found))
+
+
+BOLD = pod("bold", tolerations=[{"operator": "Exists"}])
+
+
+@pytest.mark.parametrize(
+    ("pods", "key", "expected"),
+    [
+        ([BOLD], TAINT["key"], "take its toleration from team/bold; or"),
+        (
+            [pod("stray", "dra-scheduler", nodeName="other"), pod("web", nodeName="other")],
+            TAINT["key"],
+            "us, give team/stray their selector and toleration",
+        ),
+        ([BOLD], "nvidia.com/gpu", "taint some nodes"),
+    ],
+)
+def test_with_tainted_nodes_the_remedy_names_the_pod_that_crosses_over(pods, key, expected) -> None:
+    (found,) = races(*pods, taints=[TAINT | {"key": key}])
+
+    assert expected in found.remedy
+    assert ("taint some nodes" in found.remedy) == (key != TAINT["key"])
+
+
+@pytest.mark.parametrize("pods", [[RUNS, RIVAL], [RIVAL]])
+async def test_without_admission_policies_the_remedy_starts_with_the_templates(pods) -> None:
+    objects = [read(one) for one in (manifests.node("gpus"), *pods)]
+    live = SimpleNamespace(request=lambda *_: (404, {}), objects=lambda kind: [x for x in objects if type(x) is kind])
+
+    (found,) = await check_races(
+        ExaminedCluster(live), Installation(deployments=(), local=Settings(), is_expected=True)
+    )
+
+    assert re.match(r"taint some nodes[^-]*templates\); or, from Kubernetes 1.36 on, .*--all-devices", found.remedy)
 
 
 class WithoutDefinitions(MemoryApi):

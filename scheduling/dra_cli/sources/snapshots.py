@@ -4,6 +4,7 @@ import argparse
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
 from enum import Enum, auto
 from functools import cached_property
@@ -15,9 +16,11 @@ from dra_cli.emulation.ignored_input import mention_ignored
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.manifests.load import SUFFIXES, load
+from dra_cli.sources.opt_in_policy import setting_for, terms_in_force
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_cli.sources.shard_filter import ShardFilter, mention_empty_shard, mention_shards, shards_among
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_kube.errors import ApiError
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
@@ -190,7 +193,7 @@ def snapshots(
     from dra_cli.sources.live_cluster import LiveCluster  # noqa: PLC0415  commands on files need not load an HTTP client
 
     live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
-    snapshot = Snapshot(arguments, "cluster", live.namespace)
+    snapshot = Snapshot(_with_opt_in(arguments, live), "cluster", live.namespace)
     read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
     snapshot.reads_nodes = not read or Node in read
     namespace = arguments.namespace if scope is ReadScope.NAMESPACE else None
@@ -204,6 +207,14 @@ def snapshots(
         for change in changes:
             snapshot.change(*change)
         yield snapshot
+
+
+def _with_opt_in(arguments: argparse.Namespace, live: "LiveCluster") -> argparse.Namespace:
+    """Return the arguments with the cluster's policy as the default of `--opt-in`, if the user may read it."""
+    with suppress(ApiError):
+        if "opt_in" in arguments and arguments.opt_in is None and (terms := terms_in_force(live)):
+            return argparse.Namespace(**{**vars(arguments), "opt_in": setting_for(terms)})
+    return arguments
 
 
 def _insist(live: "LiveCluster", needed: Kinds, *, everywhere: bool) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import yaml
 
 from dra_cli.arguments import actions_of, command_parsers
-from dra_cli.commands.install.opt_in_policy import DEFAULT_OPTIONS
+from dra_cli.sources.opt_in_policy import DEFAULT_OPTIONS
 from dra_controlplane.client import Json
 from dra_controlplane.installation import CRDS
 from dra_manifests.chart import CHART, MANIFESTS

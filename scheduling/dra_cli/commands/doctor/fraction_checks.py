@@ -3,8 +3,9 @@
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
 from dra_cli.commands.install.run import POLICY_NAME, scheduler_names_of
-from dra_cli.commands.install.target_cluster import POLICIES, serves_mutating_policies
+from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.opt_in_policy import POLICIES
 from dra_operator.settings import Role
 
 ROOT = POLICIES

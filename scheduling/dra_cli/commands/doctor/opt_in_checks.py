@@ -2,12 +2,11 @@
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
-from dra_cli.commands.install.opt_in_policy import setting_for, terms_of
-from dra_cli.commands.install.run import OPT_IN_POLICY, opt_in_name_of
-from dra_cli.commands.install.target_cluster import POLICIES, serves_mutating_policies
+from dra_cli.commands.install.run import opt_in_name_of
+from dra_cli.commands.install.target_cluster import serves_mutating_policies
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, POLICIES, setting_for, terms_in_force
 from dra_cli.terminal.output import some_of
-from dra_kube.api import Json
 from dra_operator.settings import Role
 from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION, OptIn
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms, opt_in_terms_of
@@ -42,17 +41,7 @@ async def check_opt_in(cluster: ExaminedCluster, installation: Installation) -> 
         found.append(Diagnosis(Health.WARNING, message, remedy, ignored))
     if names:
         found.append(await _of_policy(cluster, installation, opt_in, names))
-    return found + _of_terms(await terms_in_force(cluster), installation)
-
-
-async def terms_in_force(cluster: ExaminedCluster) -> OptInTerms | None:
-    """Return the options of the policy; None if it is missing, or not of the shipped form."""
-    policy, binding = (await _parts(cluster)).values()
-    return terms_of(policy) if policy and binding else None
-
-
-async def _parts(cluster: ExaminedCluster) -> dict[str, Json | None]:
-    return {kind: await cluster.find(f"{POLICIES}/{plural}/{OPT_IN_POLICY}") for kind, plural in PARTS.items()}
+    return found + _of_terms(terms_in_force(cluster.live), installation)
 
 
 def _of_terms(terms: OptInTerms | None, installation: Installation) -> list[Diagnosis]:
@@ -73,7 +62,7 @@ def _of_terms(terms: OptInTerms | None, installation: Installation) -> list[Diag
 async def _of_policy(
     cluster: ExaminedCluster, installation: Installation, opt_in: OptIn, names: tuple[str, ...]
 ) -> Diagnosis:
-    parts = await _parts(cluster)
+    parts = {kind: await cluster.find(f"{POLICIES}/{plural}/{OPT_IN_POLICY}") for kind, plural in PARTS.items()}
     if missing := [kind for kind, part in parts.items() if part is None]:
         if left := tuple([name for name in names if not await _has_other_engine(cluster, opt_in, name)]):
             is_served = await serves_mutating_policies(cluster)

@@ -1,40 +1,41 @@
 """Nodes that this scheduler and another one both fill: neither sees the other's decisions in time."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
 from dra_cli.commands.doctor.installation import Installation
-from dra_cli.commands.doctor.opt_in_checks import terms_in_force
+from dra_cli.commands.install.target_cluster import serves_mutating_policies
+from dra_cli.reports.explain.own_changes import NOT_TO_TOLERATE
 from dra_cli.sources.examined_cluster import ExaminedCluster
+from dra_cli.sources.opt_in_policy import terms_in_force
 from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import matches
 from dra_scheduling.extended_resources.resource_names import is_extended_name
-from dra_scheduling.fit.plugins.taint_toleration import untolerated
+from dra_scheduling.fit.plugins.taint_toleration import is_tolerated, untolerated
 from dra_scheduling.jobs.opt_in import OptIn, asks_for_devices
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE, SYSTEM_PRIORITY
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
 from dra_scheduling.model.namespaces import Namespace
+from dra_scheduling.model.node_selectors import REFUSING_EFFECTS
 from dra_scheduling.model.pods import Node, Pod, PodSpec
 
 NODE_OWNERS = frozenset({"DaemonSet", "Node"})
 """Their pods come once with a node. A Node owns the mirror of a static pod."""
 PLATFORM_NAMESPACES = ("openshift-", "gke-managed-", "gmp-system")
-OWN_NODES = (
-    "taint some nodes for this scheduler (Helm: optIn.nodeSelector and optIn.tolerations; `dra install --own-nodes "
-    "--own-taint`; before Kubernetes 1.36, in the pod templates)"
-)
-REMEDY = (
-    "let one scheduler give out the devices (Helm: optIn.allDevices=true; `dra install --all-devices`), "
-    f"or {OWN_NODES}: docs/operate/opt-in.md"
-)
+OWN_NODES = "taint some nodes for this scheduler"
+BY_ADMISSION = "Helm: optIn.nodeSelector and optIn.tolerations; `dra install --own-nodes --own-taint`"
+BY_TEMPLATES = "nodeSelector and tolerations in the pod templates"
+ALL_DEVICES = "let one scheduler give out the devices (Helm: optIn.allDevices=true; `dra install --all-devices`)"
+REMEDY = f"{ALL_DEVICES}, or {OWN_NODES} ({BY_ADMISSION}): docs/operate/opt-in.md"
 NOT_COVERED = (
     "optIn.allDevices has not taken these pods: recreate those that are older, remove another schedulerName, or add "
-    f"their resource to optIn.resources; or {OWN_NODES}"
+    "their resource to optIn.resources"
 )
 
 
@@ -44,10 +45,13 @@ async def check_races(cluster: ExaminedCluster, installation: Installation) -> l
         return []
     settings = [one.settings for one in installation.of_role(Role.SCHEDULER)] or [installation.local]
     names = {name for one in settings for name in one.scheduler_name}
-    return races_in(cluster.objects(Node, Pod, Namespace), names, await terms_in_force(cluster) or BY_LABEL_ONLY)
+    terms, has_policies = terms_in_force(cluster.live) or BY_LABEL_ONLY, await serves_mutating_policies(cluster)
+    return races_in(cluster.objects(Node, Pod, Namespace), names, terms, has_policies=has_policies)
 
 
-def races_in(objects: Iterable[object], names: Collection[str], terms: OptInTerms = BY_LABEL_ONLY) -> list[Diagnosis]:
+def races_in(
+    objects: Iterable[object], names: Collection[str], terms: OptInTerms = BY_LABEL_ONLY, *, has_policies: bool = True
+) -> list[Diagnosis]:
     """Return a finding for each scheduler that competes with the one of these names, under a policy with `terms`."""
     given = list(objects)
     nodes = {one.metadata.name: one for one in given if isinstance(one, Node)}
@@ -64,8 +68,9 @@ def races_in(objects: Iterable[object], names: Collection[str], terms: OptInTerm
     own = _open_nodes(new_pod, nodes.values()) if terms.node_selector else set()
     wanted = own.union((one.spec.node_name for one in ours), *(some for _, some in _waiting(ours, nodes.values())))
     used = {name: node for name, node in nodes.items() if name in wanted}
+    remedies = _Remedies(nodes, used, ours, terms, has_policies)
     found = [
-        _race(scheduler, rivals, ours, terms)
+        _race(scheduler, rivals, ours, terms, remedies)
         for scheduler, some in sorted(grouped_by(others, lambda one: one.spec.scheduler_name).items())
         if (rivals := _rivals(some, used))
     ]
@@ -74,12 +79,79 @@ def races_in(objects: Iterable[object], names: Collection[str], terms: OptInTerm
         found.append(
             Diagnosis(Health.WARNING, message, "label the nodes, or correct optIn.nodeSelector and optIn.tolerations")
         )
+    elif bare := _untainted(nodes.values(), terms):
+        message = f"our pods are sent to {some_of(bare)}, where no taint of ours keeps other schedulers away"
+        found.append(Diagnosis(Health.WARNING, message, _tainting(terms), bare))
     if any(one.status is Health.WARNING for one in found):
         return found
-    return [_set_up(used.values(), others, terms), *found]
+    return [_set_up(used.values(), others, terms, remedies), *found]
 
 
-def _set_up(used: Collection[Node], others: Iterable[Pod], terms: OptInTerms) -> Diagnosis:
+def _own_taints(node: Node, terms: OptInTerms) -> set[str]:
+    """Return the keys of the taints that may keep the node for us. All GPU pods tolerate one like nvidia.com/gpu."""
+    taints = (one for one in node.spec.taints if one.effect in REFUSING_EFFECTS)
+    if terms.tolerations:
+        return {one.key for one in taints if is_tolerated(one, terms.tolerations)}
+    return {one.key for one in taints if not (one.key.startswith(NOT_TO_TOLERATE) or terms.is_device(one.key))}
+
+
+def _untainted(nodes: Iterable[Node], terms: OptInTerms) -> tuple[str, ...]:
+    """Return the nodes that admission selects, and that lack the taint which is to protect them."""
+    if not terms.node_selector or (terms.all_devices and not terms.tolerations):
+        return ()
+    selected = (one for one in nodes if terms.node_selector.items() <= one.metadata.labels.items())
+    return tuple(sorted(one.name for one in selected if not _own_taints(one, terms)))
+
+
+def _tainting(terms: OptInTerms) -> str:
+    taint = next((one for one in terms.tolerations if not one.effect or one.effect in REFUSING_EFFECTS), None)
+    if taint is None:
+        return f"taint the selected nodes with NoSchedule, and let our pods tolerate that ({BY_ADMISSION})"
+    labels = ",".join(f"{key}={value}" for key, value in terms.node_selector.items())
+    return f"run `kubectl taint nodes -l {labels} {taint.key}={taint.value}:{taint.effect or 'NoSchedule'}`"
+
+
+class _Remedies(NamedTuple):
+    """The advice for a race. It starts with what works on this server, and with the set-up that was begun."""
+
+    nodes: dict[str, Node]
+    used: dict[str, Node]
+    ours: Sequence[Pod]
+    terms: OptInTerms
+    has_policies: bool
+
+    def both(self, rivals: Sequence[Pod]) -> str:
+        own = self.own_nodes(rivals)
+        if self.terms.all_devices:
+            return f"{NOT_COVERED}; or {own}"
+        if not self.has_policies:
+            return f"{own}; or, from Kubernetes 1.36 on, {ALL_DEVICES}: docs/operate/opt-in.md"
+        return REMEDY if own.startswith(OWN_NODES) else f"{own}; or {ALL_DEVICES}: docs/operate/opt-in.md"
+
+    def own_nodes(self, rivals: Sequence[Pod]) -> str:
+        how = BY_ADMISSION if self.has_policies else BY_TEMPLATES
+        if _untainted(self.used.values(), self.terms):
+            return _tainting(self.terms)
+        taints = {name: keys for name, node in self.nodes.items() if (keys := _own_taints(node, self.terms))}
+        if not taints:
+            return f"{OWN_NODES} ({how})"
+        contested = {one.spec.node_name for one in rivals}.union(*(x for _, x in _waiting(rivals, self.used.values())))
+        shared = {name: node for name, node in self.used.items() if name in contested and name not in taints}
+        steps = []
+        if tolerating := _rivals(rivals, {name: node for name, node in self.used.items() if name in taints}):
+            steps.append(f"take its toleration from {_some_pods(tolerating)}")
+        if shared or not steps:
+            strays = _rivals(self.ours, shared)
+            steps.append(f"give {_some_pods(strays) if strays else 'our pods'} their selector and toleration ({how})")
+        named = some_of(sorted(set[str]().union(*taints.values())))
+        return f"if the nodes with the taint {named} are meant for us, {', and '.join(steps)}"
+
+
+def _some_pods(pods: Iterable[Pod]) -> str:
+    return some_of(sorted(str(one.key) for one in pods))
+
+
+def _set_up(used: Collection[Node], others: Iterable[Pod], terms: OptInTerms, remedies: _Remedies) -> Diagnosis:
     """Return what keeps other schedulers from our devices, where none competes for them now."""
     if terms.all_devices:
         return Diagnosis(Health.OK, "one scheduler for the devices: every new pod that asks for one is ours")
@@ -88,7 +160,9 @@ def _set_up(used: Collection[Node], others: Iterable[Pod], terms: OptInTerms) ->
     if used and all(any(untolerated(node.spec.taints, pod)) for node in used for pod in kinds):
         return Diagnosis(Health.OK, f"own nodes: taints keep other schedulers off our {counted(len(used), 'node')}")
     if schedulers := sorted({one.spec.scheduler_name for one in with_devices}):
-        return Diagnosis(Health.NOTE, f"{some_of(schedulers)} gives out devices too, so far on no node of ours", REMEDY)
+        return Diagnosis(
+            Health.NOTE, f"{some_of(schedulers)} gives out devices too, so far on no node of ours", remedies.both(())
+        )
     return Diagnosis(Health.OK, "no workload of another scheduler competes for a node with ours")
 
 
@@ -140,7 +214,9 @@ def _extended_names(pods: Iterable[Pod]) -> set[str]:
     return {name for pod in pods for name in pod_requests(pod).amounts if is_extended_name(name)}
 
 
-def _race(scheduler: str, pods: Collection[Pod], ours: Iterable[Pod], terms: OptInTerms) -> Diagnosis:
+def _race(
+    scheduler: str, pods: Sequence[Pod], ours: Iterable[Pod], terms: OptInTerms, remedies: _Remedies
+) -> Diagnosis:
     shared = _extended_names(ours)
     with_devices = [one for one in pods if asks_for_devices(one, terms) or shared & _extended_names((one,))]
     places = ((one.key, one.spec.node_name) for one in with_devices or pods)
@@ -150,5 +226,5 @@ def _race(scheduler: str, pods: Collection[Pod], ours: Iterable[Pod], terms: Opt
         f"wait for ({some_of(where)}): it ignores reservations and gangs, and both may give out the same room"
     )
     if terms.all_devices and not with_devices:
-        return Diagnosis(Health.NOTE, message, OWN_NODES, where)
-    return Diagnosis(Health.WARNING, message, NOT_COVERED if terms.all_devices else REMEDY, where)
+        return Diagnosis(Health.NOTE, message, remedies.own_nodes(pods), where)
+    return Diagnosis(Health.WARNING, message, remedies.both(with_devices or pods), where)

@@ -4,9 +4,9 @@ import argparse
 import re
 
 from dra_cli.commands.command import Command
-from dra_cli.commands.install.opt_in_policy import compact_json
 from dra_cli.commands.shared_flags import add_namespace, add_repeated
 from dra_cli.manifests.shipped_files import FRACTIONS, OTHER_OWNERS, samples
+from dra_cli.sources.opt_in_policy import compact_json
 from dra_scheduling.jobs.opt_in_terms import opt_in_terms_of
 from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_NAME
 

@@ -14,9 +14,9 @@ import msgspec
 import yaml
 
 from dra_cli.commands.install.flags import POLICY_FLAGS
-from dra_cli.commands.install.opt_in_policy import compact_json, set_options
 from dra_cli.commands.install.target_cluster import MUTATING_POLICY, examine_target, unasked_target
 from dra_cli.manifests.shipped_files import FRACTIONS, OPERATOR, OWNER_NAMES, crd_files, owner_of, samples
+from dra_cli.sources.opt_in_policy import OPT_IN_POLICY, compact_json, set_options
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.api import Json
 from dra_operator.api.permissions import needed
@@ -24,12 +24,12 @@ from dra_operator.api_resources import BY_KIND
 from dra_operator.settings import DEFAULT_NAMESPACE, Settings, unknown_variables
 from dra_scheduling import __version__
 from dra_scheduling.jobs.opt_in import opt_in_name
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.settings.setting import SettingsError
 
 POLICY_NAME = "dra-scheduler-fractions"
 """The name of both admission policies for fractions of GPUs, and of their bindings."""
-OPT_IN_POLICY = "dra-scheduler-opt-in"
 _NAME_IS_IN, _OR = "object.spec.schedulerName in ", " || "
 SCHEDULER, COMPONENT = "dra-scheduler", "app.kubernetes.io/component"
 OF_ONE_POD = frozenset(
@@ -74,6 +74,8 @@ def run_install(arguments: argparse.Namespace) -> int:
     texts = [path.read_text(encoding="utf-8") for name, path in files.items() if name not in target.owners]
     if FRACTIONS in without or not target.has_mutating_policies:
         objects = _without_mutating_policies(objects, is_asked_for=FRACTIONS in without)
+    if any(one["metadata"]["name"] == OPT_IN_POLICY for one in objects):
+        _note_dropped_options(target.opt_in, arguments.policy_options)
     if objects:
         texts.append(yaml.dump_all(objects, Dumper=KubectlDumper, sort_keys=False, width=120))
     _print(texts)
@@ -101,6 +103,17 @@ def _check_options(arguments: argparse.Namespace, *, is_served: bool) -> None:
         raise UnusableInputError(InputProblem("cluster", "", "", message))
     if arguments.policy_options and arguments.no_operator:
         _note(f"policy {OPT_IN_POLICY}", f"run `dra-operator --opt-in '{compact_json(arguments.policy_options)}'`")
+
+
+def _note_dropped_options(installed: OptInTerms, options: Json) -> None:
+    flags = {
+        "allDevices": ("--all-devices", installed.all_devices),
+        "resources": ("--device-resource", installed.resources != BY_LABEL_ONLY.resources),
+        "nodeSelector": ("--own-nodes", bool(installed.node_selector)),
+        "tolerations": ("--own-taint", bool(installed.tolerations)),
+    }
+    if dropped := ", ".join(flag for name, (flag, is_on) in flags.items() if is_on and name not in options):
+        _note(f"policy {OPT_IN_POLICY}", f"applying this turns off {dropped}; repeat the flags that you want to keep")
 
 
 def _defined_in(path: Path) -> str:

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
 from dra_access.errors import NoAccessError
@@ -9,11 +10,12 @@ from dra_access.kubeconfig import find_context
 from dra_cli.manifests.shipped_files import OWNER_NAMES, other_owner, owner_of
 from dra_cli.sources.examined_cluster import ExaminedCluster
 from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.sources.opt_in_policy import POLICIES, terms_in_force
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_kube.errors import ApiError
+from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-POLICIES = "/apis/admissionregistration.k8s.io/v1"
 MUTATING_POLICY = "MutatingAdmissionPolicy"
 
 
@@ -23,6 +25,7 @@ class TargetCluster(NamedTuple):
     owners: Mapping[str, str] = {}
     has_mutating_policies: bool = True
     warning: str = ""
+    opt_in: OptInTerms = BY_LABEL_ONLY
 
 
 def examine_target(context: str | None, kubeconfig: str | None, definitions: Sequence[str]) -> TargetCluster:
@@ -63,4 +66,8 @@ async def serves_mutating_policies(cluster: ExaminedCluster) -> bool:
 async def _examine(cluster: ExaminedCluster, definitions: Sequence[str]) -> TargetCluster:
     installed = {name: one for name in definitions if (one := await cluster.find(f"{DEFINITIONS}/{name}"))}
     owners = {name: owner for name, one in installed.items() if (owner := other_owner(one))}
-    return TargetCluster(owners, await serves_mutating_policies(cluster))
+    terms = None
+    # A user who may not read the policy cannot apply it either.
+    with suppress(ApiError):
+        terms = terms_in_force(cluster.live)
+    return TargetCluster(owners, await serves_mutating_policies(cluster), opt_in=terms or BY_LABEL_ONLY)

@@ -19,8 +19,11 @@ from dra_cli.terminal.problems import InputProblem, UnusableInputError, raise_if
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS, NODES
+from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS, NODES, PODS
+from dra_scheduling.jobs.opt_in import OPTED_IN_ANNOTATION
+from dra_scheduling.model.metadata.guest_pods import GUEST_ANNOTATION
 from dra_scheduling.model.metadata.own_label import PART_OF, PROJECT
+from dra_scheduling.model.pods import KUBE_SCHEDULER_NAME
 from dra_scheduling.nodeclaims.conditions import OWN_GROUP
 from dra_scheduling.nodeclaims.leftover_marks import unmarking_patch
 
@@ -37,6 +40,7 @@ BESIDE_KARPENTER = (
     "operator runs, by name and not with --all, or keep the nodes (docs/operate/install.md)"
 )
 UNMARK = "Once the operator is gone, run `dra-operator --unmark-nodes`"
+RECREATE = "Once the admission policy is gone, make them anew: docs/start/trial.md#6-go-back"
 FINALIZERS = "deleting the CRDs would wait for these finalizers. Delete the objects while their controller runs"
 
 
@@ -69,7 +73,23 @@ async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[
     problems = _problems(contents, set(map(_name, machines)), advice)
     raise_if_any((*problems, *await _helm_problems(cluster, installed)))
     await _warn_of_marks(cluster)
+    await _warn_of_pending_pods(cluster)
     return installed
+
+
+async def _warn_of_pending_pods(cluster: ExaminedCluster) -> None:
+    try:
+        unbound = await _items(cluster, PODS.path, fieldSelector="spec.nodeName=,status.phase=Pending")
+    except ApiError as error:
+        sys.stderr.write(f"warning: could not check for pods that would wait for ever ({error}). {RECREATE}\n")
+        return
+    if names := [
+        _name(one | {"kind": "Pod"})
+        for one in unbound
+        if {GUEST_ANNOTATION, OPTED_IN_ANNOTATION}.intersection(one["metadata"].get("annotations") or ())
+        and one["spec"].get("schedulerName") != KUBE_SCHEDULER_NAME
+    ]:
+        sys.stderr.write(f"warning: pods that admission gave to us will wait for ever: {some_of(names)}. {RECREATE}\n")
 
 
 async def _warn_of_marks(cluster: ExaminedCluster) -> None:

@@ -158,7 +158,7 @@ def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[P
     for some in islice(usable, MOST_OF_A_KIND):
         text = f"let its pods tolerate the taint{'s' if some[1:] else ''} {', '.join(some)}"
         yield Proposal(RemedyKind.TOLERATE_TAINT, text, _of_specs(trial, partial(_tolerating, some)))
-    added, flavors = _added_by_kueue(trial), _flavors_text(trial)
+    added, flavors = _added_by_kueue(trial).union(_added_by_policy(trial)), _flavors_text(trial)
     for key in islice((one for one in pod.spec.node_selector if one not in added), MOST_OF_A_KIND):
         # ResourceFlavors are not read, and a label that both have looks like the job's own.
         text = f"remove {key} from its nodeSelector" + (f", unless {flavors} sets it too" if flavors else "")
@@ -182,11 +182,27 @@ def looser_placement(trial: JobTrial, groups: Sequence[NodeGroup]) -> Iterator[P
 
 def flavor_cause(trial: JobTrial) -> str:
     """Return a sentence on the labels that Kueue has added, if the job would have room without them."""
-    added, flavors = _added_by_kueue(trial), _flavors_text(trial)
+    added, flavors = _added_by_kueue(trial).difference(_added_by_policy(trial)), _flavors_text(trial)
     labels = [f"{key}={value}" for key, value in trial.lead.spec.node_selector.items() if key in added]
     if not (labels and flavors and trial.fits(_of_specs(trial, partial(_unselected, added)))):
         return ""
     return f"Other nodes have room, but Kueue has admitted it to {flavors}, on nodes with {', '.join(labels)}"
+
+
+def own_nodes_step(trial: JobTrial) -> str:
+    """Return the advice to label nodes, if the job would have room without the selector for our own nodes."""
+    added = _added_by_policy(trial)
+    if not (added and trial.fits(_of_specs(trial, partial(_unselected, set(added))))):
+        return ""
+    labels = ", ".join(f"{key}={value}" for key, value in added.items())
+    return f"ask an administrator to label and taint nodes for this scheduler: admission keeps its pods to {labels}"
+
+
+def _added_by_policy(trial: JobTrial) -> dict[str, str]:
+    """Return the part of the node selector that admission would add again."""
+    pod = trial.lead
+    again = trial.cluster.opt_in.admitted(replace(pod, spec=replace(pod.spec, node_selector={}))).spec.node_selector
+    return {key: value for key, value in again.items() if pod.spec.node_selector.get(key) == value}
 
 
 def _added_by_kueue(trial: JobTrial) -> set[str]:

@@ -23,7 +23,7 @@ from dra_cli.reports.explain.job_rows import promise_text
 from dra_cli.reports.explain.job_trial import COMMAND_EFFORT, NO_CHANGE, JobTrial, TrialChange
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, node_groups
 from dra_cli.reports.explain.other_schedulers import contesting_scheduler
-from dra_cli.reports.explain.own_changes import flavor_cause, near_queue, with_new_claims
+from dra_cli.reports.explain.own_changes import flavor_cause, near_queue, own_nodes_step, with_new_claims
 from dra_cli.reports.explain.plain_causes import (
     EACH_POD,
     gang_cause,
@@ -268,8 +268,8 @@ def _with_remedies(summary: WaitSummary, trial: JobTrial, groups: Sequence[NodeG
     # Without nodes to ask, the cause is a message that names what to mend.
     if summary.first_step or not groups:
         return summary
-    if advice.contested:
-        return replace(summary, first_step=f"{advice.contested}; then there is room, but {RIVALS}")
+    if step := f"{advice.contested}; then there is room, but {RIVALS}" if advice.contested else own_nodes_step(trial):
+        return replace(summary, first_step=step)
     return replace(summary, no_remedy=NOT_ALL_TRIED if trial.is_spent else NO_REMEDY)
 
 

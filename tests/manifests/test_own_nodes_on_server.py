@@ -1,0 +1,84 @@
+"""What the commands say of a half-finished set-up, of which only the admission policy knows."""
+
+import pytest
+
+from dra_builders import manifests
+from dra_cases.command import dra
+from dra_controlplane.installation import await_crds, trial_pod
+from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
+from dra_manifests.administrator import Administrator
+from dra_scheduling.model.namespaces import OPT_IN_LABEL
+
+pytestmark = [pytest.mark.controlplane, pytest.mark.since("1.36", "MutatingAdmissionPolicy")]
+
+OWN = "--own-nodes example.com/pool=dra --own-taint example.com/pool=dra:NoSchedule"
+GPU, KUBE = {"nvidia.com/gpu": "1"}, "default-scheduler"
+
+
+@pytest.fixture(scope="module")
+def admin():
+    with ControlPlane() as plane:
+        admin = Administrator(plane)
+        api = admin.api
+        api.create(
+            {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "in", "labels": {OPT_IN_LABEL: "true"}}}
+        )
+        admin.run(f"dra install --no-operator --all-devices {OWN} | kubectl apply -f -")
+        await_crds(api)
+        wait_until(lambda: "nodeSelector" in trial_pod(api, "in", {})["spec"], "the policy to apply")
+        api.create(manifests.node("n", resources=GPU))
+        for namespace, name, spec in (
+            ("in", "opted", {}),
+            ("in", "bound", {}),
+            ("default", "guest", {"limits": GPU, "nodeSelector": {"example.com/pool": "dra"}}),
+            ("default", "web", {}),
+        ):
+            api.create(
+                manifests.pod(name, schedulerName=KUBE, **spec) | {"metadata": {"name": name, "namespace": namespace}}
+            )
+        api.create(
+            {
+                "apiVersion": "v1",
+                "kind": "Binding",
+                "metadata": {"name": "bound", "namespace": "in"},
+                "target": {"name": "n"},
+            }
+        )
+        yield admin
+
+
+def run(admin, words):
+    return dra(*words.split(), f"--kubeconfig={admin.plane.kubeconfig}")
+
+
+@pytest.mark.parametrize(
+    ("flags", "dropped"),
+    [
+        (OWN, "--all-devices"),
+        ("--all-devices", "--own-nodes, --own-taint"),
+        (f"--all-devices {OWN}", ""),
+        ("--crds", ""),
+    ],
+)
+def test_install_names_the_options_that_it_turns_off(admin, flags, dropped):
+    ended = run(admin, f"install {flags}")
+
+    assert (ended.code, ended.err.partition("turns off ")[2].partition(";")[0]) == (0, dropped)
+
+
+def test_uninstall_names_the_pending_pods_that_admission_gave_to_us(admin):
+    ended = run(admin, "uninstall")
+
+    assert ended.code == 0
+    assert "wait for ever: Pod default/guest, Pod in/opted. " in ended.err
+
+
+def test_explain_advises_removing_only_a_selector_that_the_owner_wrote(admin):
+    opted, guest = (
+        " ".join(run(admin, f"explain pod {one} -o table").out.split()) for one in ("in/opted", "default/guest")
+    )
+
+    assert "label and taint nodes for this scheduler: admission keeps its pods to example.com/pool=dra" in opted
+    assert "remove" not in opted
+    assert "remove example.com/pool from its nodeSelector" in guest
