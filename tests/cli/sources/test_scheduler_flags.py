@@ -1,6 +1,7 @@
 """Every row of the table of scheduling settings is a flag of `dra simulate`, and means what it does to the operator."""
 
 import json
+import shlex
 import subprocess
 import sys
 
@@ -20,6 +21,7 @@ from dra_scheduling.settings.table import DEFAULT_SCHEDULING, SCHEDULING_SETTING
 
 OTHER_VALUES = {
     "scheduler_name": "a,b",
+    "opt_in": '{"allDevices":true}',
     "feature_gates": "DRAAdminAccess=false",
     "gpu": "tpu.example.com",
     "scoring": "kube",
@@ -46,7 +48,7 @@ def test_variable_flag_and_comparison_change_the_loop_alike(setting):
     text = other_value(setting)
     operator = scheduler_settings(Settings.from_environment({setting.variable: text}), Grouping.SNAPSHOT)
     flagged = PARSER.parse_args([*JOBS, setting.flag, *[text] * (setting.default != "false")])
-    _, compared = PARSER.parse_args([*JOBS, "--compare", f"{setting.variable}={text}"]).runs[1]
+    _, compared = PARSER.parse_args([*JOBS, "--compare", f"{setting.variable}={shlex.quote(text)}"]).runs[1]
 
     assert operator != scheduler_settings(DEFAULT_SCHEDULING, Grouping.SNAPSHOT)
     for arguments in (flagged, compared):
