@@ -57,5 +57,6 @@ SUITES = (
     ),
     Suite("fuzz", ("make", "fuzz"), _check_linux),
     Suite("soak", ("make", "soak", "MINUTES=10")),
+    Suite("neighbours", ("make", "soak", "MINUTES=10", "FIRST=6000000")),
     Suite("docs", ("make", "docs")),
 )
