@@ -43,7 +43,8 @@ LATER_FLAGS = (
     {"--admit-by-quota", "--backlog", "--column", "--gres-per-gpu", "--no-baseline"},
     {"--login", "--public-url", "--user-header", "--groups-header", "--user-prefix", "--group-prefix"}
     | {"--no-operator"},
-    {"--kueue-fractions"},
+    {"--kueue-fractions", "--autoscaler", "--opt-in", "--all-devices", "--device-resource", "--own-nodes"}
+    | {"--own-taint"},
 )
 """Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
 _RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}

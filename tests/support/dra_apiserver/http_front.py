@@ -79,6 +79,10 @@ class HttpFront:
         (file := folder / "kubeconfig").write_text(yaml.safe_dump(content))
         return file
 
+    def serve(self, api_version: str, kind: str, plural: str) -> None:
+        """Let a further kind without namespace be discovered."""
+        self._memory.serve(replace(custom_kind(api_version, kind, plural), is_namespaced=False))
+
     def put(self, value: Json) -> Json:
         """Store an object unchecked, and return it. An alpha or beta API is served once it has an object."""
         known = READ_KINDS[value["apiVersion"], value["kind"]]

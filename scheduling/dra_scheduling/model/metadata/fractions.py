@@ -53,15 +53,14 @@ class FractionRequest(NamedTuple):
     container: str
 
 
-def _requests_of(pod: Pod) -> dict[str, str]:
-    """Return the annotations that may ask for a GPU. Those of a guest do not, since kube-scheduler ignores them."""
-    return {} if is_guest(pod) else pod.metadata.annotations
-
-
 def asks_for_fraction(pod: Pod) -> bool:
-    """Whether an annotation of the pod asks for a part of a GPU. As in KAI, an empty value is none."""
-    annotations = _requests_of(pod)
-    return bool(annotations) and (any(map(annotations.get, FRACTION_ANNOTATIONS)) or bool(unsupported_annotation(pod)))
+    """Whether an annotation of the pod asks for a part of a GPU. As in KAI, an empty value is none.
+
+    Those of a guest do not, since kube-scheduler ignores them.
+    """
+    annotations = pod.metadata.annotations
+    asks = annotations and (any(map(annotations.get, FRACTION_ANNOTATIONS)) or unsupported_annotation(pod))
+    return bool(asks) and not is_guest(pod)
 
 
 def is_gpu_request(key: str) -> bool:
@@ -71,8 +70,9 @@ def is_gpu_request(key: str) -> bool:
 
 def unserved_annotation(pod: Pod) -> str:
     """Return an annotation that asks for a GPU and gets no claim."""
-    annotations = _requests_of(pod)
-    return min((key for key in filter(_UNSUPPORTED.fullmatch, annotations) if annotations[key]), default="")
+    annotations = pod.metadata.annotations
+    found = min((key for key in filter(_UNSUPPORTED.fullmatch, annotations) if annotations[key]), default="")
+    return "" if found and is_guest(pod) else found
 
 
 def unsupported_annotation(pod: Pod) -> str:
@@ -93,8 +93,8 @@ def has_fraction_claim(pod: Pod) -> bool:
 
 def fraction_request(pod: Pod) -> FractionRequest | str | None:
     """Return what the annotations ask for, or why admission refuses them, or None if there are none."""
-    given = {name: value for name in FRACTION_ANNOTATIONS if (value := _requests_of(pod).get(name))}
-    if not given:
+    given = {name: value for name in FRACTION_ANNOTATIONS if (value := pod.metadata.annotations.get(name))}
+    if not given or is_guest(pod):
         return None
     for name, value in given.items():
         if not _is_valid(name, value):
