@@ -219,7 +219,7 @@ def test_an_example_of_the_help_works(example: str, tmp_path: Path, monkeypatch:
     Path("week.csv").write_text("submit,duration,gpus\n0,1h,1\n")
     with HttpFront(json.loads(dra("dump", "-f", "cluster.yaml", "-o", "json").out)["items"]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
-        server.serve("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy", "mutatingadmissionpolicies")
+        server.add_kind("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy", "mutatingadmissionpolicies")
         text = ""
         for words in calls:
             code, text, err = dra(*words, text=text)

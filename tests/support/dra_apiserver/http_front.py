@@ -79,7 +79,7 @@ class HttpFront:
         (file := folder / "kubeconfig").write_text(yaml.safe_dump(content))
         return file
 
-    def serve(self, api_version: str, kind: str, plural: str) -> None:
+    def add_kind(self, api_version: str, kind: str, plural: str) -> None:
         """Let a further kind without namespace be discovered."""
         self._memory.serve(replace(custom_kind(api_version, kind, plural), is_namespaced=False))
 
