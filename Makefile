@@ -7,6 +7,8 @@ DIST ?= dist
 BIN := $(VENV)/bin
 PY := $(BIN)/python
 SYNCED := $(VENV)/.synced
+# The demo installs only its part of the lock file, unless the whole is there already.
+DEMO_SYNCED := $(VENV)/.synced-for-demo
 
 TOOLS := PYTHONPATH=$(CURDIR)/tests/support:$(CURDIR)/tests/tools
 # What ruff reads. A scratch file beside these is its owner's business.
@@ -19,37 +21,45 @@ TEST = $(TOOLS) exec $(PY) -m dra_test --servers $(SERVERS) $(SAMPLE)
 unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo announce-build test test-unit test-server verify verify-table coverage test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
+.PHONY: help sync lock demo announce-build test test-all test-rest test-unit test-server verify verify-table coverage test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 sync: $(SYNCED) ## install .venv from the lock file
 
-$(SYNCED): requirements.lock pyproject.toml scheduling/dra_scheduling/__init__.py
+$(SYNCED): PINS = $(PY) -m pip install --disable-pip-version-check --require-hashes -r requirements.lock
+$(DEMO_SYNCED): PINS = $(TOOLS) $(PY) -m dra_demo.environment
+$(SYNCED) $(DEMO_SYNCED): requirements.lock pyproject.toml scheduling/dra_scheduling/__init__.py
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "Python 3.11 or newer is needed; name one by PYTHON=...")'
 	@echo "environment: installing $(VENV) from requirements.lock (a minute or two the first time)"
 	@$(PY) -c "" 2>/dev/null || $(PYTHON) -m venv --clear $(VENV)
 	@$(PY) -m pip --version >/dev/null 2>&1 || $(PY) -m ensurepip
 	@rm -f $@
-	@{ $(PY) -m pip install --disable-pip-version-check --require-hashes -r requirements.lock && \
+	@{ $(PINS) && \
 		$(PY) -m pip install --disable-pip-version-check --quiet --no-deps --no-build-isolation --editable . && \
 		touch $@; } | sed -e '/^Requirement already satisfied/d' -e '/^Ignoring /d'
 	@test -e $@
 
-lock: $(SYNCED) ## pin the newest versions that pyproject.toml allows (needs uv)
-	uv pip compile pyproject.toml --group dev --universal --python-version 3.11 --upgrade --quiet \
+lock: $(SYNCED) ## pin the newest versions that pyproject.toml allows
+	$(call tool,uv) pip compile pyproject.toml --group dev --universal --python-version 3.11 --upgrade --quiet \
 		--generate-hashes --no-emit-index-url --no-emit-find-links --no-header --no-annotate -o requirements.lock
 
-demo: $(if $(filter real,$(NODE)),node,control-plane) ## show every kind of pod, and a node made for one, on a real API server (KEEP=1 leaves it running; EMPTY=1 leaves a bare cluster for the manual; JOBSET=1 and KUEUE=1 add these; NODE=real runs the pods)
-	@$(TOOLS) KEEP=$(KEEP) EMPTY=$(EMPTY) JOBSET=$(JOBSET) KUEUE=$(KUEUE) NODE=$(NODE) $(PY) -m dra_demo
+demo: $(if $(filter real,$(NODE)),node,$(or $(wildcard $(SYNCED)),$(DEMO_SYNCED))) ## run the operator through a tour, then open the web view (for KEEP=1, EMPTY=1, JOBSET=1, KUEUE=1 and NODE=real, see the tutorial)
+	@$(TOOLS) KEEP=$(KEEP) EMPTY=$(EMPTY) JOBSET=$(JOBSET) KUEUE=$(KUEUE) NODE=$(NODE) exec $(PY) -m dra_demo
 
 # Before the environment is installed, which takes minutes itself. A Python that is too old for this is refused there.
 announce-build:
 	@$(TOOLS) $(firstword $(wildcard $(PY)) $(PYTHON)) -m dra_test.builds 2>/dev/null || true
 
-test: announce-build sync ## run test-unit and test-server (FULL=1: also further seeds; PYTEST_ARGS="tests/binder -k undo")
+test: sync ## run the quick tests of every package, a few on a real API server, without Go (with FULL=1, or tests chosen by PYTEST_ARGS, it is test-all)
+	@$(TEST) $(if $(FULL),,--tier quick) $(PYTEST_ARGS)
+
+test-all: announce-build sync ## run test-unit and test-server (FULL=1: also further seeds; PYTEST_ARGS="tests/binder -k undo")
 	@$(TEST) $(PYTEST_ARGS)
+
+test-rest: announce-build sync ## run what is left of test-all after make test
+	@$(TEST) --tier rest $(PYTEST_ARGS)
 
 test-unit: sync ## run the tests that need neither an API server nor Go, on all cores
 	@$(TEST) --half unit $(PYTEST_ARGS)
@@ -57,13 +67,13 @@ test-unit: sync ## run the tests that need neither an API server nor Go, on all 
 test-server: sync ## run the tests on the real API server and against Kubernetes' code, which are built once (SERVERS=4)
 	@$(TEST) --half server $(PYTEST_ARGS)
 
-verify: sync ## run all long suites, for hours, and go on where the last run stopped (ONLY="oracle soak"; AGAIN=1 repeats them)
-	@$(TOOLS) exec $(PY) -m dra_verify --only "$(ONLY)" $(if $(AGAIN),--again)
+verify: sync ## run all long suites, and go on where the last run stopped (LONG=1: larger campaigns; ONLY="oracle soak"; AGAIN=1 repeats them)
+	@$(TOOLS) LONG=$(LONG) exec $(PY) -m dra_verify --only "$(ONLY)" $(if $(AGAIN),--again)
 
 verify-table: sync ## print the results of make verify, and run nothing
-	@$(TOOLS) $(PY) -m dra_verify --only "$(ONLY)" --table
+	@$(TOOLS) LONG=$(LONG) $(PY) -m dra_verify --only "$(ONLY)" --table
 
-coverage: sync ## measure branch coverage of the product under make test FULL=1, in all processes (needs PYTHON=python3.14 VENV=.venv-3.14)
+coverage: sync ## measure branch coverage of the product under make test-all FULL=1, in all processes (needs PYTHON=python3.14 VENV=.venv-3.14)
 	@$(TOOLS) $(PY) -m dra_coverage
 
 test-workloads: control-plane ## run workloads under the real JobSet, LeaderWorkerSet, KubeRay and MPI controllers, and Kueue (Linux; ONLY="steady and lws")
@@ -137,16 +147,55 @@ manifests: sync ## write anew what is generated from the version, settings, metr
 	@$(TOOLS) $(PY) -m dra_operating.pages
 	@$(TOOLS) $(PY) -m dra_manifests
 
+.PHONY: sbom check-tag publish propose-lock lint-workflows
+tool = program=$$($(TOOLS) $(PY) -m dra_tools $(1)) && "$$program"
+version = $(shell sed -n 's/^__version__ = "\(.*\)"/\1/p' scheduling/dra_scheduling/__init__.py)
+# Registries take no capitals.
+published = $(shell echo "$(REGISTRY)/$(GITHUB_REPOSITORY)" | tr A-Z a-z)
+
 release: sync ## build wheel, source archive, chart, crds.yaml and install.yaml into dist/ (IMAGE=registry.example.com/dra-scheduler)
 	$(PY) -m hatchling build --clean --directory $(DIST)
-	helm=$$($(TOOLS) $(PY) -m dra_tools helm) && "$$helm" package manifests/chart --destination $(DIST)
+	rm -rf build/chart && mkdir -p build && cp -R manifests/chart build/chart
+	$(if $(CHART_IMAGE),sed -e '/# No image is published/d' -e 's|^  repository: dra-scheduler$$|  repository: $(CHART_IMAGE)|' \
+		manifests/chart/values.yaml >build/chart/values.yaml)
+	$(call tool,helm) package build/chart --destination $(DIST)
 	$(BIN)/dra install --offline --without kai --without karpenter $(if $(IMAGE),--image $(IMAGE)) >$(DIST)/install.yaml
 	$(BIN)/dra install --offline --replace kai --replace karpenter --crds >$(DIST)/crds.yaml
+
+sbom: release ## make release, and list the wheel and its locked dependencies in dist/sbom.cdx.json
+	rm -rf build/sbom
+	$(call tool,uv) pip install --quiet --python $(PY) --target build/sbom --constraint requirements.lock $(DIST)/*.whl
+	export SYFT_CHECK_FOR_APP_UPDATE=false SYFT_FILE_METADATA_SELECTION=none && $(call tool,syft) scan dir:build/sbom \
+		--override-default-catalogers python-installed-package-cataloger \
+		--source-name dra-scheduler --source-version $(version) --output cyclonedx-json=$(DIST)/sbom.cdx.json
+
+check-tag: ## fail unless TAG is v and the version
+	@test "$$TAG" = "v$(version)" || { echo "TAG is '$$TAG', but must be v$(version)" >&2; exit 1; }
+
+# All is built before anything is pushed. The release comes last, because only that step cannot be repeated.
+publish: check-tag ## for the workflow of a tag: push image, chart and manual, and create the GitHub release
+	@: "$${REGISTRY:?}" "$${GITHUB_REPOSITORY:?}" "$${GITHUB_ACTOR:?}" "$${GH_TOKEN:?}"
+	$(MAKE) sbom docs IMAGE=$(published) CHART_IMAGE=$(published)
+	docker build --tag $(published):$(version) .
+	printenv GH_TOKEN | docker login $(REGISTRY) --username "$$GITHUB_ACTOR" --password-stdin
+	docker push $(published):$(version)
+	$(call tool,helm) push $(DIST)/dra-scheduler-$(version).tgz oci://$(published)/charts
+	$(BIN)/ghp-import --no-jekyll --no-history --push --message "Publish the manual of $(version)" build/site
+	gh release create v$(version) --verify-tag --notes "See CHANGELOG.md." $(DIST)/*
+
+propose-lock: lock ## for the weekly workflow: open a pull request if make lock changes anything
+	@: "$${GITHUB_RUN_ID:?}"
+	git diff --quiet requirements.lock || { git switch --create "lock-$$GITHUB_RUN_ID" && \
+		git commit --message "Update the locked dependencies" requirements.lock && \
+		git push --set-upstream origin HEAD && gh pr create --fill; }
+
+lint-workflows: sync ## check the GitHub workflows with actionlint
+	$(call tool,actionlint)
 
 run: sync ## run the operator against the current kubeconfig
 	$(BIN)/kopf run -m dra_operator --all-namespaces --standalone
 
-control-plane: sync ## build etcd and Kubernetes for tests, demo and benchmark (6 minutes, once; DRA_KUBERNETES=1.34 or 1.36)
+control-plane: sync ## compile etcd and Kubernetes 1.37, once: 6 to 40 minutes on two cores (DRA_KUBERNETES=1.36; 1.34 is only downloaded)
 	@$(TOOLS) $(PY) -m dra_controlplane.build
 
 clean: ## remove .venv and caches of this folder (the built control plane stays)

@@ -6,6 +6,7 @@ theme:
   name: readthedocs
   highlightjs: false
 extra_css: [tables.css]
+extra_javascript: [diagrams.js]
 validation:
   omitted_files: warn
   absolute_links: warn
@@ -62,3 +63,4 @@ nav:
       - develop/decisions.md
       - develop/binding.md
       - develop/testing.md
+      - develop/releasing.md

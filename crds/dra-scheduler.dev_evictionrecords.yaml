@@ -60,6 +60,17 @@ spec:
                 isLimited:
                   description: No eviction was in vain, so the pause keeps off no other job but those that are in turn.
                   type: boolean
+                loneStart:
+                  description: The gang's leader was evicted because its later pods got no nodes.
+                  type: object
+                  properties:
+                    failures:
+                      description: How often that happened in a row.
+                      type: integer
+                    retryAt:
+                      description: Until then the leader starts only with room for its whole gang.
+                      type: string
+                      format: date-time
                 evictedFor:
                   description: The last jobs that this one was evicted for.
                   type: array

@@ -14,6 +14,7 @@ from dra_controlplane.build import is_at_least
 from dra_controlplane.client import ApiClient
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.server import ControlPlane
+from dra_pytest.tiers import half_of, may_hold_quick_tests, tier_of
 
 pytest_plugins = (
     "dra_browser.fixtures",
@@ -39,13 +40,12 @@ settings.register_profile(sampling.PROFILE, UNTIMED, derandomize=True, max_examp
 
 # The second half of the tests does not read these folders, which hold most of the first.
 WITHOUT_SERVER = tuple(Path(__file__).with_name(name) for name in ("scheduling", "kube_cel", "soak"))
-# These fixtures are built with Go, like the control plane, so their tests belong to the second half.
-ORACLES = frozenset({"kubernetes", "kube_scheduler"})
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--sample", action="store_true", help="leave out further seeds of random tests")
     parser.addoption("--half", choices=("unit", "server"), help="only the tests that need no Go, or only the others")
+    parser.addoption("--tier", choices=("quick", "rest"), help="only the tests of make test, or only the others")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -60,7 +60,10 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    return (config.getoption("half") == "server" and collection_path in WITHOUT_SERVER) or None
+    half = config.getoption("half")
+    if config.getoption("tier") == "quick" and not may_hold_quick_tests(collection_path, half):
+        return True
+    return (half == "server" and collection_path in WITHOUT_SERVER) or None
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -73,6 +76,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     left_out = set(sampling.beyond_the_sample(items)) if config.getoption("sample") else set()
     if half := config.getoption("half"):
         left_out.update(item for item in items if half_of(item) != half)
+    if tier := config.getoption("tier"):
+        left_out.update(item for item in items if tier_of(item) != tier)
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [item for item in items if item not in left_out]
 
@@ -82,11 +87,6 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         version, feature = mark.args
         if not is_at_least(version):
             pytest.skip(f"needs Kubernetes {version}: {feature}")
-
-
-def half_of(item: pytest.Item) -> str:
-    needs_go = item.get_closest_marker("controlplane") or not ORACLES.isdisjoint(getattr(item, "fixturenames", ()))
-    return "server" if needs_go else "unit"
 
 
 def pytest_collection_finish() -> None:

@@ -1,7 +1,7 @@
 """Makes a bind wait for the pods of other schedulers that may be on their way to its room.
 
-Devices are asked for before and after their claims are written: whoever decides later sees the claims, so nothing is
-left open. A node's own resources are taken only by the Binding, and are asked for just before it.
+Devices are asked for before and after their claims are written: whoever decides later sees the claims, unless its watch
+lags. A node's own resources are taken only by the Binding, and are asked for just before it.
 """
 
 from collections.abc import Callable, Collection

@@ -181,10 +181,10 @@ flowSchema:
   enabled: true
   priorityLevel: leader-election
 
-# `helm uninstall` ends with a Job that takes our marks off the nodes. Turn it on beside an autoscaler.
-# Helm waits for the Job, and reports an error if its pod cannot run.
+# `helm uninstall` ends with a Job that takes our marks off the nodes.
 uninstallHook:
-  enabled: false
+  # true, false, or auto: if Helm sees a kubelet when it installs or upgrades. Argo CD needs true.
+  enabled: auto
 
 # A headless Service for /metrics of all replicas.
 service:

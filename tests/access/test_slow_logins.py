@@ -10,6 +10,8 @@ from dra_cluster.logins import V1, write_kubeconfig
 from dra_cluster.operators import BY_KOPF, BY_PROGRAM, RunningOperator
 from dra_controlplane.waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 SERVER = "https://127.0.0.1:1"
 WAITS = 'cd "$0"; echo $$ > new; mv new pid; until [ -f over ]; do sleep 0.1; done; echo "nobody came" >&2; exit 1'
 

@@ -3,7 +3,8 @@ from pathlib import Path
 
 import pytest
 
-from dra_bench import failure_costs, generated_traces, page, quality, reference_policies, weeks
+from dra_bench import failure_costs, generated_traces, quality, reference_policies, weeks
+from dra_bench.page_tables import TABLES
 from dra_bench.reference_policies import POLICIES
 from dra_cli.simulation.job_tables.rows import JobRow
 
@@ -83,13 +84,16 @@ def test_a_folder_without_the_traces_is_refused_with_their_sources(tmp_path: Pat
 def test_each_experiment_on_the_generated_traces_ends_in_a_table():
     chosen = [one for one in quality.generated_experiments(3) if one.name != "trickle"]
 
-    tables = quality.tables([result for one in chosen for result in one.run()])
+    tables = {
+        name: quality.tables([result for one in chosen if one.table == name for result in one.run()])[name]
+        for name in {one.table for one in chosen}
+    }
 
     assert [row[1] for row in tables["quality-waits"].rows] == [*POLICIES, weeks.OURS]
     assert [row[1] for row in tables["quality-queues"].rows] == [weeks.OURS, "eviction off", "equal quotas"]
     assert [row[1] for row in tables["quality-starts"].rows] == ["exact", "limits"]
     assert [row[1] for row in tables["quality-failures"].rows] == list(failure_costs.SETTINGS)
     for mark in ("quality-starts", "quality-failures"):
-        assert set(page.PLACES[mark].columns) <= set(tables[mark].columns)
-    assert set(page.PLACES["quality-queues"].columns) <= {"week", *weeks.COLUMNS}
+        assert {one.source for one in TABLES[mark]} <= set(tables[mark].columns)
+    assert {one.source for one in TABLES["quality-queues"]} <= {"week", *weeks.COLUMNS}
     assert all(math.isfinite(float(row[1].split()[0])) for row in tables["quality-packing"].rows[:3])

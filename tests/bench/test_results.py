@@ -7,13 +7,15 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from dra_bench import binds, newnodes, page, quality
-from dra_bench.__main__ import QUALITY, SECTIONS, names
+from dra_bench import binds, growth, newnodes, page, page_tables, quality, small_pods
+from dra_bench.__main__ import SECTIONS, names
 from dra_bench.binds import Binds
 from dra_bench.clock import Took, milliseconds
 from dra_bench.gate import requests_in
 from dra_bench.load import writes_in
 from dra_bench.machine import this_machine, wait_until_quiet
+from dra_bench.packing_trace import VARIANTS
+from dra_bench.page_tables import TABLES, for_page, two_digits
 from dra_bench.processes import Cost
 from dra_bench.report import Table
 from dra_bench.upstream import Theirs
@@ -67,58 +69,54 @@ def test_a_page_without_a_place_for_the_results_is_refused() -> None:
 def test_the_page_of_the_project_has_a_place_for_what_a_run_measures_and_for_nothing_else() -> None:
     marks = re.findall(r"<!-- /(\S+) -->", page.PAGE.read_text())
 
-    assert marks == [page.MACHINE, *page.PLACES]
-    assert {place.section for place in page.PLACES.values()} <= {*SECTIONS, QUALITY}
-    assert [mark for mark, place in page.PLACES.items() if place.section == QUALITY] == [
-        mark for mark in quality.tables([]) if mark != "quality-trickle"
-    ]
+    assert marks == list(TABLES)
+    assert TABLES.keys() - SECTIONS.keys() == quality.tables([]).keys() - {"quality-trickle"}
 
 
-@pytest.mark.parametrize("mark", ["binds", "gang-binds", "binds-plain", "shards", "small-pods"])
+@pytest.mark.parametrize("mark", [name for name in TABLES if name in SECTIONS and name != "growth"])
 def test_a_section_has_the_columns_that_the_page_shows(mark) -> None:
-    assert set(page.PLACES[mark].columns) <= set(SECTIONS[mark].table([]).columns)
+    assert {one.source for one in TABLES[mark]} <= set(SECTIONS[mark].table([]).columns)
 
 
-def test_the_readme_repeats_only_figures_of_the_page() -> None:
-    tables = "".join(re.findall(r"^\|.*", page.PAGE.read_text(), re.MULTILINE))
-    figures = {float(one.replace(",", "")) for one in re.findall(r"\d[\d,]*\.?\d*", tables)}
-    readme = (ROOT / "README.md").read_text()
-    with_units = re.findall(r"(\d[\d,]*\.?\d*)\s(?:%|times|MiB|seconds\sto|to\s\S+\stimes)", readme)
-    ratios = re.findall(r"\| [\d,]+ \w+ \| dra-scheduler \| \d+ \| ([\d.]+)", tables)
-
-    assert with_units
-    assert {float(one.replace(",", "")) for one in with_units} <= figures
-    assert ratios
-    assert re.findall(r"\| ([\d.]+) \|$", readme, re.MULTILINE) == ratios
+def test_the_page_has_words_for_every_row() -> None:
+    assert list(page_tables.DECISIONS) == [one.name for one in growth.ROWS]
+    assert list(page_tables.SEARCHES) == [one.name for one in small_pods.SEARCHES]
+    assert tuple(page_tables.POD_LISTS) == VARIANTS
 
 
-class Runs:
-    """Stands for the benchmarks: each table has the number of the run in all its cells."""
+def test_the_page_rounds_to_two_digits() -> None:
+    assert two_digits("5,887 125.9 (49%) 9.96 1.14 0.84 0.00") == "5,900 130 (49%) 10 1.1 0.8 0"
 
-    def __init__(self, path):
-        self.path, self.number = path, 0
-        path.write_text(page.PAGE.read_text())
 
-    def fill(self, machine, broken=None):
-        self.number += 1
-        asked = []
+@pytest.mark.parametrize(
+    ("rate", "ratio"), [(70, "0.7 times"), (90, "about equal"), (126, "about equal"), (161, "1.6 times")]
+)
+def test_the_page_calls_a_ratio_within_the_noise_about_equal(rate, ratio) -> None:
+    table = for_page("binds", binds.table([measured("kube-scheduler", 100), measured("dra-scheduler", rate)]))
 
-        def measure(section):
-            if section == broken:
-                raise KeyboardInterrupt
-            asked.append(section)
-            places = {mark: one for mark, one in page.PLACES.items() if one.section == section}
-            return {mark: self.table((*one.columns, "more")) for mark, one in places.items()}
+    assert [row[table.columns.index("ratio")] for row in table.rows] == ["", ratio]
 
-        with contextlib.suppress(KeyboardInterrupt):
-            page.fill(machine, measure, self.path)
-        return asked
 
-    def table(self, columns):
-        return Table(columns, ((f"run-{self.number}",) * len(columns),))
+def test_the_readme_rounds_the_figures_of_the_page() -> None:
+    def figures(before):
+        found = re.findall(rf"\| {before} \| ([\d,.]+)", page.PAGE.read_text())
+        return [float(one.replace(",", "")) for one in found]
 
-    def shown(self):
-        return set(re.findall(r"^\| (\S+) .*\n<!--", self.path.read_text(), re.MULTILINE))
+    readme = " ".join((ROOT / "README.md").read_text().split())
+    (ours,), (best_fit,) = figures("pack"), figures("best fit")
+    ratios = figures(r"dra-scheduler \| \d+")[:2]
+    (seconds,), (mib,) = (figures("150,000" + r" \| \S+" * skipped) for skipped in (1, 3))
+
+    assert f"{ours:.0f} % of the GPUs, where best fit allocates {best_fit:.0f} %" in readme
+    assert f"about {sum(ratios) / 2:.1f} times as fast" in readme
+    assert f"about {seconds / 60:.0f} minutes to its first bind, and {mib / 1024:.0f} GiB" in readme
+
+
+@pytest.fixture
+def copy(tmp_path):
+    path = tmp_path / "page.md"
+    path.write_text(page.PAGE.read_text())
+    return path
 
 
 @pytest.fixture(scope="module")
@@ -126,27 +124,42 @@ def machine():
     return replace(this_machine(), commit="0ab")
 
 
-def test_a_run_that_breaks_off_leaves_no_older_figures_and_the_next_goes_on(tmp_path, machine) -> None:
-    runs = Runs(tmp_path / "page.md")
+def filled(path, machine, *names, broken=None):
+    """Return the tables that a run has measured."""
+    asked = []
 
-    assert runs.fill(machine, broken="gang-binds") == ["binds"]
-    assert runs.shown() == {"run-1"}
-    assert runs.fill(replace(machine, date="tomorrow", load=0.2))[0] == "gang-binds"
-    assert runs.shown() == {"run-1", "run-2"}
-    assert page.NOT_MEASURED not in runs.path.read_text()
-    assert runs.path.read_text().count(str(machine)) == 1
+    def measure(name):
+        if name == broken:
+            raise KeyboardInterrupt
+        asked.append(name)
+        return Table((), ())
+
+    with contextlib.suppress(KeyboardInterrupt):
+        page.fill(machine, measure, names, path)
+    return asked
+
+
+def test_one_table_is_written_alone_with_its_commit_and_machine(copy, machine) -> None:
+    before = copy.read_text()
+
+    assert filled(copy, machine, "quality-waits") == ["quality-waits"]
+    assert copy.read_text().count(machine.setting) == 1
+    assert page.put(copy.read_text(), "quality-waits", "") == page.put(before, "quality-waits", "")
+
+
+def test_a_run_goes_on_where_the_last_broke_off(copy, machine) -> None:
+    assert filled(copy, machine, broken="gang-binds") == ["binds"]
+    assert filled(copy, replace(machine, date="tomorrow", load=0.2)) == list(TABLES)[1:]
+    assert copy.read_text().count(machine.setting) == len(TABLES)
 
 
 @pytest.mark.parametrize(
     ("broken", "other"), [("growth", {"commit": "1cd"}), ("growth", {"processor": "another"}), (None, {})]
 )
-def test_another_commit_or_machine_or_a_whole_page_begins_anew(tmp_path, machine, broken, other) -> None:
-    runs = Runs(tmp_path / "page.md")
-    runs.fill(machine, broken)
+def test_another_commit_or_machine_or_a_whole_page_begins_anew(copy, machine, broken, other) -> None:
+    filled(copy, machine, broken=broken)
 
-    runs.fill(replace(machine, **other))
-
-    assert runs.shown() == {"run-2"}
+    assert filled(copy, replace(machine, **other)) == list(TABLES)
 
 
 def test_only_the_page_may_differ_from_the_commit(tmp_path) -> None:
@@ -169,11 +182,8 @@ def test_a_machine_that_stays_busy_is_refused(monkeypatch) -> None:
         wait_until_quiet(print)
 
 
-def test_a_table_reads_as_markdown_with_the_columns_that_are_named() -> None:
-    table = Table(("a", "b", "c"), (("1", "2", "3"),))
-
-    assert table.only(("a", "c")).markdown() == "| a | c |\n|---|---|\n| 1 | 3 |\n"
-    assert table.only(()) == table
+def test_a_table_reads_as_markdown() -> None:
+    assert Table(("a", "b"), (("1", "2"),)).markdown() == "| a | b |\n|---|---|\n| 1 | 2 |\n"
 
 
 def test_writes_are_counted_by_verb_and_resource_whatever_their_answer() -> None:
@@ -200,9 +210,9 @@ def test_of_several_rounds_the_one_with_the_median_ratio_is_shown_with_the_range
     rates = [(100.0, 200.0), (400.0, 440.0), (50.0, 75.0)]
     rounds = [[measured("kube-scheduler", peer), measured("dra-scheduler", own)] for peer, own in rates]
 
-    table = binds.table(binds.median_round(rounds)).only(("pods/s", "ratio", "range"))
+    table = binds.table(binds.median_round(rounds))
 
-    assert table.rows == (("50", "1.00", ""), ("75", "1.50", "1.10 to 2.00"))
+    assert [row[2:5] for row in table.rows] == [("50", "1.00", ""), ("75", "1.50", "1.10 to 2.00")]
 
 
 def test_the_ceiling_is_the_ratio_if_only_the_servers_took_cpu_time_before_the_last_binding() -> None:

@@ -21,6 +21,8 @@ from dra_scheduling.model.crds.bindrequests import (
 from dra_scheduling.model.ids import ObjectKey
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule
 
+pytestmark = pytest.mark.slow
+
 BINDING = "create pods/binding"
 CRASHES = (Fault.CRASH_BEFORE, Fault.CRASH_AFTER)
 GROUP = GroupClaims("workers", "uid-workers", ("shared",))

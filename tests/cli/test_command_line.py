@@ -14,6 +14,8 @@ import yaml
 from dra_builders import manifests
 from dra_cases.command import dra
 
+pytestmark = pytest.mark.slow
+
 Write = Callable[[str, str], str]
 CASES = Path(__file__).parents[1] / "cases"
 GOLDEN = Path(__file__).parent / "golden"

@@ -13,7 +13,7 @@ BESIDE_THE_PROJECT = Path(__file__).parents[3] / "shared" / "corpus" / "manifest
 CORPUS = Path(os.environ.get("DRA_CORPUS", BESIDE_THE_PROJECT))
 FILES = sorted(path for path in CORPUS.rglob("*") if path.suffix in {".yaml", ".yml", ".json"})
 
-pytestmark = pytest.mark.skipif(not FILES, reason="no collection of manifests (DRA_CORPUS)")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not FILES, reason="no collection of manifests (DRA_CORPUS)")]
 
 
 @cache

@@ -36,7 +36,7 @@ RESTARTS = {
     "every 20 minutes": range(600, 50_000, 1_200),
 }
 
-pytestmark = pytest.mark.skipif(not FAULTS.is_dir(), reason="no collection of faults (DRA_FAULTS)")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not FAULTS.is_dir(), reason="no collection of faults (DRA_FAULTS)")]
 
 
 def matches(names, patterns):

@@ -17,6 +17,8 @@ from dra_cli.terminal.output import Table, show
 from dra_controlplane.client import ApiClient, ApiError
 from dra_scheduling import __version__
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = Path(__file__).with_name("small_cluster.yaml")
 LABELS = {"a": {"team": "a", "n": "3"}, "b": {"team": "b", "n": "10", "x.io/y": ""}, "c": {"n": "z"}}
 SELECTED = {

@@ -16,6 +16,8 @@ from dra_cli.emulation.complete import complete
 from dra_cli.manifests.load import Manifest, RawManifests
 from dra_scheduling.wire import write
 
+pytestmark = pytest.mark.slow
+
 
 class World(NamedTuple):
     name: str

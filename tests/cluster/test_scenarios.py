@@ -12,6 +12,8 @@ from dra_scenarios.offline import LibraryRun
 from dra_scenarios.on_server import ServerRun
 from dra_scenarios.scenario import Scenario, Step, differences, scenarios
 
+pytestmark = pytest.mark.slow
+
 SCENARIOS = scenarios("onServer")
 # Kubernetes' own controller evicts from tainted devices.
 ON_SERVER = {"S40": [pytest.mark.controlplane, pytest.mark.since("1.36", "DRADeviceTaints")]}

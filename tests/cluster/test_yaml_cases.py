@@ -12,6 +12,8 @@ from dra_cluster.play import Play
 from dra_cluster.witness import leftovers
 from dra_cluster.world import World
 
+pytestmark = pytest.mark.slow
+
 CASES = [case for case in cases() if not case.expectation.offline]
 SWITCHED = [case for case in CASES if case.expectation.feature_gates]
 ONCE = [case for case in CASES if case not in SWITCHED and not case.expectation.again]

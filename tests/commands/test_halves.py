@@ -1,4 +1,4 @@
-"""`make test` builds only between its halves, runs each test once, and passes only if nothing failed."""
+"""`make test-all` builds only between its halves, runs each test once, and passes only if nothing failed."""
 
 import os
 import subprocess
@@ -72,6 +72,48 @@ def test_a_build_that_does_not_finish_ends_the_run(run: Run, error: BaseExceptio
     run.build_error = error
 
     assert (run(unit=PASSED, server=PASSED), run.calls) == (status, ["unit", "build"])
+
+
+@pytest.mark.parametrize(
+    ("tier", "at_hand", "calls"),
+    [
+        ("quick", "1.34", ["unit quick", "get 1.34", "server quick 1.34"]),
+        ("quick", None, ["unit quick"]),
+        ("rest", "1.34", ["unit rest", "build", "server"]),
+    ],
+)
+def test_the_quick_tier_takes_the_server_at_hand_and_says_what_is_left(run, monkeypatch, capsys, tier, at_hand, calls):
+    def passes(*words, output=None, kubernetes=""):
+        if "--collect-only" not in words:
+            chosen = (word.partition("=")[2] for word in words if word.startswith(("--half", "--tier")))
+            run.calls.append(" ".join((*chosen, kubernetes)).strip())
+        return PASSED
+
+    monkeypatch.setattr(halves, "_pytest", passes)
+    monkeypatch.setattr(halves, "version_without_compiler", lambda: at_hand)
+    monkeypatch.setattr(halves, "build_programs", lambda version: run.calls.append(f"get {version}"))
+
+    assert (halves.run_halves(["unit", "server"], "3", [], tier), run.calls) == (0, calls)
+    output = capsys.readouterr().out
+    assert ("NOT RUN on a real server" in output) == (at_hand is None)
+    assert ("'make test-all' runs everything" in output) == (tier == "quick")
+
+
+@pytest.mark.parametrize(
+    ("words", "chooses"),
+    [
+        ("--sample -x -n 2", False),
+        ("--ignore tests/cli", False),
+        ("--sample tests/soak", True),
+        ("tests/test_layout.py::test_it", True),
+        ("-k undo", True),
+        ("-m slow", True),
+    ],
+)
+def test_tests_that_are_asked_for_run_whatever_their_tier(monkeypatch, words: str, chooses) -> None:
+    monkeypatch.chdir(ROOT)
+
+    assert halves.chooses_tests(words.split()) is chooses
 
 
 def test_a_python_without_packages_says_what_will_be_built(tmp_path: Path) -> None:

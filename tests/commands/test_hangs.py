@@ -8,6 +8,8 @@ import pytest
 
 from dra_pytest.inner_run import run_pytest
 
+pytestmark = pytest.mark.slow
+
 HEAD = """
     import asyncio, contextlib, ctypes, signal, threading
     from concurrent.futures import ThreadPoolExecutor

@@ -13,11 +13,14 @@ import pytest
 from dra_checkout import ROOT
 from dra_controlplane.waiting import wait_until
 from dra_histories.campaign import with_mixed
-from dra_verify.catalogue import SUITES
+from dra_verify.catalogue import LONG_SUITES, SUITES
 from dra_verify.run import judge
 from dra_verify.suites import suite_environment
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux" or not shutil.which("git"), reason="needs Linux and git")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux" or not shutil.which("git"), reason="needs Linux and git"),
+]
 
 # Its arguments are the options, and NAME=SCRIPT for each suite. An empty script stands for one that needs root.
 PROGRAM = """
@@ -225,11 +228,17 @@ def test_what_was_given_to_make_does_not_make_a_suite_smaller() -> None:
 def test_each_suite_is_a_target_of_make() -> None:
     targets = re.findall(r"^([a-z0-9-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
 
-    assert [suite.name for suite in SUITES if suite.command[1] not in targets] == []
+    assert [suite.name for suite in SUITES + LONG_SUITES if suite.command[1] not in targets] == []
+
+
+def test_the_result_of_a_short_campaign_does_not_stand_for_a_long_one() -> None:
+    suites = SUITES + LONG_SUITES
+
+    assert len({one.name for one in suites}) == len({one.command for one in suites})
 
 
 def test_the_parts_of_the_histories_play_the_seeds_of_one_long_run() -> None:
-    parts = [dict(word.split("=") for word in one.command[2:]) for one in SUITES if one.command[1] == "histories"]
+    parts = [dict(word.split("=") for word in one.command[2:]) for one in LONG_SUITES if one.command[1] == "histories"]
     seeds = [range(int(one["FIRST"]), int(one["FIRST"]) + int(one["HISTORIES"])) for one in parts]
 
     assert [seed for some in seeds for seed in with_mixed(some)] == list(with_mixed(range(20_000)))

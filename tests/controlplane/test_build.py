@@ -4,7 +4,7 @@ from pathlib import Path
 import pytest
 
 from dra_controlplane import toolchain
-from dra_controlplane.build import PACKAGES, build_programs, find_programs
+from dra_controlplane.build import PACKAGES, build_programs, chosen_module, find_programs, version_without_compiler
 from dra_controlplane.errors import ControlPlaneError
 
 
@@ -49,6 +49,57 @@ def test_what_the_assets_lack_is_asked_for(tmp_path: Path, monkeypatch: pytest.M
 
     with pytest.raises(ControlPlaneError, match=r"^kube-controller-manager, kube-scheduler v"):
         find_programs()
+
+
+@pytest.fixture
+def installed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The file in which a stand-in for micromamba notes each package."""
+    notes = tmp_path / "installed"
+    script = f"""
+        bin="${{4#--prefix=}}/bin"; mkdir -p "$bin"; echo "$7" >>{notes}
+        for name in {" ".join(PACKAGES)}; do cp "$0" "$bin/$name"; done
+    """
+    monkeypatch.setenv("PATH", str(program(tmp_path / "bin" / "micromamba", script).parent), prepend=":")
+    notes.touch()
+    return notes
+
+
+@pytest.mark.parametrize(
+    ("built", "asked", "version", "packages"),
+    [
+        (PACKAGES, "", "1.37", []),
+        ((), "", "1.34", ["kubernetes-server=1.34.3", "etcd=3.4.16"]),
+        (("etcd",), "", "1.34", ["kubernetes-server=1.34.3"]),
+        (PACKAGES, "1.34", "1.34", ["kubernetes-server=1.34.3"]),
+    ],
+)
+def test_only_what_is_not_built_is_installed(
+    installed: Path, monkeypatch: pytest.MonkeyPatch, *, built: list[str], asked: str, version: str, packages: list[str]
+) -> None:
+    cache = chosen_module().cache
+    for name in built:
+        program(cache / name)
+    monkeypatch.setenv("DRA_KUBERNETES", asked)
+
+    assert version_without_compiler() == version
+    assert (find_programs(version).etcd == cache / "etcd") == bool(built)
+    assert installed.read_text().split() == packages
+
+
+def test_a_version_that_is_asked_for_is_not_replaced(installed: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("DRA_KUBERNETES", "1.36")
+
+    assert version_without_compiler() == "1.36"
+    assert not installed.read_text()
+
+
+def test_without_micromamba_the_reason_is_said(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+
+    assert version_without_compiler() is None
+    assert "none is built, and micromamba, which would install" in capsys.readouterr().err
 
 
 def test_a_failed_build_shows_what_the_compiler_said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

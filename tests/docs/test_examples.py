@@ -12,6 +12,8 @@ from dra_cases.command import dra
 from dra_cli.arguments import parser
 from dra_docs import MANUAL, PAGES, ROOT, blocks, text_of
 
+pytestmark = pytest.mark.slow
+
 
 def commands(page: str) -> Iterator[list[str]]:
     """The arguments of each call of `dra` in the page's shell blocks, also within a pipeline."""
@@ -71,6 +73,21 @@ def test_the_manifests_of_a_page_are_read_without_an_error(page: str) -> None:
         if all("apiVersion" in document for document in yaml.safe_load_all(block)):
             ended = dra("simulate", "-", text=block)
             assert ended.code == 0, ended.err
+
+
+def excerpt(value, sample):
+    """The keys and first items of the value that the sample has."""
+    if isinstance(sample, dict):
+        return {key: excerpt(value[key], one) for key, one in sample.items()}
+    return list(map(excerpt, value, sample)) if sample and isinstance(sample, list) else value
+
+
+@pytest.mark.parametrize("name", ["simulate", "explain"])
+def test_a_sample_of_json_is_a_part_of_what_its_command_prints(name: str) -> None:
+    ((command, shown),) = re.findall(rf"dra ({name} .*)\n```\n\n```json\n([^`]*)", text_of("docs/reference/cli.md"))
+    sample = json.loads(shown)
+
+    assert excerpt(json.loads(dra(*shlex.split(command)).out), sample) == sample
 
 
 def test_the_manifests_of_the_pages_about_devices_are_those_that_their_commands_run() -> None:

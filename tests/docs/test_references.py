@@ -11,7 +11,6 @@ from dra_checkout import FOLDERS, project_files
 from dra_cli.reports.explain.remedies import POD_REMEDIES, REMEDIES
 from dra_docs import MANUAL, PAGES, ROOT, code_spans, prose, text_of
 from dra_operator.settings import SETTINGS
-from dra_scheduling import __version__
 
 LIBRARY = ROOT / "scheduling/dra_scheduling"
 PRODUCT = ("scheduling", "binder", "operator")
@@ -116,10 +115,10 @@ def test_every_make_target_exists() -> None:
     assert {target for line in lines for target in line.split()} - known == set()
 
 
-def test_every_image_and_wheel_is_of_this_version() -> None:
+def test_no_image_or_wheel_has_a_version_that_a_release_would_outdate() -> None:
     named = {one for page in PAGES for one in re.findall(r"dra(?:-scheduler:|_scheduler-)(\d[\d.]*\d)", text_of(page))}
 
-    assert named == {__version__}
+    assert named == set()
 
 
 def test_every_page_that_the_code_names_exists() -> None:

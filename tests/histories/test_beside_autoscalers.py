@@ -2,7 +2,7 @@
 
 import pytest
 
-from dra_histories.autoscaler import FIRST_AUTOSCALED
+from dra_histories.autoscaler import FIRST_AUTOSCALED, RACK
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
 from dra_histories.mixed_plans import plan_of
@@ -72,7 +72,7 @@ def test_a_leader_does_not_start_if_its_queue_has_no_room_for_the_rest(is_karpen
 
 
 @pytest.mark.parametrize(("mode", "pods"), [("auto", 0), ("assume", 3)])
-def test_a_leader_that_fits_needs_the_setting_if_cluster_autoscaler_has_left_no_event(mode, pods):
+def test_without_an_event_a_leader_on_a_node_without_a_provider_needs_the_setting(mode, pods):
     assert len(bound(plan(Cloud((100, 100)), LWS, nodes=1)._replace(autoscaler=mode))) == pods
 
 
@@ -82,6 +82,60 @@ def test_a_leader_idles_no_gpus_of_fixed_nodes_that_will_hold_its_gang(mode, is_
     fixed = plan(Cloud((), is_karpenter=True), LWS, Wish("busy", "Pod", gpus=4), nodes=3)
 
     assert (bound(fixed._replace(steps=steps, autoscaler=mode))["g-0"] < 2500) == is_alone
+
+
+def on_old_machines(cloud, *wishes, nodes=1, steps=()):
+    """Return a plan whose nodes have a `providerID`, and are not fresh when the last wish comes, after 2000 seconds."""
+    machines = tuple(ev.NodeSet(f"n{i}", 4, rack=RACK, has_provider=True) for i in range(nodes))
+    submits = (Step(2000 * (one is wishes[-1]), "submit", one.name) for one in wishes)
+    return Plan(machines, (), wishes, (*submits, *steps), cloud=cloud)
+
+
+def starts_and_evictions(played):
+    """Return their minutes since the last wish came."""
+    history, found = judged(played)
+    assert found == []
+    return [[(time - 2000) // 60 for time, one in history if isinstance(one, kind)] for kind in (ev.Bound, ev.Evicted)]
+
+
+@pytest.mark.parametrize(("wish", "pods"), LEADERS.values(), ids=LEADERS)
+def test_a_leader_that_fits_an_old_machine_starts_without_any_event(wish, pods):
+    assert len(bound(on_old_machines(Cloud((100,) * pods), wish, nodes=2))) == pods
+
+
+def test_it_does_so_if_services_have_the_other_machines():
+    assert len(bound(on_old_machines(Cloud((100, 100)), LWS._replace(name="serving"), LWS, nodes=4))) == 6
+
+
+@pytest.mark.parametrize("wish", [LWS, LWS._replace(in_one_rack=True), LEADERS["JobSet"][0]._replace(gpus=2)])
+def test_a_gang_starts_whole_on_fixed_machines_that_jobs_will_leave(wish):
+    busy = GANG._replace(name="busy", size=8)
+    fixed = on_old_machines(Cloud(()), busy, wish, nodes=9, steps=(Step(4000, "finish", "busy"),))
+
+    assert [time >= 4000 for pod, time in bound(fixed).items() if pod.startswith("g")] == [True] * 3
+
+
+@either
+@pytest.mark.parametrize("wish", [LWS, LWS._replace(copies=2), LEADERS["exclusive-topology"][0]])
+def test_at_the_limit_a_leader_frees_its_gpus_for_a_doubling_time_across_restarts(is_karpenter, wish):
+    restarts = tuple(Step(time, "restart") for time in (2600, 4000, 9000, 12000))
+    starts, evictions = starts_and_evictions(on_old_machines(Cloud((), is_karpenter), wish, steps=restarts))
+
+    assert (starts, evictions) == (pytest.approx([0, 82], abs=1), pytest.approx([21, 103], abs=1))
+
+
+def test_during_that_pause_the_gang_starts_as_soon_as_all_of_it_has_room():
+    serving, ends = LWS._replace(name="serving"), (Step(4400, "delete", "serving"),)
+    starts, evictions = starts_and_evictions(on_old_machines(Cloud(()), serving, LWS, nodes=4, steps=ends))
+
+    assert (starts[3:], evictions) == ([0, 40, 40, 40], [21])
+
+
+@pytest.mark.parametrize(("gpus", "retries", "evictions"), [(4, 2, [21]), (4, 1, []), (4, 0, []), (0, 2, [])])
+def test_a_leader_stays_if_it_has_no_devices_or_no_retry_to_spare(gpus, retries, evictions):
+    wish = Wish("g", "JobSet", gpus=gpus, head_gpus=8, is_staged=True, retries=retries)
+
+    assert starts_and_evictions(on_old_machines(Cloud(()), wish)) == [[0], evictions]
 
 
 def test_a_leader_does_not_tie_its_gang_to_a_rack_of_fixed_nodes():

@@ -26,6 +26,8 @@ from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kinds import REGISTRY
 from dra_tools.programs import program
 
+pytestmark = pytest.mark.tools
+
 REMEDY = "make manifests"
 EVERYTHING = yaml.safe_load(Path(__file__).with_name("every-option.yaml").read_text())
 SHIPPED = sorted(

@@ -15,6 +15,8 @@ from dra_operator.settings import SETTINGS, Settings
 from dra_scheduling import __version__
 from dra_tools.programs import program
 
+pytestmark = pytest.mark.tools
+
 FOLDERS = sorted(path.parent for path in project_files(ROOT / "manifests", "kustomization.yaml"))
 BASE = ROOT / "manifests/base"
 DEVELOPMENT = ROOT / "manifests/overlays/development"

@@ -95,7 +95,12 @@ def test_dra_uninstall_warns_until_the_marks_are_removed(admin):
 
 def test_helm_removes_the_marks_once_the_operator_is_gone_with_rights_that_end_too(admin):
     api = admin.api
-    admin.run("helm install dra manifests/chart -n dra --create-namespace --set uninstallHook.enabled=true")
+    install = "helm install dra manifests/chart -n dra --create-namespace"
+    assert "no uninstall hook" in admin.run(f"{install} --dry-run=server")
+    heartbeat = {"name": "held", "namespace": "kube-node-lease"}
+    api.create({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": heartbeat})
+    assert "dra-uninstall" not in admin.run(f"{install} --dry-run=server --set uninstallHook.enabled=false")
+    assert "no uninstall hook" not in admin.run(install)
     add_nodes(api)
 
     def pods_of_job():

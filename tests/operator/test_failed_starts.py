@@ -5,6 +5,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 BY_PROGRAM = ("-m", "dra_operator")
 BY_KOPF = ("-m", "kopf", "run", "-m", "dra_operator")
 CASES = {

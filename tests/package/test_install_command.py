@@ -73,6 +73,7 @@ def test_a_setting_reaches_every_role_once() -> None:
         assert chosen == ["a,b", "off"]
 
 
+@pytest.mark.tools
 def test_the_policies_for_fractions_follow_the_scheduler_names_as_in_the_chart() -> None:
     def policies(objects):
         return [one for one in objects if "AdmissionPolicy" in one["kind"]]

@@ -16,6 +16,8 @@ from dra_releases.chart_values import allowed_values, effects
 from dra_releases.names import breaks, call_breaks
 from dra_releases.offers import RELEASES, crd_breaks, crd_fields, having, json_keys, metric_types, opened
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 OFFERS = {release: opened(release, "offers.json") for release in RELEASES}
 each_release = pytest.mark.parametrize("offers", OFFERS.values(), ids=OFFERS)
@@ -103,6 +105,7 @@ def test_crds_keep_their_versions_and_fields(offers):
 
 
 @pytest.mark.parametrize("release", having("chart.json"))
+@pytest.mark.tools
 def test_the_chart_takes_the_values_that_it_took_with_the_same_effect(release):
     chart = opened(release, "chart.json")
 

@@ -38,13 +38,8 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import QueuePosition
 from dra_scheduling.model.device_faults import GuardState
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.eviction_events import (
-    PREEMPTED,
-    EvictionEvent,
-    preempted_by,
-    preempted_for_spare,
-    read_preemption,
-)
+from dra_scheduling.model.events import KubernetesEvent
+from dra_scheduling.model.eviction_events import PREEMPTED, preempted_by, preempted_for_spare, read_preemption
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain, stored_text_of_equal
@@ -135,7 +130,7 @@ def test_an_event_gives_back_the_preemptor_and_the_reason():
     )
     written = (*(preempted_by(pod, "n", "Reclaim") for pod in (POD, member)), preempted_for_spare(POD.key, "Reclaim"))
 
-    found = [read_preemption(EvictionEvent(ObjectMeta(), reason=PREEMPTED, message=one)) for one in written]
+    found = [read_preemption(KubernetesEvent(ObjectMeta(), reason=PREEMPTED, message=one)) for one in written]
 
     assert found == [(POD.key, "Reclaim")] * 3
 

@@ -1,6 +1,8 @@
 """Beside a scheduler that writes late, no GPU is given twice, and without yielding one is."""
 
 from asyncio import sleep
+from random import Random
+from unittest.mock import patch
 
 import pytest
 
@@ -8,9 +10,9 @@ from dra_histories.checker.events import NodeSet
 from dra_histories.failures import judged
 from dra_histories.manifests import NAMESPACE
 from dra_histories.plans import RIVAL, Plan, Rival, Step, Wish
-from dra_histories.rival_plans import FIRST_SHARED
+from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
 from dra_scheduling.model.pods import Pod
-from dra_soak.plans import SoakPlan
+from dra_soak.plans import Ambush, Blow, SoakPlan, Storm, _blow, _storm
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
 from dra_soak.sharded_site import SHARDS, ShardedSite
@@ -52,10 +54,52 @@ def test_without_yielding_the_soak_and_a_history_find_it_given_twice(way: str) -
     assert [(one.invariant, "the other scheduler" in one.text) for one in found] == [("device", True)] * 2
 
 
+@pytest.mark.parametrize("seed", [53, 91, 113])
+def test_no_gpu_is_given_twice_when_watches_catch_up_on_crowded_nodes(seed: int) -> None:
+    dice, crowded = Random(seed), with_rival(crowded_plan(seed), seed)
+    steps = tuple(one for one in crowded.steps if one.verb != "restart")
+    storm, blows = _storm(dice, 5, 130), sorted(_blow(dice, dice.randrange(120), 60) for _ in range(2))
+    plan = SoakPlan(0, crowded.nodes, (), crowded.wishes, steps, (storm,), tuple(blows), rival=crowded.rival)
+
+    assert play(plan._replace(settings=(("DRA_LEASE_SECONDS", "60"),))).violation is None
+
+
 def test_a_scheduler_that_returns_just_before_we_stop_waiting_for_it_collides() -> None:
     outcome = play(race("device plugin", deaths=((5, 30),)))
 
     assert (outcome.violation, outcome.counts["collision: its scheduler was dead"]) == (None, 1)
+
+
+@WAYS
+def test_a_fault_that_hides_nothing_excuses_no_collision(way: str) -> None:
+    with PLANTED["no-yielding"].patched():
+        found = play(race(way)._replace(storms=(Storm(5, 60, ("broken_watch",), 0.05),))).violation
+
+    assert found is not None
+    assert (found.invariant, "the other scheduler" in found.text) == ("device", True)
+
+
+def overtaken(way: str, *more: Step, **faults) -> list[str]:
+    """Return the excuses if their pod comes two seconds after ours."""
+    outcome = play(race(way)._replace(steps=(Step(10, "submit", "ours"), Step(12, "submit", "first"), *more), **faults))
+    assert outcome.violation is None
+    return [name for name in outcome.counts if name.startswith("collision")]
+
+
+@WAYS
+def test_a_late_binding_collides_only_over_the_gpu_of_a_plugin(way: str) -> None:
+    found = overtaken(way, ambushes=(Ambush(0, "/binding", 5),))
+
+    assert found == ["collision: created after our last look"] * (way == "device plugin")
+
+
+def test_a_pod_that_a_lagging_watch_hides_collides() -> None:
+    # The watch stalls when our pod is refused.
+    cordoned = Step(5, "cordon", "n0"), Step(35, "uncordon", "n0")
+    with patch("dra_soak.storms.HELD_BACK", ("pods",)):
+        found = overtaken("device plugin", *cordoned, blows=(Blow(9, "hold_back", "/pods", 0, 60),))
+
+    assert found == ["collision: a watch lagged"]
 
 
 def test_each_shard_yields_to_an_unbound_pod_and_forgets_it_once_it_is_bound_elsewhere() -> None:

@@ -84,3 +84,9 @@ subjects:
   {{- $.rest | nindent 2 }}
 {{- end }}
 {{- end }}
+
+{{- /* Without a kubelet, Helm would wait for the Job in vain. From `helm template`, kubectl would run it at once. */}}
+{{- define "dra.hasUninstallHook" -}}
+{{- $enabled := dig "enabled" "auto" (.Values.uninstallHook | default dict) | toString }}
+{{- if or (eq $enabled "true") (and (eq $enabled "auto") (lookup "coordination.k8s.io/v1" "Lease" "kube-node-lease" "").items) }}true{{ end }}
+{{- end }}

@@ -6,7 +6,7 @@
     helm.sh/hook-weight: {{ quote .weight }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 {{- end }}
-{{- if (.Values.uninstallHook | default dict).enabled }}
+{{- if include "dra.hasUninstallHook" . }}
 ---
 apiVersion: v1
 kind: ServiceAccount

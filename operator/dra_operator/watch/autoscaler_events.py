@@ -19,7 +19,7 @@ from dra_operator.watch.cache import raw_key
 from dra_operator.watch.following import LISTED, WatchingApi, follow_collection
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
 from dra_scheduling.inventory.foreign_launches import AUTOSCALER_EVENTS
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import InvalidObjectError, read_as
 
@@ -34,7 +34,7 @@ class AutoscalerEvents:
 
     def __init__(self, api: WatchingApi, observe: Callable[[Event], None], *, is_on: bool) -> None:
         self._api, self._observe, self._is_on = api, observe, is_on
-        self._known: dict[ObjectKey, EvictionEvent] = {}
+        self._known: dict[ObjectKey, KubernetesEvent] = {}
         self._was_tried = asyncio.Event()
         self._failures = 0
 
@@ -59,7 +59,9 @@ class AutoscalerEvents:
 
     async def _follow(self) -> None:
         gone = set(self._known)
-        async for event, raw in follow_collection(self._api, Resource.of(EvictionEvent).path, fields=AUTOSCALER_EVENTS):
+        async for event, raw in follow_collection(
+            self._api, Resource.of(KubernetesEvent).path, fields=AUTOSCALER_EVENTS
+        ):
             if event == LISTED:
                 for key in sorted(gone):
                     self._remove(key)
@@ -72,7 +74,7 @@ class AutoscalerEvents:
 
     def _take(self, raw: Json) -> None:
         with suppress(InvalidObjectError):
-            value = replace(read_as(EvictionEvent, raw), message="")
+            value = replace(read_as(KubernetesEvent, raw), message="")
             if self._known.get(value.key) != value:
                 self._known[value.key] = value
                 self._observe(ObjectChanged(value))

@@ -18,7 +18,8 @@ from dra_scheduling.jobs.staleness import MOVED, STALE
 from dra_scheduling.model import eviction_events as events
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, FAILED, PENDING, PREEMPT, RECLAIM, BindRequest
 from dra_scheduling.model.device_faults import DEVICE_FAULT
-from dra_scheduling.model.eviction_events import EvictionEvent, victim_annotations
+from dra_scheduling.model.events import KubernetesEvent
+from dra_scheduling.model.eviction_events import victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.wire import KubernetesObject
@@ -73,7 +74,7 @@ class EvictionHistory:
         self.by_source: dict[tuple[ObjectKey, str], dict[int, Eviction]] = {}
         """What each source has said, since a user may be allowed to read only some."""
         self._by_owner: dict[tuple[str, str], set[ObjectKey]] = {}
-        for kind in (Pod, BindRequest, EvictionEvent):
+        for kind in (Pod, BindRequest, KubernetesEvent):
             for key, value in snapshot.by_key(kind).items():
                 self._changed(kind, key, None, value)
         snapshot.watchers.append(self._changed)
@@ -85,7 +86,7 @@ class EvictionHistory:
             if one.source == BY_PROMISE:
                 is_allowed = one.preemptor is not None and allows(BindRequest, one.preemptor.namespace)
             else:
-                is_allowed = one.source == BY_CONDITION or allows(EvictionEvent, namespace)
+                is_allowed = one.source == BY_CONDITION or allows(KubernetesEvent, namespace)
             if is_allowed and allows(Pod, namespace):
                 self._note(one)
 
@@ -124,7 +125,7 @@ class EvictionHistory:
         found: Iterable[Eviction] = ()
         if isinstance(now, Pod) and now.spec.scheduler_name in self._snapshot.arguments.scheduler_names:
             found = _of_conditions(now, self._snapshot.now)
-        elif isinstance(now, EvictionEvent):
+        elif isinstance(now, KubernetesEvent):
             found = _of_event(now)
         elif isinstance(now, BindRequest):
             found = self._of_promise(now)
@@ -185,7 +186,7 @@ def _places(annotations: dict[str, str]) -> dict[str, Any]:
     return {field: annotations.get(name, "") for field, name in names.items()}
 
 
-def _of_event(event: EvictionEvent) -> Iterator[Eviction]:
+def _of_event(event: KubernetesEvent) -> Iterator[Eviction]:
     about = event.involved_object
     if about.kind != LONE_POD or event.reason not in REASONS:
         return

@@ -17,8 +17,8 @@ from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
 from dra_scheduling.extended_resources.device_plugin_or_dra import NOT_SERVED, is_stored_unserved
 from dra_scheduling.fit.plugins.node_resources_fit import stored_shortage
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED, is_stored_reservation
-from dra_scheduling.model.pods import Pod, claim_keys
-from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
+from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, WAITING_FOR_NODE
 from dra_scheduling.volumes.pod_volumes import CLAIM_NOT_FOUND, is_stored_missing_claim
 
 

@@ -19,7 +19,8 @@ from dra_access.errors import NoAccessError
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.eviction_events import EVENT_SELECTOR, EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
+from dra_scheduling.model.eviction_events import EVENT_SELECTOR
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import REGISTRY, ApiKind
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read
@@ -276,7 +277,7 @@ class LiveCluster:
 
 
 def _selected(kind: ApiKind) -> dict[str, str]:
-    return {"fieldSelector": EVENT_SELECTOR} if kind.model is EvictionEvent else {}
+    return {"fieldSelector": EVENT_SELECTOR} if kind.model is KubernetesEvent else {}
 
 
 def _end_watch(listed: ListedCollection, status: int, body: object) -> None:

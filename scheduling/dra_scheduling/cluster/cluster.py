@@ -10,6 +10,8 @@ from functools import cache, partial
 from types import UnionType
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from dra_deprecated.old_members import OldAttribute, as_names, old_arguments
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, CloseAttributes
@@ -66,7 +68,7 @@ from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.crds.podgroups import JobObject
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
@@ -251,7 +253,7 @@ class Cluster:
                 lambda value: self._queues_set(self.queues.apply(value)),
                 lambda key: self._queues_set(self.queues.remove(kind, key.name)),
             ),
-            EvictionEvent: _set_by(self.inventory.foreign.set_event),
+            KubernetesEvent: _set_by(self.inventory.foreign.set_event),
             DeviceUsage | LocalQueue: _set_by(lambda _key, _value: ClusterEvent.NOTHING),
             HoldSet: _set_by(self.stored_holds.set_object),
             StorageObject: _set_by(partial(self.volumes.set_object, kind)),
@@ -263,6 +265,11 @@ class Cluster:
             ),
         }
         return next(handlers for kinds, handlers in table.items() if issubclass(kind, kinds))
+
+    @property
+    def has_machines(self) -> bool:
+        """Whether any node has a `providerID`."""
+        return any(self._by_machine)
 
     def node_of(self, claim: NodeClaim) -> NodeState | None:
         """Return the node that a NodeClaim has become, which is there before the NodeClaim names it."""
@@ -446,6 +453,9 @@ class Cluster:
     def _set_eviction_record(self, key: ObjectKey, value: EvictionRecord | None) -> ClusterEvent:
         # The loop changes a record before it is written, so the API may show an older one.
         known = self.eviction_records.get(key)
+        if known and value and known.spec.revision == value.spec.revision and not value.spec.lone_start.failures:
+            # An older CRD drops the pause, without which the leader would be evicted again and again.
+            value = replace(value, spec=replace(value.spec, lone_start=known.spec.lone_start))
         if known is None or value is None or known.spec.revision <= value.spec.revision:
             exchange(self.eviction_records, key, value)
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))

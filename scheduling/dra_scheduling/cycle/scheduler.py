@@ -49,6 +49,7 @@ STEPS = (
     steps.tidy_up,  # decides nothing: caches, background searches, ended holds
     steps.evict_stale_gangs,  # below their minimum for too long
     steps.evict_unready_gangs,  # bound, but never ready; these go out together with the stale ones
+    steps.evict_idle_leaders,  # started alone, and the rest got no nodes; also with the stale ones
     steps.resolve_collisions,  # bound pods whose device or room another scheduler has given out too
     steps.repair_gangs,  # a free spare, else victims, else a move, before new work takes that room
     steps.withdraw_duplicates,  # NodeClaims for pods that have an older one

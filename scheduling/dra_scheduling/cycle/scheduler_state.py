@@ -30,6 +30,7 @@ from dra_scheduling.cycle.pending.new_eviction_rights import Shares, VictimChang
 from dra_scheduling.cycle.pending.pending_pods import PendingState
 from dra_scheduling.cycle.search_policy import PausedSearch
 from dra_scheduling.devices.ledger import Charge, Holder
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.holds import Hold
@@ -49,6 +50,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     disrupt: DisruptState | None = None
     leaders: LeadersState = LeadersState()
     lone_leader: LoneState = LoneState()
+    idle_leaders: tuple[tuple[JobKey, float], ...] = ()
     launches: LaunchesState = LaunchesState()
     stale: StaleState = StaleState()
     gang_moves: GangMoveState = GangMoveState()

@@ -124,6 +124,13 @@ def evict_unready_gangs(loop: Wiring, cycle: Cycle) -> None:
     cycle.decisions = Decisions(stale=cycle.decisions.stale + loop.unready.decide())
 
 
+@_step(lambda loop, cycle: loop.idle is not None and loop.idle.is_due(cycle.now), adds=True)
+def evict_idle_leaders(loop: Wiring, cycle: Cycle) -> None:
+    """Evict the leaders whose later pods got no nodes in time."""
+    if loop.idle is not None:
+        cycle.decisions = Decisions(stale=cycle.decisions.stale + loop.idle.decide())
+
+
 @_step(lambda loop, cycle: loop.colliding.is_due(cycle.now), adds=True)
 def resolve_collisions(loop: Wiring, cycle: Cycle) -> None:
     """Report the pods that collide with another scheduler's, and evict those that may give way."""

@@ -22,6 +22,7 @@ from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
+from dra_scheduling.cycle.gang_health.idle_leaders import IdleLeaders
 from dra_scheduling.cycle.gang_health.leader_admission import Leaders
 from dra_scheduling.cycle.gang_health.lone_leaders import LoneLeaders
 from dra_scheduling.cycle.gang_health.repair import GangRepair
@@ -159,9 +160,13 @@ class Wiring:
         """How many topology domains had opened when pods were last woken for that."""
         self.leaders = Leaders(cluster, pods, observe, known.leaders, reporter=reporter, is_leading=known.is_leading)
         self.colliding = CollidingPods(cluster, eviction, self.evictions, known.collisions, is_leading=known.is_leading)
-        self.lone = None
+        self.lone = self.idle = None
         if (mode := settings.autoscaler) is not AutoscalerMode.IGNORE:
             self.lone = LoneLeaders(cluster, self.leaders, pods.queue.state_of, mode, known.lone_leader, reporter)
+            if grace is not None:
+                self.idle = IdleLeaders(
+                    cluster, self.evictions, self._awaits_node, known.idle_leaders, grace=grace, mode=mode
+                )
         self.replacements = HeldReplacements(
             cluster,
             settings.replacement_seconds,
@@ -205,6 +210,7 @@ class Wiring:
             self.disruptor,
             self.leaders,
             self.lone,
+            self.idle,
             self.launches,
             self.reservations,
             # After all parts that end holds, so that it wakes the pods for all of them.

@@ -4,7 +4,7 @@ The loop has one for its decisions. Each writing process has another for the mom
 appear after a decision.
 """
 
-from collections import Counter, deque
+from collections import Counter, OrderedDict, deque
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
@@ -20,7 +20,7 @@ from dra_scheduling.inbound.waiting_pods import EqualPods, WaitingPods, Way
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.model.pods import POD_SCHEDULED, Node, Pod, PodCondition, claim_keys
+from dra_scheduling.model.pods import POD_SCHEDULED, UNSCHEDULABLE, Node, Pod, PodCondition, claim_keys
 from dra_scheduling.model.shards import OF_SHARD
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.state.node_state import NodeState, charge_of
@@ -29,9 +29,12 @@ from dra_scheduling.wire import KubernetesObject, key_of
 SIBLING_SECONDS = 2.0
 """Controllers double their batches of pods. So after a new pod, as many again are expected for so long."""
 LONGEST_DEVICE_BATCH = 300.0
+CATCH_UP_SECONDS = 2.0
+"""A watch that catches up squeezes time. Room that came free so shortly before a pod is seen may be newer than it."""
 KEPT_WINS = 64
 EVERYWHERE = ""
 _NEVER = 1e18
+"""Infinity for JSON. No progress is later than such an arrival, and no room is newer than such a refusal."""
 
 
 class Win(Value, frozen=True, kw_only=True):
@@ -60,6 +63,7 @@ class InboundState(Value, frozen=True, kw_only=True):
     served: dict[str, tuple[tuple[float, float], ...]] = field(default_factory=dict)
     progress: dict[str, tuple[tuple[float, float], ...]] = field(default_factory=dict)
     renewed: dict[str, float] = field(default_factory=dict)
+    vacated: tuple[tuple[str, float], ...] = ()
     siblings: tuple[tuple[str, float, float, int], ...] = ()
     wins: tuple[Win, ...] = ()
     departures: int = 0
@@ -84,6 +88,8 @@ class InboundPods:
         self._siblings: dict[str, tuple[float, float, int]] = {}
         """By key, when a batch's first and last pod appeared, and its size. The oldest last pod comes first."""
         self._fits: dict[str, DemandFit] = {}
+        self._vacated: OrderedDict[str, float] = OrderedDict()
+        """The nodes that a pod has just left, and when, in that order."""
 
     def __bool__(self) -> bool:
         return bool(self.waiting.by_key)
@@ -103,6 +109,7 @@ class InboundPods:
             progress={name: tuple(times) for name, times in waiting.progress.items()},
             renewed=dict(self.renewed),
             siblings=tuple((key, *times) for key, times in self._siblings.items()),
+            vacated=tuple(self._vacated.items()),
             wins=tuple(self.wins),
             departures=self.departures,
         )
@@ -122,6 +129,7 @@ class InboundPods:
             self._set_followed(one.pod.metadata.uid, one)
         self.now, self.renewed, self.departures = state.now, dict(state.renewed), state.departures
         self._siblings = {key: (first, last, size) for key, first, last, size in state.siblings}
+        self._vacated = OrderedDict(state.vacated)
         self.wins = deque(state.wins, maxlen=KEPT_WINS)
 
     def advance(self, now: float) -> None:
@@ -135,6 +143,8 @@ class InboundPods:
             del self._siblings[key := next(iter(self._siblings))]
             self.waiting.drop(key)
             self.departures += 1
+        while self._vacated and next(iter(self._vacated.values())) < self.now - CATCH_UP_SECONDS:
+            self._vacated.popitem(last=False)
         if not self.waiting.by_key:
             self.renewed.clear()
             self._fits.clear()
@@ -176,6 +186,7 @@ class InboundPods:
         elif kind is Node:
             self.room.set_node(key.name, None)
             self.renewed.pop(key.name, None)
+            self._vacated.pop(key.name, None)
             for _, equal in self.waiting.for_node(key.name):
                 equal.opened.pop(key.name, None)
                 equal.reopened.pop(key.name, None)
@@ -278,6 +289,9 @@ class InboundPods:
 
     def _set_bound(self, pod: Pod, *, is_gone: bool) -> None:
         node, key = pod.spec.node_name, pod.key
+        if is_gone and self.now and key in self.room.pods_on(node):
+            self._vacated[node] = self.now
+            self._vacated.move_to_end(node)
         before = self.room.pods_on(node).get(key) if self.waiting.by_key else None
         if before is not None and (is_gone or charge_of(before).amounts != charge_of(pod).amounts):
             with self._freeing((node,)):
@@ -322,6 +336,8 @@ class InboundPods:
             return
         self._set_followed(uid, replace(followed, key=followed.key if demand.node and followed.key else name))
         self.waiting.put(uid, name, demand, way)
+        if before is None:
+            self.waiting.by_key[name].reopened.update(dict.fromkeys(self._vacated, self.now))
         self._nominate(demand, way)
 
     def _next_way(self, before: FollowedPod, demand: InboundDemand, key: str) -> Way:
@@ -416,7 +432,7 @@ def _condition(pod: Pod) -> PodCondition | None:
 
 def _refusal(pod: Pod) -> PodCondition | None:
     """Return the condition that no node takes the pod. After `SchedulerError` it is tried again at once."""
-    return found if (found := _condition(pod)) and found.reason == "Unschedulable" else None
+    return found if (found := _condition(pod)) and found.reason == UNSCHEDULABLE else None
 
 
 def _special_key(followed: FollowedPod) -> ObjectKey | None:

@@ -141,7 +141,8 @@ class WaitingPods:
         until = self.end(key, starts[-1]) if count else 0.0
         # A pod is tried again only after its outdated refusal is written.
         start = max(opened, min(times.refused_at[-1], opened + self.seconds))
-        if times.refused_for[0] < opened and (end := self.end(key, start)) > now:
+        # Events that are seen at one time may have happened in any order.
+        if opened and times.refused_for[0] <= opened and (end := self.end(key, start)) > now:
             return len(starts), max(until, end)
         return count, until
 

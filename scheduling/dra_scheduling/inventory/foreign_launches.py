@@ -6,7 +6,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.nominations import nominees_of
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -21,7 +21,7 @@ class ForeignLaunches:
     def __init__(self) -> None:
         self.claims: dict[str, NodeClaim] = {}
         """The NodeClaims that were not planned here."""
-        self.events: dict[ObjectKey, EvictionEvent] = {}
+        self.events: dict[ObjectKey, KubernetesEvent] = {}
         self._by_pod: dict[str, set[ObjectKey]] = {}
 
     def set_claim(self, name: str, claim: NodeClaim | None) -> None:
@@ -29,7 +29,7 @@ class ForeignLaunches:
         is_ours = claim and (claim.spec.node_class_ref.group == OWN_GROUP or is_delegated(claim) or nominees_of(claim))
         exchange(self.claims, name, None if is_ours else claim)
 
-    def set_event(self, key: ObjectKey, event: EvictionEvent | None) -> ClusterEvent:
+    def set_event(self, key: ObjectKey, event: KubernetesEvent | None) -> ClusterEvent:
         """Take in an Event, or with None its removal. No pod fits any better for it."""
         kept = event if event is not None and event.reason in {TRIGGERED, NOT_TRIGGERED} else None
         uids = (None if one is None else one.involved_object.uid for one in (exchange(self.events, key, kept), kept))

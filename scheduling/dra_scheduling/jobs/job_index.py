@@ -343,6 +343,10 @@ class JobIndex:
         """Return the pods that the controller creates only once a leader is placed or ready."""
         return self.kueue.later_members(job.key, self._lifecycles.later_members(job.key, self._placements.pods))
 
+    def starting_leaves(self, key: JobKey) -> set[str]:
+        """Return the leaves whose pods follow the group's leader, and have yet to be created or bound."""
+        return self._lifecycles.starting_leaves(key)
+
     def whole(self, job: Job) -> Job:
         """Return the job with its `later_members` in the minimum, and an exclusive topology as a required level."""
         stage = self._lifecycles.stages.get(job.key)

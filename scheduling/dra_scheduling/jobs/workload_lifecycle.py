@@ -76,6 +76,11 @@ class WorkloadLifecycles:
         stage, stages = self.stages.get(key), self.described(key)
         return list(later_members(stage, stages, self.members_of(key), pods)) if stage and stages and stage.late else ()
 
+    def starting_leaves(self, key: JobKey) -> set[str]:
+        """Return the leaves in which no pod that follows a leader is bound yet."""
+        stage = self.stages.get(key)
+        return {one.name for one in stage.late if _is_starting(one, self.members_of(key))} if stage else set()
+
     def set_group(self, key: JobKey, group: PodGroup | None, job: Job | None) -> bool:
         """Take over a PodGroup and the job of its spec, or with None forget it; return if its description is new."""
         before = self.described(key)

@@ -3,10 +3,11 @@
 import re
 from enum import StrEnum
 
-from dra_scheduling.model.base import NamespacedObject, Value
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
@@ -37,24 +38,6 @@ class EvictionCause(StrEnum):
     """The pod's NodeClaim is being deleted, by disruption or by anybody else."""
 
 
-class InvolvedObject(Value, frozen=True):
-    """What an Event is about."""
-
-    kind: str = ""
-    namespace: str = ""
-    name: str = ""
-    uid: str = ""
-
-
-class EvictionEvent(NamespacedObject, frozen=True):
-    """An Event. That of an eviction has the `victim_annotations`."""
-
-    involved_object: InvolvedObject = InvolvedObject()
-    reason: str = ""
-    message: str = ""
-    last_timestamp: str = ""
-
-
 def victim_annotations(pod: Pod) -> dict[str, str]:
     """Return what leads from an Event to the node and the job of a pod that is gone."""
     owner = pod.metadata.controller
@@ -78,7 +61,10 @@ def preempted_for_spare(member: ObjectKey, reason: str) -> str:
     return f"Preempted by the replacement of pod {member} (reason: {reason})"
 
 
-def read_preemption(event: EvictionEvent) -> tuple[ObjectKey, str] | None:
+def read_preemption(event: KubernetesEvent) -> tuple[ObjectKey, str] | None:
     """Return the preemptor and the reason that an Event with one of these messages names."""
     found = _PREEMPTED_BY.fullmatch(event.message) if event.reason == PREEMPTED else None
     return (ObjectKey(found[1], found[2]), found[3]) if found else None
+
+
+keep_old_names(__name__)

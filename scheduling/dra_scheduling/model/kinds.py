@@ -21,7 +21,7 @@ from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, Volc
 from dra_scheduling.model.crds.podgroups import JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesPodGroup, KubernetesWorkload
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
@@ -53,7 +53,7 @@ KubernetesObject = (
     | DaemonSet
     | PodDisruptionBudget
     | EvictionRecord
-    | EvictionEvent
+    | KubernetesEvent
     | LocalQueue
 )
 
@@ -64,7 +64,7 @@ _API_NAMES: Mapping[type, str] = {
     workloads.BatchJob: "Job",
     KubernetesPodGroup: "PodGroup",
     KubernetesWorkload: "Workload",
-    EvictionEvent: "Event",
+    KubernetesEvent: "Event",
     CoschedulingPodGroup: "PodGroup",
     VolcanoPodGroup: "PodGroup",
     KueueWorkload: "Workload",
@@ -169,7 +169,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(DaemonSet, "apps/v1", "daemonsets", (SCHEDULER,), "optional namespaced"),
     _kind(PodDisruptionBudget, "policy/v1", "poddisruptionbudgets", (SCHEDULER,), "optional namespaced"),
     _kind(EvictionRecord, "dra-scheduler.dev/v1alpha1", "evictionrecords", (SCHEDULER,), "optional namespaced"),
-    _kind(EvictionEvent, "v1", "events", (), "optional namespaced"),
+    _kind(KubernetesEvent, "v1", "events", (), "optional namespaced"),
 )
 """All kinds, in the order in which a live cluster is read."""
 KIND_OF: Mapping[type[KubernetesObject], ApiKind] = {one.model: one for one in REGISTRY}

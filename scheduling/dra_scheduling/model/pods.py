@@ -25,6 +25,8 @@ DEFAULT_GRACE_SECONDS = 30
 DISRUPTION_TARGET = "DisruptionTarget"
 POD_READY = "Ready"
 POD_SCHEDULED = "PodScheduled"
+UNSCHEDULABLE = "Unschedulable"
+"""The reason of that condition for which autoscalers add nodes."""
 OUT_OF, ADMISSION_ERROR = "OutOf", "UnexpectedAdmissionError"
 REJECTED = "Pod was rejected"
 """How kubelet begins the message of a pod that it does not admit, whatever the reason."""

@@ -18,12 +18,10 @@ from dra_scheduling.inventory.nodepool_templates import required, template_of
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
 from dra_scheduling.provisioning.pending_pod import ask
 from dra_scheduling.state.assignments import Nominated, OutOfBudget, Refused
 
-UNSCHEDULABLE = "Unschedulable"
-"""Left to Karpenter."""
 WAITING_FOR_NODE = "WaitingForNode"
 """This scheduler brings the node."""
 NO_NEW_NODE = "NoNewNode"

@@ -17,7 +17,7 @@ from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecordSpec
+from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecord, EvictionRecordSpec, LoneStart
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
@@ -28,6 +28,7 @@ WINDOW_SECONDS = 3_600.0
 FIRST_PAUSE = 300.0
 LONGEST_PAUSE = 3_600.0
 KEPT_BENEFICIARIES = 16
+FIRST_LONE_PAUSE, LONGEST_LONE_PAUSE = 3_600.0, 8 * 3_600.0
 
 
 class EvictionBackoff:
@@ -152,8 +153,20 @@ def with_eviction(spec: EvictionRecordSpec, time: str, *, is_in_vain: bool = Tru
     return replace(spec, evictions=recent, pauses=pauses, spared_since=since, spared_until=until)
 
 
+def next_lone_start(record: EvictionRecord | None, now: float) -> LoneStart:
+    """Return the pause of a gang whose lone leader is evicted now. A repeated request does not make it longer."""
+    last = LoneStart() if record is None else record.spec.lone_start
+    if now < seconds_of(last.retry_at):
+        return last
+    failures = max(last.failures, 0) + 1
+    pause = doubling_pause(failures, FIRST_LONE_PAUSE, LONGEST_LONE_PAUSE)
+    return LoneStart(failures=failures, retry_at=time_of(now + pause))
+
+
 def is_forgotten(spec: EvictionRecordSpec, now: float) -> bool:
     """Whether the record has no effect any more."""
+    if spec.lone_start.failures and now < seconds_of(spec.lone_start.retry_at) + LONGEST_LONE_PAUSE:
+        return False
     times = (*spec.evictions, *(one.time for one in spec.evicted_for))
     last = max(map(seconds_of, (spec.spared_until, *times)))
     return spec.under_way is None and spec.readiness is None and (not times or last + WINDOW_SECONDS <= now)

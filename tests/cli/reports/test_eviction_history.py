@@ -11,7 +11,7 @@ from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, BindRequestStatus, Victim
 from dra_scheduling.model.crds.eviction_records import EvictedFor, EvictionRecord, EvictionRecordSpec
 from dra_scheduling.model.crds.podgroups import PodGroup
-from dra_scheduling.model.eviction_events import EvictionEvent, InvolvedObject
+from dra_scheduling.model.events import InvolvedObject, KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodCondition, PodSpec, PodStatus
 from dra_scheduling.victims.eviction_backoff import record_key
@@ -43,7 +43,9 @@ def event_of(victim):
     EventReport(reported).evicted(promise(victim), WINNER, victim, "Reclaim")
     one = reported[0]
     metadata = ObjectMeta(name=one.name, namespace="a", annotations=one.annotations)
-    return EvictionEvent(metadata, InvolvedObject("Pod", *victim.key, one.regarding.uid), one.reason, one.message, NOW)
+    return KubernetesEvent(
+        metadata, InvolvedObject("Pod", *victim.key, one.regarding.uid), one.reason, one.message, NOW
+    )
 
 
 def terminating(pod):

@@ -9,6 +9,8 @@ import pytest
 
 from dra_browser.chromium_program import SKIPPED
 
+pytestmark = pytest.mark.slow
+
 SUPPORT = Path(__file__).parents[2] / "support"
 FILES = {
     "test_a.py": "async def test_before(): pass",

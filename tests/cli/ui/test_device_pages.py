@@ -36,6 +36,8 @@ from dra_scheduling.model.pods import NOT_READY_TAINT, ContainerStatus, PodStatu
 from dra_scheduling.wire import key_of
 from dra_simulator.testing import builders as make
 
+pytestmark = pytest.mark.slow
+
 DRIVER = make.GPU_DRIVER
 SMALL_CLUSTER = Path(__file__).parents[1] / "small_cluster.yaml"
 MARKUP = "<b>&\"'</b>\x1b"

@@ -3,10 +3,14 @@
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
+import pytest
+
 from dra_apiserver.http_front import HttpFront
 from dra_browser.served_view import ServedView
 from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import wait_until
+
+pytestmark = pytest.mark.slow
 
 QUEUE = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "latecomer"}, "spec": {}}
 

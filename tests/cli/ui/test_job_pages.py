@@ -23,6 +23,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 EXAMPLE = str(files("dra_cli.ui") / "example.json.gz")
 MARKUP = '<img src=x onerror="alert(1)">'
 

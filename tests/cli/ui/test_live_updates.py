@@ -11,6 +11,8 @@ from dra_browser.served_view import ServedView
 from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import PATIENCE, wait_until
 
+pytestmark = pytest.mark.slow
+
 expect.set_options(timeout=PATIENCE * 1000)
 
 

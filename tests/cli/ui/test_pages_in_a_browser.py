@@ -20,6 +20,8 @@ from dra_cases.waiting_pods import waiting_pod
 from dra_cli.ui.routes import ROUTES, request_for
 from dra_controlplane.waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 EXAMPLE = Path(dra_cli.ui.__file__).with_name("example.json.gz")
 NOW = "2026-05-04T12:00:00Z"
 MENU = {"Overview": "", "Devices": "devices", "Nodes": "nodes", "Queues": "queues", "Jobs": "jobs"}

@@ -19,6 +19,8 @@ from dra_cases.waiting_pods import waiting_pod
 from dra_cli.ui.request_guard import RequestGuard
 from dra_controlplane.waiting import PATIENCE, wait_until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def view(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServedView]:

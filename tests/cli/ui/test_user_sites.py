@@ -18,11 +18,13 @@ from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.other_podgroups import VolcanoPodGroup
 from dra_scheduling.model.crds.queues import Queue
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.wire import key_of, read, write
+
+pytestmark = pytest.mark.slow
 
 NAMESPACED = {kind for kind, api in KIND_OF.items() if api.is_namespaced}
 FORM = {"manifest": msgspec.json.encode(waiting_pod("tried")).decode()}
@@ -120,7 +122,7 @@ def test_a_tenant_is_not_told_that_hidden_devices_are_free_or_do_not_exist(examp
     assert "No devices that you may see" in page(sites, tenant("speech"), "/")
 
 
-@pytest.mark.parametrize(("kind", "is_needed"), [(Queue, True), (EvictionEvent, False), (VolcanoPodGroup, False)])
+@pytest.mark.parametrize(("kind", "is_needed"), [(Queue, True), (KubernetesEvent, False), (VolcanoPodGroup, False)])
 def test_nothing_is_tried_for_a_user_who_lacks_objects_that_the_scheduler_decides_by(example, kind, is_needed) -> None:
     _, sites, _ = example
     user = Visitor("somebody", ReadRights(frozenset(KIND_OF.keys() - {kind})))
@@ -131,12 +133,12 @@ def test_nothing_is_tried_for_a_user_who_lacks_objects_that_the_scheduler_decide
 
 def test_a_tenant_who_comes_after_the_events_have_expired_learns_why_if_they_may_list_events() -> None:
     site, sites = shared(site_of_files("--example"))
-    for kind in (EvictionEvent, BindRequest, EvictionRecord):
+    for kind in (KubernetesEvent, BindRequest, EvictionRecord):
         for key in list(site.snapshot.by_key(kind)):
             site.snapshot.change(kind, key, None)
 
     assert "took back its share" in page(sites, tenant("vision"), "/pods/vision/lr-sweep-0")
-    assert "took back" not in page(sites, tenant("vision", kinds=NAMESPACED - {EvictionEvent}), "/evictions")
+    assert "took back" not in page(sites, tenant("vision", kinds=NAMESPACED - {KubernetesEvent}), "/evictions")
 
 
 def test_a_site_follows_only_the_changes_that_its_users_may_see() -> None:

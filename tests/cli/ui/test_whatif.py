@@ -43,6 +43,8 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import key_of, write
 
+pytestmark = pytest.mark.slow
+
 GPU = "nvidia.com/gpu"
 MARKUP = "</textarea><script>alert(1)</script>"
 NEVER = 3_600

@@ -24,6 +24,7 @@ def cautious(world: World, operators: Operators, scheduler: RunningOperator) -> 
 
 
 @pytest.mark.controlplane
+@pytest.mark.smoke
 def test_a_pod_gets_a_device_of_its_template_claim(world: World) -> None:
     node = world.gpu_node("n1", 8)
     world.gpu_template(world.gpu_class())

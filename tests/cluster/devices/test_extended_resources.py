@@ -26,6 +26,7 @@ def requested(claim: dict[str, object]) -> dict[str, int]:
 
 
 @pytest.mark.controlplane
+@pytest.mark.smoke
 def test_an_extended_resource_becomes_one_claim_of_the_pod(world: World) -> None:
     node = world.gpu_node("n1", 4)
     world.gpu_class(extended=world.resource)

@@ -8,6 +8,8 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.witness import phase_of
 from dra_cluster.world import World, consumers
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("write", WRITES)

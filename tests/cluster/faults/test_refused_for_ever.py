@@ -17,6 +17,7 @@ WRITES_A_TRY = 12
 
 
 @pytest.mark.controlplane
+@pytest.mark.smoke
 def test_a_pod_that_nobody_may_bind_neither_blocks_others_nor_floods_the_server(world: World, proxy: Proxy) -> None:
     world.gpu_node("n1", 1)
     world.gpu_template(world.gpu_class(extended=world.resource))

@@ -57,6 +57,7 @@ def test_a_new_pod_of_the_same_name_starts_clean(world: World, proxy: Proxy, ste
 
 
 @pytest.mark.controlplane
+@pytest.mark.smoke
 def test_a_claim_that_others_use_keeps_its_devices(world: World, proxy: Proxy) -> None:
     hold = Hold()
     begin_bind_with_named_claim(world)

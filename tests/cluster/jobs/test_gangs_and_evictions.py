@@ -35,10 +35,13 @@ from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.eviction_events import EVENT_SELECTOR, EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
+from dra_scheduling.model.eviction_events import EVENT_SELECTOR
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as, write
+
+pytestmark = pytest.mark.slow
 
 RELEASE_0_1_0 = "7817166"
 BEST_EFFORT_ACCESS = Path(__file__).parents[3] / "manifests/overlays/best-effort-budgets/access.yaml"
@@ -210,8 +213,8 @@ def test_the_claim_of_a_group_moves_with_its_replacement_and_goes_to_a_preemptor
 def eviction_in_the_view(world: World, name: str) -> Eviction:
     """What `dra ui` knows of a pod's eviction from Events alone."""
     listed = world.api.items("v1/events", namespace=world.namespace, selectors={"fieldSelector": EVENT_SELECTOR})
-    snapshot = site_of_objects(read_as(EvictionEvent, one) for one in listed).snapshot
-    assert "Scheduled" not in {one.reason for one in snapshot.of(EvictionEvent)}
+    snapshot = site_of_objects(read_as(KubernetesEvent, one) for one in listed).snapshot
+    assert "Scheduled" not in {one.reason for one in snapshot.of(KubernetesEvent)}
     return next(one for one in recent_evictions(snapshot) if one.pod.name == name)
 
 

@@ -129,6 +129,7 @@ def test_reserved_room_is_lent_to_a_job_and_taken_back(apart, world, operator):
         reserving.kill()
 
 
+@pytest.mark.smoke
 def test_a_recorded_reclaim_by_a_gang_replays(apart, world, operator, tmp_path):
     operator.kill()
     recorded = apart.operators.add(

@@ -14,6 +14,8 @@ from dra_cluster.whole import Whole
 from dra_controlplane.client import Json, path_of
 from dra_controlplane.waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = {"disruption_interval_seconds": "0.5"}
 DRIFT: Json = {"metadata": {"labels": {"example.com/release": "next"}}}
 

@@ -18,6 +18,7 @@ def node(machines: Machines) -> str:
 
 
 @pytest.mark.controlplane
+@pytest.mark.smoke
 def test_a_node_is_opened_by_the_slice_that_completes_the_pool(machines: Machines, node: str) -> None:
     world = machines.world
     devices = manifests.numbered(2)

@@ -15,6 +15,7 @@ def names_of(results: list[Json]) -> set[tuple[str, str]]:
 
 
 @pytest.mark.controlplane
+@pytest.mark.smoke
 def test_a_pod_waits_at_the_gate_for_each_driver_and_gets_published_devices(scene: Scene) -> None:
     nic = scene.driver("nic")
     scene.open_pool(faults={"unpublished": nic})

@@ -11,6 +11,8 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
 
+pytestmark = pytest.mark.slow
+
 EXTENDED = "nvidia.com/gpu"
 SETTINGS = {"disruption_interval_seconds": "0.3"}
 AT_ONCE = {"consolidateAfter": "0s", "budgets": [{"nodes": "100%"}]}

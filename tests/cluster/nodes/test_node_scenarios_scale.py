@@ -2,6 +2,8 @@
 
 from collections import Counter
 
+import pytest
+
 from dra_builders import manifests
 from dra_builders.manifests import from_template
 from dra_cluster.faults import Decisive
@@ -10,6 +12,8 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
 from dra_cluster.witness import leftovers
+
+pytestmark = pytest.mark.slow
 
 # The pods of one plan have their turns in several cycles, and a busy machine may pause between those.
 SETTINGS = {"batch_idle_seconds": "2", "batch_max_seconds": "60"}

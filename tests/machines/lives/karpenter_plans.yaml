@@ -81,3 +81,25 @@ lives:
       - {do: {restock: true}, running: [a], pending: [b, c], nodeclaims: 1, says: {b: OverLimit, c: OverLimit}, lasts: 30}
       - {delete: [b, c], running: [a], nodeclaims: 1}
       - {delete: [a]}
+
+  # Both schedulers fill the same new nodes. The replacement of an evicted replica would have a higher number.
+  default-beside-kube-scheduler:
+    <<: *defaults
+    roles: [podgroups]
+    types: {l4: {plugin: true, price: "2"}, h100: {plugin: true, gpus: 4, price: "40"}}
+    theirs: &everyone [a, b, ours-0, ours-1, ours-2, ours-3, stock-0, stock-1, stock-2, stock-3]
+    steps:
+      - gangs: {job: {minMember: 2}}
+        # Each service would fit the GPU that a member leaves free.
+        pods: {a: &trainer {extended: 3, gang: job, type: h100}, b: *trainer}
+        services:
+          ours: &ours {replicas: 3, extended: 1, type: l4}
+          stock: &stock {<<: *ours, spec: {schedulerName: default-scheduler}}
+        running: [a, b, ours-0, ours-1, ours-2, stock-0, stock-1, stock-2]
+        nodeclaims: 5
+      - services: {ours: {<<: *ours, replicas: 4}, stock: {<<: *stock, replicas: 4}}
+        running: *everyone
+        nodeclaims: 6
+        protected: 0
+        lasts: 30
+      - {services: {ours: {<<: *ours, replicas: 0}, stock: {<<: *stock, replicas: 0}}, delete: [a, b]}

@@ -14,6 +14,8 @@ from dra_operating.provider_rigs import ExampleRig, KwokRig
 from dra_operator.providers import MachineOrder
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 RIGS = (KwokRig, ExampleRig, ClusterApiRig)
 CLAIM = f"{NODE_CLAIMS}/n"
 

@@ -16,6 +16,8 @@ from dra_operating.http import access_to, serving
 from dra_operator.api.credentials import REFUSED_SECONDS
 from dra_operator.watch.kopf_settings import tune
 
+pytestmark = pytest.mark.slow
+
 JSON = {"Content-Type": "application/json"}
 LIST = b'{"items": [], "metadata": {"resourceVersion": "1"}}'
 EVENT = b'{"type": "ADDED", "object": {"metadata": {"uid": "u", "resourceVersion": "2"}}}\n'

@@ -24,6 +24,8 @@ from dra_scheduling.devices.ledger import Ledger, Source
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 CASES = load_yaml(Path(__file__).with_suffix(".yaml").with_stem("close_devices").read_text())
 GPU, NIC, ROOT = "gpu.example.com", "dra.net", "resource.kubernetes.io/pcieRoot"
 DRIVERS = {"g": GPU, "n": NIC}

@@ -7,6 +7,8 @@ from dra_cases.behaviours import ROOT, names_in
 from dra_cases.catalogue import Entry, entries, entry_of, listed
 from dra_cases.catalogue_runner import differences
 
+pytestmark = pytest.mark.slow
+
 LINES = 319
 ONE_PORT_TAKEN = {"nodes": {"a": {}, "b": {}}, "pods": {"web": {"runs": "a", "ports": [80]}}, "pod": {"ports": [80]}}
 

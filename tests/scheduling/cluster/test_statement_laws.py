@@ -2,6 +2,7 @@
 
 from random import Random
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
@@ -16,6 +17,8 @@ from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.slices import Counter, CounterSet, Device, DeviceCounterConsumption, ResourceSlice
 from kube_cel.quantity import Quantity
+
+pytestmark = pytest.mark.slow
 
 PARTS = "parts.example.com"
 NODES = 3

@@ -1,5 +1,6 @@
 """In any cluster, with every device feature, a statement that is left or rolled back has changed nothing at all."""
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -19,6 +20,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.disruption import simulate_without
 from dra_scheduling.provisioning import plan
+
+pytestmark = pytest.mark.slow
 
 seeds = st.integers(0, 10_000)
 

@@ -19,6 +19,8 @@ from dra_scheduling.gangs.domain_choice import NodeScope
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
 from dra_scheduling.wire import KubernetesObject
 
+pytestmark = pytest.mark.slow
+
 QUEUES = {"quotas": {"top": -1, "default-queue": {"parent": "top"}}}
 FILES = [Path(__file__).with_name(name) for name in ("catalogue.yaml", "search.yaml")]
 CASES = {name: case for file in FILES for name, case in load_yaml(file.read_text()).items()}

@@ -15,6 +15,8 @@ from dra_scheduling.provisioning import PlanOptions
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planner import Planner, planning_order
 
+pytestmark = pytest.mark.slow
+
 FOLDER = Path(__file__).parent
 DEFAULTS: Json = {"pools": {"default": {}}}
 

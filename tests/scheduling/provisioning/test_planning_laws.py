@@ -3,6 +3,7 @@
 import random
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -12,6 +13,8 @@ from dra_cases.sampling import sample_size
 from dra_cases.turns import Play, Turn, told
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+
+pytestmark = pytest.mark.slow
 
 ZONES = ("z1", "z2")
 TAINT = "gpu:NoSchedule"

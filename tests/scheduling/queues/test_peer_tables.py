@@ -8,6 +8,8 @@ from dra_builders.queue_lines import line_world
 from dra_cases.case_files import load_yaml
 from dra_cases.victim_worlds import ReplacingWorld
 
+pytestmark = pytest.mark.slow
+
 TABLES = load_yaml((Path(__file__).parent / "peer-tables.yaml").read_text())
 CASES = {name: (resource, *case) for resource in ("gpu", "cpu") for name, case in TABLES[resource].items()}
 

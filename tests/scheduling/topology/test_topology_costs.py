@@ -14,6 +14,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.cluster_topology import KEPT_COUNTS
 from dra_scheduling.topology.domain_counts import SPARE_UPDATES
 
+pytestmark = pytest.mark.slow
+
 WEB = {"app": "web"}
 BY_HOST, BY_ZONE = {"by": "host", "of": WEB}, {"by": "zone", "of": WEB}
 SPREAD: Json = {"labels": WEB, "spread": [BY_ZONE]}

@@ -13,6 +13,8 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.pods import Pod
 
+pytestmark = pytest.mark.slow
+
 MOST_OBJECTS = 12
 FILES = sorted(file for file in Path(__file__).parent.glob("*.yaml") if file.stem != "wake_ups")
 CASES = [one for file in FILES for one in load_yaml(file.read_text()) if "victims" in one and "eviction" not in one]

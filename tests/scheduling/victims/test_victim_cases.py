@@ -18,6 +18,8 @@ from dra_scheduling.cycle.status.wait_messages import wait_message
 from dra_scheduling.victims.search.candidates import LIMIT_VICTIMS
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 FILES = sorted(file for file in Path(__file__).parent.glob("*.yaml") if file.stem != "wake_ups")
 CASES = [case for file in FILES for case in load_yaml(file.read_text())]
 

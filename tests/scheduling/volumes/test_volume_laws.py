@@ -2,6 +2,7 @@
 
 from random import Random
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -16,6 +17,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.volumes.class_supply import FEW_SEGMENTS
 from dra_scheduling.wire import KubernetesObject, key_of, read
+
+pytestmark = pytest.mark.slow
 
 NODES = zoned_nodes(6)
 CLAIMS = [f"c{number}" for number in range(7)]

@@ -11,6 +11,8 @@ from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.gangs import gang_proofs
 from dra_scheduling.state.assignments import Assignment, Unschedulable
 
+pytestmark = pytest.mark.slow
+
 
 def decided(limits, pods, minimum, **more):
     claims = {one["persistentVolumeClaim"]["claimName"] for pod in pods for one in pod["volumes"]}

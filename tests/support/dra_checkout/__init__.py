@@ -7,17 +7,19 @@ from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).parents[3]
-FOLDERS = ("scheduling", "binder", "operator", "tests", "docs", "crds", "manifests", ".ci")
+FOLDERS = ("scheduling", "binder", "operator", "tests", "docs", "crds", "manifests", ".ci", ".github")
 TOP_FILES = (
     ".dockerignore",
     ".editorconfig",
     ".gitignore",
+    ".pre-commit-config.yaml",
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "Dockerfile",
     "LICENSE",
     "Makefile",
     "README.md",
+    "SECURITY.md",
     "mkdocs.yml",
     "pyproject.toml",
     "requirements.lock",

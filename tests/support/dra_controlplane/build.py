@@ -4,7 +4,7 @@
 whose programs are taken as they are. Only what is missing is built, one program after the other; each appears in the
 cache when it is whole. Run as ``python -m dra_controlplane.build``.
 
-The versions of `RELEASED` are installed from conda-forge instead, and run with the etcd of the default version.
+The versions of `RELEASED` are installed from conda-forge instead, and so is their etcd unless one is built.
 """
 
 import hashlib
@@ -13,12 +13,14 @@ import sys
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from dra_controlplane.conda import install_package, programs_of
+from dra_controlplane.conda import NotInstalledError, install_package, programs_of
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.go_build import GoProgram, build_missing, cache_root, is_program, pinned_version
 
 DEFAULT_VERSION = "1.37"
-RELEASED = {"1.34": "1.34.3"}
+RELEASED_VERSION = "1.34"
+RELEASED = {RELEASED_VERSION: "1.34.3"}
+RELEASED_ETCD = "etcd=3.4.16"
 KUBERNETES = "k8s.io/kubernetes"
 HOME = Path(__file__).parents[2] / "controlplane"
 PACKAGES = {
@@ -86,7 +88,7 @@ def find_programs(version: str = "") -> Programs:
         ControlPlaneError: some are missing.
     """
     module = chosen_module(version)
-    if missing := [name for name in PACKAGES if _present(name, module) is None]:
+    if missing := _missing(module):
         raise ControlPlaneError(f"{', '.join(missing)} {module.version} not built yet: run 'make control-plane'")
     return _found(module)
 
@@ -98,21 +100,55 @@ def missing_programs(version: str = "") -> list[GoProgram]:
     return [
         GoProgram(target=module.cache / name, module=module.source, package=package, link_flags=stamp)
         for name, package in PACKAGES.items()
-        if _present(name, module) is None and not _is_packaged(name, module)
+        if _present(name, module) is None and not module.package
     ]
 
 
 def build_programs(version: str = "") -> Programs:
-    """The programs, after building what is missing (about 6 minutes for all on two cores).
+    """The programs, after building what is missing.
 
     Raises:
         ControlPlaneError: no Go, no micromamba, or a build failed.
     """
     module = chosen_module(version)
     if module.package:
-        install_package(module.package)
+        _install(module)
     build_missing(missing_programs(version), _say)
     return _found(module)
+
+
+def version_without_compiler() -> str | None:
+    """A value for ``DRA_KUBERNETES``: the one that is set, else of programs that are here, else of installed ones.
+
+    It installs released programs if need be, and never compiles: a version that is set may still have to be built.
+    Returns None, with the reason on standard error, if there is none.
+
+    Raises:
+        ControlPlaneError: the version that is set is unknown, or is a released one that cannot be installed.
+    """
+    if wanted := os.environ.get("DRA_KUBERNETES"):
+        if (module := chosen_module(wanted)).package:
+            _install(module)
+        return wanted
+    for version in (DEFAULT_VERSION, *reversed(known_versions())):
+        if not _missing(chosen_module(version)):
+            return version
+    try:
+        _install(chosen_module(RELEASED_VERSION))
+    except NotInstalledError as error:
+        _say(f"none is built, and {error}")
+        return None
+    return RELEASED_VERSION
+
+
+def _missing(module: Module) -> list[str]:
+    return [name for name in PACKAGES if _present(name, module) is None]
+
+
+def _install(module: Module) -> None:
+    for package in dict.fromkeys(_package_of(name, module) for name in reversed(_missing(module))):
+        _say(f"looking for {package} of conda-forge")
+        install_package(package)
 
 
 def _found(module: Module) -> Programs:
@@ -125,17 +161,18 @@ def _found(module: Module) -> Programs:
     )
 
 
-def _is_packaged(name: str, module: Module) -> bool:
-    return bool(module.package) and name != "etcd"
+def _package_of(name: str, module: Module) -> str:
+    return RELEASED_ETCD if name == "etcd" else module.package
 
 
 def _present(name: str, module: Module) -> Path | None:
-    if _is_packaged(name, module):
-        installed = programs_of(module.package)
-        return None if installed is None else installed / name
-    assets = os.environ.get("KUBEBUILDER_ASSETS")
-    folders = [Path(assets), module.cache] if assets else [module.cache]
-    return next((folder / name for folder in folders if is_program(folder / name)), None)
+    folders: list[str | Path | None] = []
+    # The etcd of one version serves every other.
+    if name == "etcd" or not module.package:
+        folders += [os.environ.get("KUBEBUILDER_ASSETS"), module.cache]
+    if module.package:
+        folders.append(programs_of(_package_of(name, module)))
+    return next(filter(is_program, (Path(folder, name) for folder in folders if folder)), None)
 
 
 def _say(line: str) -> None:

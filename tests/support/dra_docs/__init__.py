@@ -8,6 +8,7 @@ MANUAL = tuple(path.relative_to(ROOT).as_posix() for path in project_files(ROOT 
 PAGES = (
     "README.md",
     "CONTRIBUTING.md",
+    "SECURITY.md",
     *(f"tests/{folder}/differences.md" for folder in ("oracle", "scheduling", "upstream")),
     "tests/releases/README.md",
     "scheduling/dra_scheduling/README.md",

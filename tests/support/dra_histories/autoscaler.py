@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_builders.scale_ups import SCAN_SECONDS, TRIGGERED, karpenter_claim, karpenter_pool, pod_event, scale_up
 from dra_histories.checker import events as ev
 from dra_histories.manifests import GPU
-from dra_histories.plans import Cloud, Plan
+from dra_histories.plans import Cloud, Plan, Step, Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
@@ -29,7 +29,17 @@ def with_autoscaler(plan: Plan, seed: int) -> Plan:
     boots = tuple(dice.choice([40, 100, 250, 600]) for _ in range(dice.randint(1, 6)))
     wishes = (one._replace(gpus=dice.choice([2, 4])) if one.kind in {"Gang", "LWS"} else one for one in plan.wishes)
     cloud = Cloud(boots, is_karpenter=not has_claims and dice.random() < 0.5, has_dra=has_claims)
-    return plan._replace(wishes=tuple(wishes), cloud=cloud)
+    nodes = tuple(one._replace(has_provider=not cloud.is_karpenter) for one in plan.nodes)
+    plan = plan._replace(nodes=nodes, wishes=tuple(wishes), cloud=cloud)
+    return _with_large_gang(plan, dice) if dice.random() < 0.4 else plan
+
+
+def _with_large_gang(plan: Plan, dice: Random) -> Plan:
+    """Add a gang with a leader that needs more nodes than there are, and perhaps more than the cloud has."""
+    size = sum(one.gpus // NODE_GPUS for one in plan.nodes) + dice.randint(2, 4)
+    wish = Wish("large", "LWS", dice.choice(plan.wishes).queue, gpus=NODE_GPUS, size=size, is_staged=True)
+    steps = sorted((*plan.steps, Step(dice.choice([0, 300, 1500]), "submit", wish.name)), key=lambda one: one.time)
+    return plan._replace(wishes=(*plan.wishes, wish), steps=tuple(steps))
 
 
 class Autoscaler:
@@ -84,7 +94,7 @@ class Autoscaler:
     def _arrive(self, name: str) -> None:
         self._booting.remove(name)
         self._write_claim(name, {"nodeName": name, "conditions": [{"type": "Initialized", "status": "True"}]})
-        self._world.set_node(ev.NodeSet(name, NODE_GPUS, self._cloud.has_dra, rack=RACK))
+        self._world.set_node(ev.NodeSet(name, NODE_GPUS, self._cloud.has_dra, rack=RACK, has_provider=True))
 
     def _write_claim(self, name: str, status: dict) -> None:
         if self._cloud.is_karpenter:

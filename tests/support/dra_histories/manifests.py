@@ -11,6 +11,7 @@ RACK = "example.com/rack"
 RESOURCES, GROUPS = "resource.k8s.io/v1", "scheduling.k8s.io/v1beta1"
 MIG, UNREACHABLE = "mig.nvidia.com", "node.kubernetes.io/unreachable"
 CARD_GIB = 80
+FRACTION = "gpu-fraction"
 SHAREABLE = {"allowMultipleAllocations": True, "capacity": {"memory": {"value": "80Gi"}}}
 VALUES = PRIORITIES | {SYSTEM_CLASS: SYSTEM_PRIORITY}
 
@@ -63,6 +64,7 @@ def node_objects(node: NodeSet) -> list[dict]:
     labels = {"labels": {"kubernetes.io/hostname": node.name, RACK: f"r{node.rack}"}}
     unreachable = {"taints": [{"key": UNREACHABLE, "effect": one} for one in ("NoSchedule", "NoExecute")]}
     spec = unreachable if node.is_dead else {"unschedulable": node.is_cordoned}
+    spec |= {"providerID": f"cloud://{node.name}"} if node.has_provider else {}
     found = [manifest("v1", "Node", node.name, labels, spec=spec, status=status)]
     if node.has_dra:
         pool = {"name": node.name, "generation": 1, "resourceSliceCount": 1 + node.has_mig}

@@ -22,6 +22,7 @@ VERBS = {
 }
 KUEUE, VOLCANO, COSCHEDULING, KUBERNETES = "Kueue", "Volcano", "coscheduling", "Kubernetes"
 GUEST, RIVAL = "guest", "default-scheduler"
+ANNOTATION, OWN_CLAIM = "annotation", "claim"
 SCATTERED = 0.25
 """The share of plans that begin with a reason to move pods, which seldom comes by chance."""
 
@@ -71,6 +72,8 @@ class Wish(NamedTuple):
     """Its PodGroup of another system has no grace period, which is their default."""
     is_sweep: bool = False
     """A Job with `backoffLimitPerIndex`, in which a crash fails the index for good."""
+    share_by: str = ""
+    """In the soak, how its template asks for a share. Its Workload of Kueue then has that template."""
 
 
 class Step(NamedTuple):

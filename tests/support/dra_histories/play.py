@@ -39,6 +39,8 @@ CONTROLLERS = {
 }
 REST_SECONDS = 1000.0
 """A cluster is at rest after so long without an event: the longest back-off or min-runtime, and a retry."""
+CLOUD_REST_SECONDS = 1500.0
+"""Beside an autoscaler, that includes the time limit of a lone leader."""
 LONGEST_UNREST = 3 * 3600.0
 MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 """A loop of evictions, or a scheduler that never sleeps, ends the history early."""
@@ -61,8 +63,9 @@ def play(plan: Plan) -> ev.History:
     for step in plan.steps:
         world.after(step.time, partial(outside.act, step))
     last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0
+    rest = CLOUD_REST_SECONDS if plan.cloud else REST_SECONDS
     while len(history) < MOST_EVENTS and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
-        end, known = max(last, history[-1][0]) + REST_SECONDS, len(history)
+        end, known = max(last, history[-1][0]) + rest, len(history)
         if not world.advance(end):
             return [*history, (end, ev.Stopped(reserved=world.stage.reserved()))]
         idle = idle + 1 if known == len(history) else 0

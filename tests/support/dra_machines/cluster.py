@@ -51,6 +51,8 @@ def play_round(way: Way, lives: Mapping[str, Life], on_end: Callable[[str, str, 
     more = sorted({role for life in lives.values() for role in life.roles})
     operators = [way.operator(role, settings) for role in (*way.roles, *more, *["kwok"] * is_simulated)]
     way.begin([play.site for play in plays], settings)
+    if any(life.needs_kube_scheduler for life in lives.values()) and "kube-scheduler" not in way.plane.pids:
+        way.plane.start_scheduler(is_stock=True)
     with Mirror(way.plane.client(), WATCHED) as mirror:
         for kind in WATCHED:
             mirror.listen(kind, partial(_route, plays, kind))

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 
-from dra_cluster.machines import NODE_CLAIMS
+from dra_cluster.machines import NODE_CLAIMS, TYPE_LABEL
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, EVENTS, PODS
 from dra_cluster.world import NODES, SLICES
 from dra_controlplane.client import Json
@@ -38,7 +38,16 @@ def differences(site: Site) -> Iterator[str]:
     for what, (count, wanted) in _counts(site).items():
         if wanted is not None and count != wanted:
             yield f"{what}: {count}, not {wanted}"
+    yield from _misplaced(site)
     yield from _unsaid(site)
+
+
+def _misplaced(site: Site) -> Iterator[str]:
+    types = {name: node["metadata"]["labels"][TYPE_LABEL] for name, node in site.seen[NODES].items()}
+    for name, pod in site.seen[PODS].items():
+        found, wanted = types.get(pod["spec"].get("nodeName")), pod["spec"].get("nodeSelector", {}).get(TYPE_LABEL)
+        if found and wanted and found != wanted:
+            yield f"{name} is on a machine of type {found}, not {wanted}"
 
 
 def _unsaid(site: Site) -> Iterator[str]:

@@ -84,7 +84,7 @@ class Karpenter(Way):
 
     def check(self, site: Site, kind: str, value: Json) -> None:
         """Karpenter launches a node for any pod that is `Unschedulable`, if only for a moment."""
-        if kind == PODS and (name := value["metadata"]["name"]) not in site.life.theirs:
+        if kind == PODS and (name := site.name_of(value)) not in site.life.theirs:
             said = condition(value, "PodScheduled")
             assert not said.startswith("False Unschedulable:"), f"{name} was left to Karpenter: {said}"
         if kind == PODS and site.life.limit >= 0:

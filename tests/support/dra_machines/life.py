@@ -42,8 +42,15 @@ class Pod(Data):
     efa: int = 0
     cpu: str = "1"
     gang: str = ""
+    type: str = ""
     annotations: dict[str, str] = {}
     spec: dict[str, Any] = {}
+
+
+class Service(Pod):
+    """A Deployment of such pods."""
+
+    replicas: int = 1
 
 
 class Step(Data):
@@ -55,6 +62,7 @@ class Step(Data):
     pool: dict[str, Any] = {}
     gangs: dict[str, dict[str, Any]] = {}
     pods: dict[str, Pod] = {}
+    services: dict[str, Service] = {}
     finish: tuple[str, ...] = ()
     delete: tuple[str, ...] = ()
     do: dict[str, Any] = {}
@@ -92,6 +100,11 @@ class Life(Data):
     theirs: tuple[str, ...] = ()
     roles: tuple[str, ...] = ()
     restarts: bool = False
+
+    @property
+    def needs_kube_scheduler(self) -> bool:
+        pods = (pod for step in self.steps for pod in (*step.pods.values(), *step.services.values()))
+        return any(pod.spec.get("schedulerName") == "default-scheduler" for pod in pods)
 
 
 def parse_lives(text: str) -> dict[str, Life]:

@@ -63,6 +63,8 @@ class Play:
             site.create_gang(name, spec)
         for name, pod in step.pods.items():
             site.create_pod(name, pod)
+        for name, service in step.services.items():
+            site.apply_service(name, service)
         for name in step.finish:
             self._kubelets.finish(name)
         for name in step.delete:
@@ -112,7 +114,7 @@ class Play:
             self.site.create_type(name, offerings)
 
     def _see(self, kind: str, event: str, value: Json) -> None:
-        site, name = self.site, value["metadata"]["name"]
+        site, name = self.site, self.site.name_of(value)
         before = site.seen[kind].pop(name, None)
         if event != "DELETED":
             site.seen[kind][name] = value

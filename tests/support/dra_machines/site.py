@@ -5,11 +5,12 @@ from dra_cluster.machines import NODE_CLAIMS, OWN, POOLS, TYPE_LABEL, TYPES
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, EVENTS, PODS
 from dra_cluster.world import NODES, SLICES
 from dra_controlplane.client import ApiClient, Json, path_of
-from dra_machines.life import Life, MachineType, Pod, Step
+from dra_machines.life import Life, MachineType, Pod, Service, Step
 from dra_workloads.ground import DRIVER, GPU, LIFE, QUEUE
 
 ZONE = "topology.kubernetes.io/zone"
 EFA = "vpc.amazonaws.com/efa"
+SERVICE = "example.com/service"
 WATCHED = (PODS, CLAIMS, BIND_REQUESTS, NODE_CLAIMS, NODES, SLICES, EVENTS)
 # As eager as can be, so that a node goes as soon as nothing keeps it.
 DISRUPTION = {
@@ -35,6 +36,8 @@ class Site:
         """Nodes whose kubelet does nothing any more."""
         self.daemons: dict[str, Json] = {}
         """By name, the pod specs of DaemonSets that must run on a node before its driver publishes."""
+        self._replicas: dict[str, list[str]] = {}
+        """By service, the names of all pods that it has had."""
         self._written: list[tuple[str, str]] = []
 
     def has(self, kind: str, value: Json) -> bool:
@@ -47,6 +50,15 @@ class Site:
         if kind == EVENTS and value["involvedObject"].get("kind") == "NodeClaim":
             return value["involvedObject"].get("name", "").rpartition("-")[0] == self.name
         return self.name in {value["metadata"].get("namespace"), labels.get(LIFE)}
+
+    def name_of(self, value: Json) -> str:
+        """The name of an object in the steps. The pods of a service are numbered as they appear."""
+        name, service = value["metadata"]["name"], value["metadata"].get("labels", {}).get(SERVICE)
+        if service is None or value["kind"] != "Pod":
+            return name
+        if name not in (names := self._replicas[service]):
+            names.append(name)
+        return f"{service}-{names.index(name)}"
 
     def prepare(self) -> None:
         """Creates the namespace and the queue."""
@@ -93,16 +105,29 @@ class Site:
         self.api.create(body, namespace=self.name)
 
     def create_pod(self, name: str, pod: Pod) -> None:
+        self.api.create(self._pod(name, pod), namespace=self.name)
+
+    def apply_service(self, name: str, service: Service) -> None:
+        self._replicas.setdefault(name, [])
+        labels = {SERVICE: name, QUEUE: self.name}
+        meta = {"labels": labels, "annotations": service.annotations}
+        template = {"metadata": meta, "spec": self._pod(name, service)["spec"]}
+        spec = {"replicas": service.replicas, "selector": {"matchLabels": labels}, "template": template}
+        self.api.apply(_object("apps/v1", "Deployment", name, spec), namespace=self.name)
+
+    def _pod(self, name: str, pod: Pod) -> Json:
+        """The pod's manifest. Writes the template of its claim."""
         claims = [manifests.from_template("gpu", name)] if pod.claim else []
         if claims:
             request = manifests.request("gpu", DRIVER, count=pod.claim)
-            self.api.create(manifests.template(name, request), namespace=self.name)
+            self.api.apply(manifests.template(name, request), namespace=self.name)
         limits = {"cpu": pod.cpu} | ({GPU: pod.extended} if pod.extended else {}) | ({EFA: pod.efa} if pod.efa else {})
         body = manifests.pod(name, *claims, limits=limits, **pod.spec)
         body["spec"]["nodeSelector"] = {LIFE: self.name, **pod.spec.get("nodeSelector", {})}
+        body["spec"]["nodeSelector"] |= {TYPE_LABEL: f"{self.name}-{pod.type}"} if pod.type else {}
         annotations = pod.annotations | ({"pod-group-name": pod.gang} if pod.gang else {})
         body["metadata"] |= {"labels": {QUEUE: self.name}, "annotations": annotations}
-        self.api.create(body, namespace=self.name)
+        return body
 
     def apply_daemon(self, name: str, pod: Json) -> None:
         """A DaemonSet for the life's nodes. No controller makes its pods."""
@@ -115,6 +140,8 @@ class Site:
 
     def leave(self) -> None:
         """Deletes what could disturb other lives, without waiting."""
+        for name in self._replicas:
+            self.api.delete("apps/v1/deployments", name, namespace=self.name)
         self.api.delete_each(PODS, namespace=self.name, options={"gracePeriodSeconds": 0})
         for name in self.daemons:
             self.api.delete("apps/v1/daemonsets", name, namespace=self.name)

@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 from dra_operator.__main__ import DEFAULTS
-from dra_operator.alerts import ALERTS
+from dra_operator.alerts import ALERTS, Alert
 from dra_operator.metrics import METRICS, PREFIX, Metric
 from dra_operator.settings import SETTINGS
 from dra_scheduling.settings.table import SCHEDULING_SETTINGS
@@ -48,15 +48,8 @@ def deployment_page() -> str:
 
 def metrics_page() -> str:
     """The page of metrics and alerts."""
-    lines = []
-    for kind in ("gauge", "counter", "histogram"):
-        lines += ["", f"## {kind.title()}s", ""]
-        lines += (f"- `{_series(one)}`: {one.help}" for one in METRICS if one.kind == kind)
-    alerts = (
-        f"- `{one.name}` ({one.severity}{f' after {one.minutes} min' if one.minutes else ''}): "
-        + re.sub(r"{{ \$labels\.(\w+) }}", lambda label: label[1].upper(), one.summary)
-        for one in ALERTS
-    )
+    alerts = ("| alert | severity | fires | summary |", "|---|---|---|---|", *map(_alert_row, ALERTS))
+    metrics = ("| metric | type | labels | meaning |", "|---|---|---|---|", *map(_metric_row, METRICS))
     intro = textwrap.dedent("""\
         # Metrics
 
@@ -86,11 +79,17 @@ def metrics_page() -> str:
         ## Alerts
 
         """)
-    return intro + "\n".join((*alerts, *lines, ""))
+    return intro + "\n".join((*alerts, "", "## All metrics", "", *metrics, ""))
 
 
-def _series(metric: Metric) -> str:
-    return f"{metric.name}{{{','.join(metric.labels)}}}" if metric.labels else metric.name
+def _alert_row(alert: Alert) -> str:
+    fires = f"after {alert.minutes} min" if alert.minutes else "at once"
+    summary = re.sub(r"{{ \$labels\.(\w+) }}", lambda label: label[1].upper(), alert.summary)
+    return f"| `{alert.name}` | {alert.severity} | {fires} | {summary} |"
+
+
+def _metric_row(metric: Metric) -> str:
+    return f"| `{metric.name}` | {metric.kind} | {', '.join(map(_code, metric.labels))} | {metric.help} |"
 
 
 def scraping() -> str:

@@ -30,7 +30,9 @@ def recorded(config: pytest.Config) -> dict[str, float]:
 
 
 def _record(config: pytest.Config) -> Path:
-    return config.rootpath / "build/durations" / f"{config.getoption('half', None) or 'all'}.json"
+    # The quick tests are only a part of some files.
+    suffix = "-quick" if config.getoption("tier", None) == "quick" else ""
+    return config.rootpath / "build/durations" / f"{config.getoption('half', None) or 'all'}{suffix}.json"
 
 
 class FileDurations:

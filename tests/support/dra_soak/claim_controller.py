@@ -17,6 +17,13 @@ class ClaimController:
         self._stored, self._soon = stored, soon
         stored.listen("Pod", self._pod_changed)
         stored.listen("ResourceClaim", self._claim_changed)
+        stored.listen("ResourceClaimTemplate", self._template_changed)
+        self._lacking: dict[str, list[dict]] = {}
+        """By the name of a template, the pods that did not find it."""
+
+    def _template_changed(self, _: dict | None, new: dict | None) -> None:
+        for pod in self._lacking.pop(new["metadata"]["name"], ()) if new else ():
+            self._soon(self._create_claims, pod)
 
     def _pod_changed(self, old: dict | None, new: dict | None) -> None:
         if old is None:
@@ -44,6 +51,8 @@ class ClaimController:
                 claim_name = f"{name}-{entry['name']}-{pod['metadata']['uid'][-6:]}"
                 stored.create(manifest(RESOURCES, "ResourceClaim", claim_name, meta, spec=template["spec"]["spec"]))
                 statuses.append({"name": entry["name"], "resourceClaimName": claim_name})
+            elif "resourceClaimTemplateName" in entry:
+                self._lacking.setdefault(entry["resourceClaimTemplateName"], []).append(pod)
         stored.patch(pod, {"status": {"resourceClaimStatuses": statuses}}, "status")
 
     def _release(self, key: tuple[str, str]) -> None:

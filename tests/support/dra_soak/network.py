@@ -114,6 +114,8 @@ class Network:
         """Of every request with its moment: two runs with the same digest were the same."""
         self.tap: Callable[[str, str, bytes | None, int], None] | None = None
         """Told of method, path, body and status of each request that reaches the server."""
+        self.on_arrival: Callable[[Request], None] | None = None
+        """Told of each request before the server carries it out."""
         self.denies_until = 0.0
         """Until then a webhook denies every Binding."""
         self.watches: defaultdict[str, dict[OpenWatch, None]] = defaultdict(dict)
@@ -124,7 +126,9 @@ class Network:
 
     def serve(self, request: "Request") -> HttpAnswer:
         """Return what the server answers."""
-        method, path, payload, headers = request
+        method, path, payload, headers, _ = request
+        if self.on_arrival is not None:
+            self.on_arrival(request)
         self.requests += 1
         self.digest = zlib.crc32(payload or path.encode(), self.digest ^ hash(self.loop.now) & 0xFFFFFFFF)
         body = orjson.loads(payload) if payload else None
@@ -153,11 +157,19 @@ class Network:
         self.loop.call_later(COMPACTION_SECONDS, self._compact, self.server.store.version)
 
 
+class LastLook(NamedTuple):
+    """When a process decided on a Binding, and up to which version it had seen each kind by then."""
+
+    time: float
+    versions: Mapping[str, int]
+
+
 class Request(NamedTuple):
     method: str
     path: str
     payload: bytes | None
     headers: Mapping[str, str]
+    look: LastLook | None = None
 
 
 class Link:
@@ -166,6 +178,8 @@ class Link:
     def __init__(self, network: Network, process: ProcessLoop, weather: Weather, dice: Random) -> None:
         self.network, self.process, self.weather, self.dice = network, process, weather, dice
         self.world = network.loop
+        self.versions: dict[str, int] = {}
+        """By kind, how far the process has been shown its changes."""
 
     def latency(self) -> float:
         """Return the seconds for one way."""
@@ -194,13 +208,14 @@ class Link:
         self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
     ) -> HttpAnswer:
         """Return the answer. Raises `OSError`."""
+        look = LastLook(self.world.now, dict(self.versions)) if path.endswith("/binding") else None
         if method != "GET" and self.weather.before_write is not None and not self.process.has_ended:
             self.weather.before_write(method, path)
             if self.process.held is not None:
                 await asyncio.sleep(0)
         if self.process.has_ended:
             raise asyncio.CancelledError
-        request, answer = Request(method, path, payload, headers), self.process.create_future()
+        request, answer = Request(method, path, payload, headers, look), self.process.create_future()
         fault = "lost" if self.is_cut_off else self.fault(READ_FAULTS if method == "GET" else WRITE_FAULTS)
         if fault:
             self._go_wrong(fault, request, answer)

@@ -5,11 +5,15 @@ from typing import NamedTuple
 
 from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.foreign_plans import with_foreign_jobs
+from dra_histories.guest_plans import with_guests
 from dra_histories.manifests import DRIVER, GPU, MIG
 from dra_histories.mixed_plans import MONTH, mixed_plan, resident
 from dra_histories.plans import (
+    ANNOTATION,
     COSCHEDULING,
     KUBERNETES,
+    KUEUE,
+    OWN_CLAIM,
     VOLCANO,
     Rival,
     Step,
@@ -44,6 +48,9 @@ FIRST_FULL = 2_700_000
 """From this one on, most seeds also have volumes, forced deletions, and the groups of other systems."""
 FIRST_AUTOSCALED = 4_000_000
 """From this one on, the seeds without a NodePool have Cluster Autoscaler."""
+FIRST_WITH_GUESTS = 7_000_000
+"""From this one on, there are guests and fractions under Kueue, one shard, and the second scheduler in even seeds."""
+REFUSING = "DRA_KUEUE_FRACTIONS", "refuse"
 GROUPS = {KUBERNETES, VOLCANO, COSCHEDULING}
 
 
@@ -112,15 +119,24 @@ class SoakPlan(NamedTuple):
 
     @property
     def is_sharded(self) -> bool:
-        return FIRST_SHARDED <= self.seed < FIRST_MIXED or (self.seed >= FIRST_SHARED and self.seed % 6 == 3)
+        return FIRST_SHARDED <= self.seed < FIRST_MIXED or (
+            FIRST_SHARED <= self.seed < FIRST_WITH_GUESTS and self.seed % 6 == 3
+        )
 
     @property
     def is_mixed(self) -> bool:
         return self.seed >= FIRST_MIXED and not self.is_sharded
 
+    @property
+    def refused(self) -> tuple[str, ...]:
+        """The workloads that must never start."""
+        uncounted = (one.name for one in self.wishes if (one.source, one.share_by) == (KUEUE, ANNOTATION))
+        return tuple(uncounted) if REFUSING in self.settings else ()
+
 
 def soak_plan(seed: int) -> SoakPlan:
-    return with_rival(_alone(seed), seed) if seed >= FIRST_SHARED else _alone(seed)
+    is_shared = seed >= FIRST_SHARED and (seed < FIRST_WITH_GUESTS or seed % 2 == 0)
+    return with_rival(_alone(seed), seed) if is_shared else _alone(seed)
 
 
 def _alone(seed: int) -> SoakPlan:
@@ -132,11 +148,29 @@ def _alone(seed: int) -> SoakPlan:
         plan = add(dice, plan) if dice.random() < 0.75 else plan
     if seed >= FIRST_AUTOSCALED and not plan.machines:
         plan = _with_node_group(dice, plan)
+    if seed >= FIRST_WITH_GUESTS:
+        plan = _with_fractions(dice, with_guests(plan, seed))
     # Idle replicas cost time.
     steps = sorted((one for one in plan.steps if one.time < known[-1].time + 120), key=lambda one: one.time)
     lease = int(dict(plan.settings)["DRA_LEASE_SECONDS"])
     blows = [_blow(dice, one.time - 1, lease) for one in steps if one not in known and dice.random() < 0.25]
     return plan._replace(steps=tuple(steps), blows=tuple(sorted((*plan.blows, *blows))))
+
+
+def _with_fractions(dice: Random, plan: SoakPlan) -> SoakPlan:
+    """Return the plan with shares that Kueue does not count, and some that it or a queue does."""
+    if not any(one.has_shares for one in plan.nodes):
+        return plan
+    ways = [(KUEUE, ANNOTATION), (KUEUE, OWN_CLAIM), ("", ANNOTATION)]
+    wishes, steps, queue = [], [], max(one.queue for one in plan.wishes)
+    for index, (source, way) in enumerate([ways[0], *dice.sample(ways, 2)]):
+        name, kind, time = f"share{index}", dice.choice(["Pod", "Deployment", "Gang"]), dice.choice(plan.steps).time
+        wish = Wish(name, kind, queue, gpus=dice.choice([0.25, 0.5]), size=dice.randint(2, 3), lag=dice.choice([0, 3]))
+        wishes.append(wish._replace(has_claims=True, source=source, share_by=way))
+        submit = Step(min(time, LATE_SECONDS), "submit", name)
+        steps += [submit, Step(submit.time + dice.choice([5, 50]), "delete", name), *_ending(dice, submit)]
+    settings = plan.settings + (REFUSING,) * (dice.random() < 0.4)
+    return plan._replace(wishes=(*plan.wishes, *wishes), steps=(*plan.steps, *steps), settings=settings)
 
 
 def _with_node_group(dice: Random, plan: SoakPlan) -> SoakPlan:

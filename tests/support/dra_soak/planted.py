@@ -18,12 +18,13 @@ from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.jobs.sources.kueue_workloads import _why_stopped
 from dra_scheduling.volumes.node_volumes import NodeVolumes
-from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MIXED
+from dra_soak.plans import FIRST_AUTOSCALED, FIRST_FULL, FIRST_MIXED, FIRST_WITH_GUESTS
 
 _WRITE_HOLDS = HoldWriter._replace
 _COUNT_VOLUMES = NodeVolumes._count  # noqa: SLF001  it is replaced
 _TAKE_TURNS = PodStatusWriter.take_turns
 _MARKS = "dra_operator.roles.scheduler.writers.node_marks"
+_IS_WARNED = "dra_operator.roles.scheduler.samplers.gang_jobs.has_uncounted_fraction"
 _KUEUE = "dra_scheduling.jobs.sources.kueue_workloads"
 
 
@@ -243,5 +244,32 @@ PLANTED = {
     "unadmitted": Plant("an evicted Workload counts as admitted", {f"{_KUEUE}._why_stopped": lambda _: ""}, FIRST_FULL),
     "no-readmission": Plant(
         "a Workload that was evicted once stays so", {f"{_KUEUE}._why_stopped": _evicted_for_good}, FIRST_FULL
+    ),
+    "no-guests": Plant(
+        "a guest is a pod like any other",
+        {"dra_scheduling.model.metadata.guest_pods.GUEST_ANNOTATION": ""},
+        FIRST_WITH_GUESTS,
+    ),
+    "faulty-guest": Plant(
+        "a guest is evicted from a faulty GPU",
+        {"dra_scheduling.cycle.evictions.faulty_devices.is_guest": _nothing},
+        FIRST_WITH_GUESTS,
+    ),
+    "drained-guest": Plant(
+        "a guest's machine is disrupted",
+        {"dra_scheduling.disruption.do_not_disrupt.is_guest": _nothing},
+        FIRST_WITH_GUESTS,
+    ),
+    "silent-fraction": Plant("no fraction under Kueue gets a warning", {_IS_WARNED: _nothing}, FIRST_WITH_GUESTS),
+    "any-fraction": Plant("every pod gets the warning for fractions", {_IS_WARNED: lambda *_: True}, FIRST_WITH_GUESTS),
+    "unrefused-fraction": Plant(
+        "no fraction under Kueue is refused",
+        {"dra_scheduling.cluster.admitted_devices.has_uncounted_fraction": _nothing},
+        FIRST_WITH_GUESTS,
+    ),
+    "kept-template": Plant(
+        "the template of a fraction outlasts its pods by a day",
+        {"dra_operator.roles.scheduler.writers.fraction_templates.KEEP_SECONDS": 86_400},
+        FIRST_WITH_GUESTS,
     ),
 }

@@ -78,7 +78,7 @@ class _Game:
             server.serve(KINDS_OF_SOURCES[source])
         stored = Stored(server, self._loop.wall_time)
         self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing)
-        self._world.books.confined = plan.storage.workloads if plan.storage else ()
+        self._world.books.confined = {*(plan.storage.workloads if plan.storage else ()), *plan.refused}
         self._checker = SoakChecker(self._world, self._counts, dict(plan.settings))
         if plan.is_mixed:
             self._checker.judge_waits(plan.machines)
@@ -88,6 +88,7 @@ class _Game:
             LateScheduler(self._world, stored, plan.rival)
         self._network = Network(server, self._loop)
         self._network.tap = self._checker.safety.answered
+        self._network.on_arrival = self._checker.safety.shared.arrives
         self._division = TwoShards(self._world, plan) if plan.is_sharded else None
         self._outside = SoakOutside(self._world, plan)
         if plan.node_group:
@@ -153,7 +154,7 @@ class _Game:
         if self._checker.waiting and self._checker.waiting.is_undecided:
             yield "rest", "a job still waits, perhaps without a good reason"
         yield from self._checker.loose
-        yield from idle_jobs(world.stored, world.books, self._plan.sharing, self._plan.storage)
+        yield from idle_jobs(world.stored, world.books, self._plan.sharing, self._plan.storage, self._plan.refused)
         if any(world.now < one.waits_until for one in world.books.gangs.values()):
             yield "rest", "a Job still backs off"
 

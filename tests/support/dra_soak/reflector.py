@@ -53,6 +53,7 @@ class Reflector:
             metadata = take_page(self._watch, content, first=not token)["metadata"]
             self._version, token = metadata["resourceVersion"], metadata.get("continue", "")
             if not token:
+                self._has_shown(self._version)
                 return True
         await asyncio.sleep(ERROR_PAUSE)
         return False
@@ -125,4 +126,8 @@ class Reflector:
         for turn in turns:
             for one in turn:
                 self._link.process.call_soon(self._runtime.observe, self._resource.kind, one)
+        self._link.process.call_soon(self._has_shown, self._version)
         return event["type"] != "ERROR"
+
+    def _has_shown(self, version: str) -> None:
+        self._link.versions[self._resource.kind.__name__] = int(version)

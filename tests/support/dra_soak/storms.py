@@ -9,7 +9,7 @@ from dra_histories.manifests import FAULT
 from dra_histories.plans import KUEUE
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import SHARDS
-from dra_soak.network import NO_FAULTS, WATCH_FAULTS, FaultRates, Network
+from dra_soak.network import NO_FAULTS, FaultRates, Network
 from dra_soak.outside import SoakOutside
 from dra_soak.plans import Ambush, Blow, SoakPlan, Storm
 from dra_soak.replica import GRACE_SECONDS, Replica
@@ -22,7 +22,6 @@ SHARDED = {
 }
 HELD_BACK = ("pods", "resourceclaims", "bindrequests", "nodes", "resourceslices", "podgroups", "holdsets", "nodeclaims")
 HELD_BACK_WITH_VOLUMES = ("persistentvolumes", "persistentvolumeclaims")
-BLINDING = {"hold_back", "expire", "pause", "ambush", "cut_off", *WATCH_FAULTS}
 LONGEST_HOLD_BACK = 60.0
 RUSH_SECONDS = 30.0
 """So long the work that comes with an ambush outlasts it."""
@@ -72,8 +71,6 @@ class Storms:
     def _trouble(self, verb: str, text: str, seconds: float) -> None:
         self._world.note(ev.Acted(verb, text))
         self._checker.trouble.add(self._world.now, seconds)
-        if not BLINDING.isdisjoint((verb, *text.split())):
-            self._checker.safety.shared.blindness.add(self._world.now, seconds)
         # Until then an edit of a workload may not have reached its PodGroup.
         self._world.books.down_until = self._checker.trouble.ends_at
         self.ends_at = max(self.ends_at, self._world.now + seconds)

@@ -13,6 +13,7 @@ from dra_histories.manifests import DRIVER, RACK, classes, node_objects
 from dra_histories.world import LivePod
 from dra_soak.claim_controller import ClaimController
 from dra_soak.cluster_objects import MACHINE, fabric, shared_claim
+from dra_soak.fraction_policy import with_fraction_claim
 from dra_soak.kubelet import ended, is_finished, started
 from dra_soak.stored import Stored, devices_of
 from dra_soak.virtual_loop import VirtualLoop
@@ -35,7 +36,7 @@ class SoakWorld:
         """Those that have not finished."""
         self.racks: dict[str, str] = {}
         self.evicted: Callable[[dict], ev.Evicted] = lambda raw: ev.Evicted(raw["metadata"]["name"], "")
-        self.webhooks: list[Callable[[dict], dict]] = []
+        self.webhooks: list[Callable[[dict], dict]] = [with_fraction_claim]
         """Each returns an object that is about to be written with what it adds."""
         self.readers: list[Callable[[ev.Event], None]] = []
         """Each is shown an event before the books are."""

@@ -10,11 +10,14 @@ import pytest
 from dra_controlplane.conda import NotInstalledError, install_package
 
 PACKAGES = {
+    "actionlint": "actionlint=1.7",
     "helm": "kubernetes-helm=4.2",
     "kubectl": "kubernetes-client=1.34",
     "kustomize": "kustomize=5",
     "python3.11": "python=3.11",
     "python3.13": "python=3.13",
+    "syft": "syft=1",
+    "uv": "uv=0.12",
 }
 
 

@@ -19,6 +19,7 @@ from dra_bench import (
     candidates,
     churn,
     closeness,
+    decision_rates,
     decisions,
     disruption,
     full_size,
@@ -36,12 +37,12 @@ from dra_bench import (
     searches,
     shard_costs,
     small_pods,
-    speedups,
     startup,
     sweeps,
     web_pages,
 )
 from dra_bench.machine import this_machine, wait_until_quiet
+from dra_bench.page_tables import TABLES
 from dra_bench.pod_workloads import WORKLOADS
 from dra_bench.report import Table, is_chosen
 from dra_controlplane.errors import ControlPlaneError
@@ -66,7 +67,7 @@ BINDS_WITHOUT_DEVICES = {
 }
 SECTIONS: Mapping[str, Section] = {
     "decisions": Section(decisions.measure, decisions.table),
-    "speedups": Section(speedups.measure, speedups.table, ("size", "traces")),
+    "decision-rates": Section(decision_rates.measure, decision_rates.table, ("size", "traces")),
     "close-devices": Section(closeness.measure, closeness.table, ("size",)),
     "pod-rules": Section(pod_rules.measure, pod_rules.table, SELECTABLE),
     "binds": Section(binds.measure, binds.table),
@@ -145,7 +146,10 @@ def _arguments() -> argparse.Namespace:
         "--nodes", dest="size", type=int, help="scale to this many nodes (or queues), in the sections that can"
     )
     parser.add_argument("--minutes", type=int, help="how long the churn lasts; 60 by default")
-    parser.add_argument("--traces", type=Path, metavar="FOLDER", help="the public traces, for quality and speedups")
+    parser.add_argument(
+        "--traces", type=Path, metavar="FOLDER", help="the public traces, for quality and decision-rates"
+    )
+    parser.add_argument("--tables", nargs="+", choices=TABLES, default=(), help="of the page: measure only these")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
     parser.add_argument(
@@ -155,7 +159,9 @@ def _arguments() -> argparse.Namespace:
     if arguments.against and QUALITY in arguments.only:
         parser.error("quality is compared with reference policies, not with another commit")
     if PAGE in arguments.only and (arguments.against or arguments.rows or arguments.size or arguments.no_page):
-        parser.error("the page is measured whole: leave out --against, --rows, --nodes and --no-page")
+        parser.error("the page has whole tables: leave out --against, --rows, --nodes and --no-page")
+    if arguments.tables and PAGE not in arguments.only:
+        parser.error("--tables names tables of the page: add ONLY=page")
     return arguments
 
 
@@ -191,23 +197,25 @@ def _compare(arguments: argparse.Namespace, results: dict[str, object]) -> int:
 
 
 def _write_page(arguments: argparse.Namespace, results: dict[str, object]) -> None:
-    quality.check_traces(_say, arguments.traces)
+    if any(name not in SECTIONS or "traces" in SECTIONS[name].options for name in arguments.tables or TABLES):
+        quality.check_traces(_say, arguments.traces)
     if changed := page.other_changes():
         raise RuntimeError(f"the page names a commit, but {changed[0]} differs from it; commit that first")
     wait_until_quiet(_say)
-    page.fill(this_machine(), lambda name: _run(name, arguments, results))
+    page.fill(this_machine(), lambda name: _run(name, arguments, results)[name], arguments.tables)
+    _say("written; check that the conclusions on the page and in the README still hold")
 
 
 def _run(name: str, arguments: argparse.Namespace, results: dict[str, object]) -> Mapping[str, Table]:
-    """Measure a section into the results, and return its tables by name."""
+    """Measure a section, or one table of `quality`, into the results, and return its tables by name."""
     started = time.monotonic()
 
     def say(line: str) -> None:
         _say(f"{name}: {line}")
 
-    if name == QUALITY:
-        results[name] = played = quality.measure(say, arguments.traces, arguments.size or 0)
-        tables = quality.tables(played)
+    if name.startswith(QUALITY):
+        results[name] = played = quality.measure(say, arguments.traces, arguments.size or 0, name)
+        tables = {title: table for title, table in quality.tables(played).items() if title.startswith(name)}
     else:
         section = SECTIONS[name]
         options = {key: value for key, value in vars(arguments).items() if key in section.options and value}

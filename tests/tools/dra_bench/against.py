@@ -10,12 +10,11 @@ import os
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from pathlib import Path
 from queue import SimpleQueue
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -48,7 +47,6 @@ sys.exit(main())
 Place = tuple[str, str, str]
 """Section, row, measure."""
 Figures = Mapping[Place, float]
-T = TypeVar("T")
 
 
 class Change(msgspec.Struct, frozen=True):
@@ -72,20 +70,13 @@ def compare(commit: str, sections: Sequence[str], say: Say) -> list[Change]:
     Raises:
         RuntimeError: the commit is not there, or a benchmark failed.
     """
-    with checked_out(commit) as other:
-        return [change for section in sections for change in _section(section, other, say)]
-
-
-@contextmanager
-def checked_out(commit: str) -> Iterator[Path]:
-    """Yield a folder with the files of the commit. Raises `RuntimeError` if it is not there."""
     with tempfile.TemporaryDirectory() as name:
         other = Path(name)
         try:
             unpacked(commit, other)
         except subprocess.CalledProcessError as error:
             raise RuntimeError(f"there is no commit {commit}: {error.stderr.decode().strip()}") from error
-        yield other
+        return [change for section in sections for change in _section(section, other, say)]
 
 
 def _section(section: str, other: Path, say: Say) -> Iterator[Change]:
@@ -99,36 +90,27 @@ def _section(section: str, other: Path, say: Say) -> Iterator[Change]:
 
 
 def _pairs(section: str, other: Path, benchmark: Path) -> tuple[tuple[Figures, ...], ...]:
-    """Return the runs of the other commit and those of this tree."""
-
-    def pair() -> tuple[Figures, Figures]:
-        with ThreadPoolExecutor(1) as beside:
-            before = beside.submit(_measured, section, other, benchmark)
-            after = _measured(section, ROOT, ROOT)
-            return before.result(), after
-
-    return tuple(zip(*each_on_one_core(pair, RUNS), strict=True))
-
-
-def each_on_one_core(pair: Callable[[], T], runs: int) -> list[T]:
-    """Return the results of so many pairs of runs, with one pair at a time on each of the first cores."""
+    """Return the runs of the other commit and those of this tree, with a pair on each of the first cores."""
     cores = sorted(os.sched_getaffinity(0))[:MOST_CORES] if sys.platform == "linux" else [0]
     free = SimpleQueue()
     for core in cores:
         free.put(core)
 
-    def pinned(_: int) -> T:
+    def pair(_: int) -> tuple[Figures, Figures]:
         core = free.get()
         try:
             if sys.platform == "linux":
                 # This pins the thread, and with it the threads and processes that it starts.
                 os.sched_setaffinity(0, {core})
-            return pair()
+            with ThreadPoolExecutor(1) as beside:
+                before = beside.submit(_measured, section, other, benchmark)
+                after = _measured(section, ROOT, ROOT)
+                return before.result(), after
         finally:
             free.put(core)
 
     with ThreadPoolExecutor(len(cores)) as pool:
-        return list(pool.map(pinned, range(runs)))
+        return tuple(zip(*pool.map(pair, range(RUNS)), strict=True))
 
 
 def changes(before: Sequence[Figures], after: Sequence[Figures]) -> Iterator[Change]:
@@ -164,25 +146,16 @@ def _floats(value: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, f
 
 def _measured(section: str, product: Path, benchmark: Path) -> Figures:
     """Return the figures of the product of one tree, by the benchmark of that tree or of another."""
-    with python_on(product, benchmark, "-c", WORKER, "--only", section, "-o", "json", "--no-page") as worker:
-        return figures(section, msgspec.json.decode(output_of(worker, f"{section} of {product}"))[section])
-
-
-def python_on(product: Path, benchmark: Path, *arguments: str) -> subprocess.Popen[bytes]:
-    """Return a Python process that imports the product of one tree and the tools of another, with pipes."""
-    pipe, variables = subprocess.PIPE, environment(product, *(benchmark / folder for folder in TOOLS))
-    return subprocess.Popen(
-        [sys.executable, *arguments], env=variables, cwd=product, stdin=pipe, stdout=pipe, stderr=pipe
+    ended = subprocess.run(
+        [sys.executable, "-c", WORKER, "--only", section, "-o", "json", "--no-page"],
+        env=environment(product, *(benchmark / folder for folder in TOOLS)),
+        cwd=product,
+        capture_output=True,
+        check=False,
     )
-
-
-def output_of(worker: subprocess.Popen[bytes], name: str) -> bytes:
-    """Return what the process prints until it ends. Raises `RuntimeError` with its last words if it fails."""
-    output, errors = worker.communicate()
-    if worker.returncode:
-        cause = errors.decode().strip().rpartition("\n")[2] or f"exit status {worker.returncode}"
-        raise RuntimeError(f"{name} failed: {cause}")
-    return output
+    if ended.returncode:
+        raise RuntimeError(f"{section} of {product} failed: {ended.stderr.decode().strip().rpartition(chr(10))[2]}")
+    return figures(section, msgspec.json.decode(ended.stdout)[section])
 
 
 def table(found: Sequence[Change], commit: str) -> Table:

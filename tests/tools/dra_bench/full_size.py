@@ -19,7 +19,6 @@ from dra_cluster.operators import RunningOperator
 from dra_controlplane.client import ApiClient, ApiError, path_of
 from dra_controlplane.installation import DEVELOPMENT, SCHEDULER_ACCOUNT, install
 from dra_controlplane.server import ControlPlane
-from dra_operator.api_resources import BY_KIND
 
 NODES = 5_000
 WITHIN_SECONDS = 600.0
@@ -101,21 +100,6 @@ def cluster(teams: int, say: Say) -> Iterator[ControlPlane]:
         _until(lambda: min(_is_cached(api, kind) for kind in LARGE_KINDS), "the caches of the API server", pause=1.0)
         say("the API server is ready")
         yield plane
-
-
-def recorded_team() -> team.Recording:
-    """Return what an API server lists of the watched kinds, once one team runs."""
-    with ControlPlane() as plane:
-        install(plane.client(), DEVELOPMENT)
-        shared, api, lists = _run_team(plane), plane.client(), {}
-        for resource in BY_KIND.values():
-            try:
-                lists[resource.path] = api.items(f"{resource.api_version}/{resource.plural}")
-            except ApiError as error:
-                if error.code != HTTPStatus.NOT_FOUND:
-                    raise
-    # As in `cluster`, whose copies have no Events either.
-    return team.Recording({path: items for path, items in lists.items() if items and "/events" not in path}, shared)
 
 
 def _run_team(plane: ControlPlane) -> set[str]:

@@ -36,16 +36,16 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def setting(self) -> str:
-        """What must be the same for figures to be of one run: commit, hardware and programs."""
-        libraries = ", ".join(f"{name} {number}" for name, number in self.libraries.items())
+        """The commit, which also pins the libraries, the hardware and the programs."""
         return (
             f"commit {self.commit}; {self.cores} cores of {self.processor}, {self.memory_gib:.0f} GiB; "
-            f"Kubernetes {self.kubernetes}; Python {self.python}, {libraries}"
+            f"Kubernetes {self.kubernetes}; Python {self.python}"
         )
 
     def __str__(self) -> str:
         """Everything in one line."""
-        return f"{self.date}, {self.setting}; load {self.load:.1f} before"
+        libraries = ", ".join(f"{name} {number}" for name, number in self.libraries.items())
+        return f"{self.date}, {self.setting}, {libraries}; load {self.load:.1f} before"
 
 
 def wait_until_quiet(say: Say) -> None:

@@ -53,16 +53,18 @@ Result = Packed | Played | Estimates | Outages
 
 
 class Experiment(NamedTuple):
-    """A piece of work for one process."""
+    """A piece of work for one process, and the table that its results go into."""
 
+    table: str
     name: str
     run: Callable[[], Sequence[Result]]
 
 
-def measure(say: Say, traces: Path | None = None, size: int = 0) -> list[Result]:
+def measure(say: Say, traces: Path | None = None, size: int = 0, prefix: str = "") -> list[Result]:
     """Measure on the public traces in a folder, or else on generated ones, on all cores. Raises `RuntimeError`.
 
-    With a `size`, packing has only so many nodes, and a week four jobs for each of them.
+    With a `size`, packing has only so many nodes, and a week four jobs for each of them. Only the tables whose names
+    begin with the `prefix` are measured.
     """
     if traces:
         check_traces(say, traces)
@@ -73,7 +75,7 @@ def measure(say: Say, traces: Path | None = None, size: int = 0) -> list[Result]
     except UnusableInputError as error:
         raise RuntimeError(str(error)) from error
     with ProcessPoolExecutor(os.cpu_count(), get_context("spawn")) as pool:
-        running = {pool.submit(one.run): one.name for one in experiments}
+        running = {pool.submit(one.run): one.name for one in experiments if one.table.startswith(prefix)}
         try:
             for done, future in enumerate(as_completed(running), start=1):
                 future.result()
@@ -117,7 +119,9 @@ def _public(folder: Path, size: int) -> Iterator[Experiment]:
     for variant in VARIANTS:
         for seed in packing.SEEDS:
             draw = partial(arrivals_of, folder, variant, seed, size)
-            yield Experiment(f"packing of {variant}, seed {seed}", partial(_packed, draw, variant, seed))
+            yield Experiment(
+                "quality-packing", f"packing of {variant}, seed {seed}", partial(_packed, draw, variant, seed)
+            )
 
 
 def generated_experiments(size: int) -> Iterator[Experiment]:
@@ -127,25 +131,29 @@ def generated_experiments(size: int) -> Iterator[Experiment]:
     yield from _with_failures("trainings", failure_costs.trainings(size))
     for seed in packing.SEEDS:
         draw = partial(generated_traces.mixed_pods, seed, size or generated_traces.NODES)
-        yield Experiment(f"packing, seed {seed}", partial(_packed, draw, "generated", seed))
+        yield Experiment("quality-packing", f"packing, seed {seed}", partial(_packed, draw, "generated", seed))
 
 
 def _of_week(name: str, make: Callable[..., Week], *, has_starts: bool = True) -> Iterator[Experiment]:
     plain = make()
-    yield Experiment(f"{name}, with queues", partial(_played, name, make(queues=True), ()))
-    yield Experiment(f"{name}, without queues", partial(_played, name, plain, tuple(POLICIES)))
+    yield Experiment("quality-queues", f"{name}, with queues", partial(_played, name, make(queues=True), ()))
+    yield Experiment("quality-waits", f"{name}, without queues", partial(_played, name, plain, tuple(POLICIES)))
     for is_exact in (True, False) if has_starts else ():
-        yield Experiment(f"{name}, expected starts", partial(_estimated, name, plain, is_exact=is_exact))
+        yield Experiment(
+            "quality-starts", f"{name}, expected starts", partial(_estimated, name, plain, is_exact=is_exact)
+        )
 
 
 def _trickle() -> Experiment:
     week = week_of(generated_traces.trickle(), 0, nodes=4)
-    return Experiment(TRICKLE, partial(_played, TRICKLE, week, tuple(POLICIES)))
+    return Experiment("quality-trickle", TRICKLE, partial(_played, TRICKLE, week, tuple(POLICIES)))
 
 
 def _with_failures(name: str, week: Week) -> Iterator[Experiment]:
     for settings in failure_costs.SETTINGS:
-        yield Experiment(f"{name}, failures, {settings}", partial(failure_costs.outages, name, week, settings))
+        yield Experiment(
+            "quality-failures", f"{name}, failures, {settings}", partial(failure_costs.outages, name, week, settings)
+        )
 
 
 def _packed(draw: Callable[[], packing.Arrivals], variant: str, seed: int) -> list[Packed]:

@@ -20,12 +20,6 @@ class Table(msgspec.Struct, frozen=True):
         head, *rows = (f"| {' | '.join(line)} |\n" for line in (self.columns, *self.rows))
         return "".join((head, "|---" * len(self.columns), "|\n", *rows))
 
-    def only(self, columns: Sequence[str]) -> "Table":
-        """Return the table with these columns, or with all if none is named."""
-        places = [self.columns.index(name) for name in columns or self.columns]
-        head, *rows = (tuple(line[place] for place in places) for line in (self.columns, *self.rows))
-        return Table(head, tuple(rows))
-
 
 def is_chosen(row: str, patterns: Sequence[str]) -> bool:
     """Whether one of the shell patterns selects the row. Without patterns, all rows are selected."""

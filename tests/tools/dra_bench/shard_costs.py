@@ -179,11 +179,7 @@ def _lists(nodes: int, shard: Shard | None) -> dict[type, Iterator[Json]]:
     }
 
 
-def _stored(metadata: Json) -> Json:
-    return {"uid": metadata["name"], **metadata, "resourceVersion": "1"}
-
-
-class SchedulerProcess:
+class _Process:
     """The parts of the role scheduler that keep objects."""
 
     def __init__(self, shard: Shard | None) -> None:
@@ -202,17 +198,14 @@ class SchedulerProcess:
 
     def take_list(self, kind: type, items: Iterator[Json]) -> float:
         """Return the seconds, without those for making up the objects."""
-        stored = ({**one, "metadata": _stored(one["metadata"])} for one in items)
-        return self.take_encoded(kind, map(orjson.dumps, stored))
-
-    def take_encoded(self, kind: type, items: Iterator[bytes]) -> float:
-        """Do the same for the JSON of objects as the API server has them."""
         watch, seconds, is_first = self.watches[kind], 0.0, True
         watch.take_entries = lambda entries: self.intake.take_entries(kind, entries)
         if watch.drops is None:
             watch.take_values = lambda values: self.intake.take_values(kind, values)
         while page := list(islice(items, CHUNK)):
-            content = b'{"metadata": {"resourceVersion": "1", "continue": "more"}, "items": [%b]}' % b",".join(page)
+            for one in page:
+                one["metadata"] = {"uid": one["metadata"]["name"], **one["metadata"], "resourceVersion": "1"}
+            content = orjson.dumps({"metadata": {"resourceVersion": "1", "continue": "more"}, "items": page})
             began = time.process_time()
             take_page(watch, content, first=is_first)
             seconds, is_first = seconds + time.process_time() - began, False
@@ -242,7 +235,7 @@ class SchedulerProcess:
 
 def _measured(nodes: int, name: str) -> ShardCost:
     shard = Shard(name) if name else None
-    process = SchedulerProcess(shard)
+    process = _Process(shard)
     idle = cost(os.getpid()).peak_mib
     start = sum(process.take_list(kind, items) for kind, items in _lists(nodes, shard).items())
     for node in range(nodes):

@@ -5,8 +5,6 @@ Of the pods, 30 belong to DaemonSets, 198 to services that kube-scheduler places
 
 from collections.abc import Iterator, Sequence
 
-import msgspec
-
 from dra_bench import world
 from dra_bench.pod_workloads import ZONE
 from dra_bench.world import Json
@@ -26,13 +24,6 @@ APP = "app.kubernetes.io/name"
 SINCE = "2026-01-01T00:00:00Z"
 IMAGES = 30
 VARIABLES = 10
-
-
-class Recording(msgspec.Struct, frozen=True):
-    """The objects of a cluster in which the team runs, by the path of their list, and the UIDs that teams share."""
-
-    lists: dict[str, Sequence[Json]]
-    shared: set[str]
 
 
 def supply() -> Iterator[Json]:

@@ -1,4 +1,4 @@
-"""Runs a command, such as `make test FULL=1`, and prints which part of the product it has covered."""
+"""Runs a command, such as `make test-all FULL=1`, and prints which part of the product it has covered."""
 
 import argparse
 import subprocess
@@ -60,8 +60,8 @@ def report(root: Path, log: Path) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m dra_coverage", description=__doc__)
-    parser.add_argument("command", nargs=argparse.REMAINDER, help="by default: make test FULL=1")
-    command = parser.parse_args().command or ["make", "test", "FULL=1"]
+    parser.add_argument("command", nargs=argparse.REMAINDER, help="by default: make test-all FULL=1")
+    command = parser.parse_args().command or ["make", "test-all", "FULL=1"]
     if not hasattr(CodeType, "co_branches") or sys.prefix == sys.base_prefix:
         parser.error("this needs an environment with Python 3.14: make coverage PYTHON=python3.14 VENV=.venv-3.14")
     log = ROOT / "build/coverage.log"

@@ -1,5 +1,8 @@
 """`make demo`: a control plane, the operator with its own rights, every kind of pod, a new node, and two queues.
 
+It compiles Kubernetes only if `DRA_KUBERNETES` asks for that, and uses the server in memory if there is no other.
+In a terminal it ends with the web view.
+
 `KEEP=1` leaves it running. `EMPTY=1` leaves only a cluster with nodes and drivers, for the manual's steps. `JOBSET=1`
 and `KUEUE=1` add these controllers. `NODE=real` runs the pods of the first half on real nodes.
 
@@ -13,13 +16,15 @@ import signal
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
+from pathlib import Path
 from types import FrameType
 
 import yaml
 from rich.console import Console
 
-from dra_controlplane.build import is_at_least
+from dra_controlplane.build import DEFAULT_VERSION, build_programs, is_at_least, version_without_compiler
+from dra_controlplane.client import ApiClient
 from dra_controlplane.commands import WITH_POD_COLLECTOR
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.installation import (
@@ -36,6 +41,7 @@ from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
 from dra_demo import doctor, kubelets, manual_nodes, real_nodes, reclaim, zones
 from dra_demo.add_ons import ADD_ONS, AddOn
+from dra_demo.memory_plane import memory_plane
 from dra_demo.newnode import NewNode
 from dra_demo.objects import as_kubectl_applies
 from dra_demo.play import Play
@@ -49,6 +55,7 @@ ELECTED = {"DRA_LEADER_ELECT": "true"}
 # Nodes that are empty go sooner than people would have it in a cluster.
 SETTINGS = {**ELECTED, "DRA_DISRUPTION_INTERVAL_SECONDS": "1"}
 PROVIDER_SETTINGS = {**ELECTED, "DRA_ROLES": "kwok"}
+PROGRAMS = ((SCHEDULER_ACCOUNT, SETTINGS), (KWOK_ACCOUNT, PROVIDER_SETTINGS))
 LOOKS = (
     f"{DRA} ui    # opens the web view",
     "kubectl get pods -n demo -o wide",
@@ -65,6 +72,13 @@ LOOKS = (
 )
 FINISH = f"kubectl annotate --overwrite pod NAME -n NAMESPACE {RUNS_FOR}=0s"
 INSTALL = ("install", "--no-operator")
+COMPILE = f"DRA_KUBERNETES={DEFAULT_VERSION} compiles that version"
+FOR_A_REAL_SERVER = f"For a real one, put micromamba on PATH; or {COMPILE}."
+IN_MEMORY = (
+    "The operator is real, but the API server is the tests' own, in memory, with stand-ins for the controllers.\n"
+    f"{FOR_A_REAL_SERVER}\n"
+    "Left out: the operator's rights, admission policies, volumes, spreading over zones, and dra doctor."
+)
 
 
 def main() -> int:
@@ -79,19 +93,31 @@ def main() -> int:
     if is_real and (others := sorted(asked - {"KEEP"})):
         screen.say(f"✗ NODE=real does not go with {' or '.join(others)}: leave one out")
         return 1
-    add_ons = [one for name, one in ADD_ONS.items() if name in asked]
     try:
         if is_real:
             return real_nodes.run(screen, keeps=keeps)
-        for one in add_ons:
-            one.build(screen)
-        return _leave_empty(screen, add_ons) if "EMPTY" in asked else _run(screen, add_ons, keeps=keeps)
+        return _run_as_asked(screen, asked)
     except (ControlPlaneError, ProgramError, TimeoutError) as error:
         screen.say(f"✗ {error}")
         return 1
     except KeyboardInterrupt:
         screen.say("interrupted; everything that was started has been stopped")
         return INTERRUPTED
+
+
+def _run_as_asked(screen: Screen, asked: set[str]) -> int:
+    version = version_without_compiler()
+    if version is None and asked:
+        screen.say(f"✗ {min(asked)}=1 does not work on the API server in memory. {FOR_A_REAL_SERVER}")
+        return 1
+    if version is None:
+        return _run_in_memory(screen)
+    os.environ["DRA_KUBERNETES"] = version
+    build_programs()
+    add_ons = [one for name, one in ADD_ONS.items() if name in asked]
+    for one in add_ons:
+        one.build(screen)
+    return _leave_empty(screen, add_ons) if "EMPTY" in asked else _run(screen, add_ons, keeps="KEEP" in asked)
 
 
 def _started_plane(stack: ExitStack, screen: Screen, *, keeps: bool) -> ControlPlane:
@@ -101,6 +127,8 @@ def _started_plane(stack: ExitStack, screen: Screen, *, keeps: bool) -> ControlP
         plane.start()
     version = plane.client().request("GET", "/version")["gitVersion"]
     screen.say(f"  Kubernetes {version}, export KUBECONFIG={plane.kubeconfig}")
+    if not is_at_least("1.36"):
+        screen.say(f"  DRAExtendedResource is on. Fractions and opting in by label need a newer server: {COMPILE}.")
     return plane
 
 
@@ -131,14 +159,8 @@ def _run(screen: Screen, add_ons: Sequence[AddOn], *, keeps: bool) -> int:
         plane = _started_plane(stack, screen, keeps=keeps)
         api = plane.client()
         _install(plane, screen)
-        operator, provider = (
-            stack.enter_context(_program(plane, *which, keeps=keeps))
-            for which in ((SCHEDULER_ACCOUNT, SETTINGS), (KWOK_ACCOUNT, PROVIDER_SETTINGS))
-        )
-        with screen.working(f"starting {shlex.join(COMMAND)}, and once more as the provider of machines (kwok)"):
-            operator.wait_until_ready()
-            provider.wait_until_ready()
-        stack.callback(screen.say, "  stopping …")
+        operator, provider = (_program(plane, *which, keeps=keeps) for which in PROGRAMS)
+        _start(stack, screen, operator, provider)
         play = Play(api, operator, screen)
         play.set_up()
         play.run()
@@ -156,10 +178,64 @@ def _run(screen: Screen, add_ons: Sequence[AddOn], *, keeps: bool) -> int:
             operator = stack.enter_context(_program(plane, SCHEDULER_ACCOUNT, SETTINGS, keeps=keeps))
             operator.wait_until_ready()
         screen.heading("To follow the manual on a cluster without this scheduler, pods and Queues: make demo EMPTY=1")
+        if is_true and not keeps and _is_attended():
+            kubelets.start(plane)
+            screen.heading("To look around in another terminal:")
+            for line in (_export(plane), *looks[1:]):
+                screen.say(f"  {line}")
+            return _show_web_view(plane.kubeconfig, screen)
         _say_how_to_look_around(screen, plane, (operator, provider), looks, keeps=keeps)
         if keeps:
             stack.pop_all()
     return 0 if is_true else 1
+
+
+def _run_in_memory(screen: Screen) -> int:
+    screen.heading(IN_MEMORY)
+    with ExitStack() as stack:
+        kubeconfig = stack.enter_context(memory_plane())
+        screen.say(f"  For dra, export KUBECONFIG={kubeconfig}")
+        api = ApiClient.from_kubeconfig(kubeconfig)
+        operator, provider = (
+            Operator(kubeconfig, kubeconfig.with_name(f"{name}.log"), Ending.WITH_OWNER, settings)
+            for name, settings in PROGRAMS
+        )
+        _start(stack, screen, operator, provider)
+        play = Play(api, operator, screen)
+        play.set_up()
+        play.run()
+        is_true = play.check(None)
+        is_true = NewNode(api, kubeconfig, (operator, provider), screen).run() and is_true
+        if not (reclaim.run(api, operator, screen) and is_true):
+            screen.say(f"{operator.end_of_log()}\n{provider.end_of_log()}")
+            return 1
+        screen.heading(IN_MEMORY)
+        return _show_web_view(kubeconfig, screen) if _is_attended() else 0
+
+
+def _start(stack: ExitStack, screen: Screen, *operators: Operator) -> None:
+    for one in operators:
+        stack.enter_context(one)
+    with screen.working(f"starting {shlex.join(COMMAND)}, and once more as the provider of machines (kwok)"):
+        for one in operators:
+            one.wait_until_ready()
+    stack.callback(screen.say, "  stopping …")
+
+
+def _is_attended() -> bool:
+    # Not the screen's word for it: FORCE_COLOR makes a terminal of a pipe, where nobody would press Ctrl-C.
+    return os.isatty(0) and os.isatty(1)
+
+
+def _show_web_view(kubeconfig: Path, screen: Screen) -> int:
+    screen.heading("The live web view of this cluster, by dra ui. Ctrl-C stops everything.")
+    with suppress(KeyboardInterrupt):
+        return run_dra(kubeconfig, "ui", output=None).returncode
+    return 0
+
+
+def _export(plane: ControlPlane) -> str:
+    return f'export KUBECONFIG={plane.kubeconfig} PATH="{DRA.parent}:$PATH"'
 
 
 def _install(plane: ControlPlane, screen: Screen) -> None:
@@ -177,7 +253,7 @@ def _install(plane: ControlPlane, screen: Screen) -> None:
         if is_at_least("1.36"):
             await_fraction_policies(api)
     policies = sorted({one["metadata"]["name"] for one in applied if one["kind"].endswith("AdmissionPolicy")})
-    screen.say(f"  admission policies: {', '.join(policies)}")
+    screen.say(f"  admission policies: {', '.join(policies) or 'none on this version of Kubernetes'}")
 
 
 def _program(plane: ControlPlane, account: str, settings: Mapping[str, str], *, keeps: bool) -> Operator:
@@ -195,7 +271,7 @@ def _say_how_to_look_around(
         else "To look around, leave it running with make demo KEEP=1, then:"
     )
     if keeps:
-        screen.say(f'  export KUBECONFIG={plane.kubeconfig} PATH="{DRA.parent}:$PATH"')
+        screen.say(f"  {_export(plane)}")
     for line in looks:
         screen.say(f"  {line}")
     if keeps:

@@ -11,8 +11,11 @@ from contextlib import suppress
 from http.client import HTTPException
 from pathlib import Path
 
+from dra_controlplane.build import is_at_least
 from dra_controlplane.client import STRATEGIC_PATCH, ApiClient, ApiError, Json, path_of
 from dra_controlplane.server import ControlPlane
+from dra_demo.objects import GROUP
+from dra_demo.state import extended_status
 from dra_operator.roles.kwok.behaviour import RUNS_FOR, seconds_in
 from dra_soak.kubelet import ended, is_finished, started
 
@@ -38,6 +41,11 @@ def sync(api: ApiClient) -> None:
             # It has changed or gone meanwhile, which the next look shows.
             with suppress(ApiError):
                 _step(api, pod)
+        # The claim controller of 1.34 overlooks the end of a pod that has only extended resources.
+        if is_finished(pod) and (extended := extended_status(pod)) and not is_at_least("1.35"):
+            name, namespace = extended["resourceClaimName"], pod["metadata"]["namespace"]
+            with suppress(ApiError):
+                api.delete(f"{GROUP}/resourceclaims", name, namespace=namespace)
 
 
 def _step(api: ApiClient, pod: Json) -> None:

@@ -46,10 +46,10 @@ class Play:
                 self._play(scene)
             self._watch(self._quiet())
 
-    def check(self, account: ApiClient) -> bool:
+    def check(self, account: ApiClient | None) -> bool:
         """Say of everything that was shown whether it is true, and return whether all of it is."""
         self._screen.heading("Is it true? Read from the server again:")
-        results = [_account(account), *findings(self._rows, load(self._api), places())]
+        results = [*([_account(account)] if account else []), *findings(self._rows, load(self._api), places())]
         for finding in results:
             self._screen.finding(finding)
         return all(finding.is_true for finding in results)

@@ -7,6 +7,7 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from rich import box
 from rich.console import Console
 from rich.live import Live
+from rich.segment import SegmentLines
 from rich.table import Table
 from rich.text import Text
 
@@ -23,6 +24,7 @@ class Screen:
         self._console = console
         self._started = time.monotonic()
         self._live: Live | None = None
+        self._rows: Sequence[Row] = ()
         self._lines: dict[str, str] = {}
 
     @property
@@ -45,11 +47,12 @@ class Screen:
             yield
             return
         with Live(_table(()), console=self._console, refresh_per_second=REFRESHES_A_SECOND) as live:
-            self._live = live
+            self._live, self._rows = live, ()
             try:
                 yield
             finally:
                 self._live = None
+                live.update(_table(self._rows))
 
     def heading(self, text: str) -> None:
         """Announce what happens next."""
@@ -59,7 +62,9 @@ class Screen:
     def update(self, rows: Sequence[Row]) -> None:
         """Show the rows as they are now."""
         if self._live is not None:
-            self._live.update(_table(rows))
+            self._rows, lines = rows, self._console.render_lines(_table(rows))
+            # A low terminal shows the newest pods, and the heading above them.
+            self._live.update(SegmentLines(lines[-max(1, self._console.height - 3) :], new_lines=True), refresh=True)
             return
         for row in rows:
             line = _line(row)

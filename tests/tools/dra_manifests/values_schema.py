@@ -107,7 +107,7 @@ def values_schema() -> Json:
             resources=of_shard["resources"],
             pod=_defined("pod"),
         ),
-        uninstallHook=_object(enabled=FLAG),
+        uninstallHook=_object(enabled={"enum": [True, False, "auto"]}),
         flowSchema=_object(enabled=FLAG, priorityLevel=NAME),
         service=_object(enabled=FLAG, annotations=LABELS),
         monitoring=_object(

@@ -24,16 +24,16 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
-from dra_scheduling.model.eviction_events import PREEMPTED, EvictionEvent, InvolvedObject, victim_annotations
+from dra_scheduling.model.events import InvolvedObject, KubernetesEvent
+from dra_scheduling.model.eviction_events import PREEMPTED, victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.pods import INITIALIZED_LABEL, Node, Pod
+from dra_scheduling.model.pods import INITIALIZED_LABEL, UNSCHEDULABLE, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
 from dra_scheduling.nodeclaims.conditions import INITIALIZED, LAUNCHED, REGISTERED
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.provisioning import is_in_flight
-from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE
 from dra_scheduling.queues.device_hours import DeviceTimeMeter
 from dra_scheduling.state.assignments import Assignment, Nominated, Waiting
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -134,7 +134,7 @@ class Morning:
             meta = ObjectMeta(name=name, namespace=pod.key.namespace, annotations=notes, creation_timestamp=time)
             message = f"Preempted by pod {one.preemptor} on node {pod.spec.node_name} (reason: {one.reason})"
             about = InvolvedObject("Pod", *pod.key, pod.metadata.uid)
-            api.put(with_uid(EvictionEvent(meta, about, PREEMPTED, message, time)))
+            api.put(with_uid(KubernetesEvent(meta, about, PREEMPTED, message, time)))
 
     @property
     def _now(self) -> str:

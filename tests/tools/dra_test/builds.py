@@ -32,6 +32,6 @@ if __name__ == "__main__":
         if names := missing():
             print(
                 f"make test: after the tests that need no server, this builds {', '.join(names)}\n"
-                f"make test: once, with Go, into {cache_root()}. All of them take 7 to 15 minutes on two cores.\n"
-                "make test: An interrupted build goes on next time, and 'make test-unit' builds nothing."
+                f"make test: once, with Go, into {cache_root()}. All of them take 7 to 30 minutes on two cores.\n"
+                "make test: An interrupted build goes on next time, and a plain 'make test' builds nothing."
             )

@@ -1,10 +1,11 @@
 """`python -m dra_verify --help` says how it is used."""
 
+import os
 import sys
 
 from dra_checkout import ROOT
-from dra_verify.catalogue import SUITES
+from dra_verify.catalogue import LONG_SUITES, SUITES
 from dra_verify.command import main
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:], SUITES, ROOT))
+    sys.exit(main(sys.argv[1:], LONG_SUITES if os.environ.get("LONG") else SUITES, ROOT))

@@ -34,29 +34,44 @@ def _check_linux() -> None:
         raise ControlPlaneError("needs Linux")
 
 
-SUITES = (
-    Suite("full", ("make", "test", "FULL=1")),
+def _on_older_servers(name: str, *words: str) -> list[Suite]:
+    return [
+        Suite(
+            f"{name}-{one}", ("make", "test-server", f"DRA_KUBERNETES={one}", *words), partial(_check_kubernetes, one)
+        )
+        for one in known_versions()
+        if one != DEFAULT_VERSION
+    ]
+
+
+SOAKS = {"soak": (), "neighbours": ("FIRST=6000000",), "guests": ("FIRST=7000000",)}
+OF_ONE_SIZE = (
+    Suite("full", ("make", "test-all", "FULL=1")),
     Suite("workloads", ("make", "test-workloads"), check_allowed),
     Suite("machines", ("make", "test-machines"), _check_machines),
     Suite("e2e", ("make", "e2e"), machine.check),
-    Suite("oracle", ("make", "oracle")),
     Suite("brute-force", ("make", "brute-force")),
+    Suite("docs", ("make", "docs")),
+)
+SUITES = (
+    *OF_ONE_SIZE,
+    Suite("oracle", ("make", "oracle", "WORLDS=1000")),
+    Suite("histories", ("make", "histories", "HISTORIES=500")),
+    Suite("upstream", ("make", "upstream-tests", "ONLY=quick")),
+    *_on_older_servers("smoke", "PYTEST_ARGS=tests/cluster -m smoke"),
+    Suite("fuzz", ("make", "fuzz", "FUZZ_SECONDS=15"), _check_linux),
+    *(Suite(name, ("make", "soak", "MINUTES=2", *first)) for name, first in SOAKS.items()),
+)
+# Results are stored by name, so a larger campaign has another.
+LONG_SUITES = (
+    *OF_ONE_SIZE,
+    Suite("oracle-long", ("make", "oracle")),
     *(
         Suite(f"histories-{part}", ("make", "histories", f"FIRST={first}", f"HISTORIES={HISTORIES_PER_PART}"))
         for part, first in enumerate(range(0, HISTORIES, HISTORIES_PER_PART), start=1)
     ),
-    Suite("upstream", ("make", "upstream-tests")),
-    *(
-        Suite(
-            f"kubernetes-{version}",
-            ("make", "test-server", f"DRA_KUBERNETES={version}"),
-            partial(_check_kubernetes, version),
-        )
-        for version in known_versions()
-        if version != DEFAULT_VERSION
-    ),
-    Suite("fuzz", ("make", "fuzz"), _check_linux),
-    Suite("soak", ("make", "soak", "MINUTES=10")),
-    Suite("neighbours", ("make", "soak", "MINUTES=10", "FIRST=6000000")),
-    Suite("docs", ("make", "docs")),
+    Suite("upstream-long", ("make", "upstream-tests")),
+    *_on_older_servers("kubernetes"),
+    Suite("fuzz-long", ("make", "fuzz"), _check_linux),
+    *(Suite(f"{name}-long", ("make", "soak", "MINUTES=10", *first)) for name, first in SOAKS.items()),
 )

@@ -63,9 +63,9 @@ from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.queues import USAGE_NAME
 from dra_scheduling.model.metadata.revocations import TermStart, is_withdrawn
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
 from dra_scheduling.provisioning import who_provisions
-from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, WAITING_FOR_NODE
+from dra_scheduling.provisioning.who_provisions import WAITING_FOR_NODE
 from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.queues.queue_tree import no_other_shard
 from dra_scheduling.settings.table import AutoscalerMode

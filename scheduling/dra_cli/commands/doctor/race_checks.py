@@ -13,9 +13,10 @@ from dra_cli.terminal.output import counted, some_of
 from dra_operator.settings import Role
 from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.requirements import matches
-from dra_scheduling.extended_resources.resource_names import is_extended_name
-from dra_scheduling.fit.plugins.taint_toleration import is_tolerated, untolerated
+from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
+from dra_scheduling.fit.plugins.node_affinity import NodeAffinityRule, NodeSelectorRule
+from dra_scheduling.fit.plugins.taint_toleration import TaintToleration, is_tolerated, untolerated
+from dra_scheduling.fit.rules import BareNode, BarePod, first_refusal, prepare
 from dra_scheduling.jobs.opt_in import OptIn, asks_for_devices
 from dra_scheduling.jobs.opt_in_terms import BY_LABEL_ONLY, OptInTerms
 from dra_scheduling.jobs.system_pods import SYSTEM_NAMESPACE, SYSTEM_PRIORITY
@@ -168,14 +169,8 @@ def _set_up(used: Collection[Node], others: Iterable[Pod], terms: OptInTerms, re
 
 def _open_nodes(pod: Pod, nodes: Iterable[Node]) -> set[str]:
     """Return the nodes whose labels and taints admit the pod, however full they are."""
-    required = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
-    return {
-        one.metadata.name
-        for one in nodes
-        if pod.spec.node_selector.items() <= one.metadata.labels.items()
-        and (required is None or matches(required, one.metadata.name, one.metadata.labels))
-        and not any(untolerated(one.spec.taints, pod))
-    }
+    checks = prepare((TaintToleration(), NodeSelectorRule(), NodeAffinityRule()), BarePod(pod)).checks
+    return {one.name for one in nodes if first_refusal(checks, BareNode(one)) is None}
 
 
 def _waiting(pods: Iterable[Pod], nodes: Collection[Node]) -> Iterator[tuple[Sequence[Pod], set[str]]]:
@@ -211,7 +206,7 @@ def _competes(pod: Pod) -> bool:
 
 
 def _extended_names(pods: Iterable[Pod]) -> set[str]:
-    return {name for pod in pods for name in pod_requests(pod).amounts if is_extended_name(name)}
+    return {name for pod in pods for name in extended_names(pod_requests(pod))}
 
 
 def _race(

@@ -8,10 +8,10 @@ from dra_cli.reports.instance_type_views import ProvisioningExplanation
 from dra_cli.sources.written_state import written_reason
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.crds.nodeclaims import OWN_GROUP
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod
 from dra_scheduling.provisioning import who_provisions
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight, nominated_nodeclaim
-from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE, karpenter_pools, may_be_for, suits
+from dra_scheduling.provisioning.who_provisions import karpenter_pools, may_be_for, suits
 
 
 class Who(StrEnum):

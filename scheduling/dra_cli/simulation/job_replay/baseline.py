@@ -14,11 +14,7 @@ _NO_NODES = NodeUse(first=0, most=0, launched=0, removed=0, seconds=0.0, unprice
 
 
 class ReplayGap(msgspec.Struct, frozen=True, kw_only=True):
-    """The kube-like replay minus the observation, for the `jobs` that have a start in the table and finish in it.
-
-    In JSON, `error`: `jobs`, `meanWaitSeconds`, `p50WaitSeconds`, `p99WaitSeconds`, `perJobSeconds` and `use`. It is
-    null if no job can be compared.
-    """
+    """The kube-like replay minus the observation, for the `jobs` that have a start in the table and finish in it."""
 
     jobs: int
     mean_wait: float
@@ -33,9 +29,7 @@ class ReplayGap(msgspec.Struct, frozen=True, kw_only=True):
 class ReplayBaseline(msgspec.Struct, frozen=True, kw_only=True):
     """What a replay is compared with. `peak` is the most GPUs that the table has in use at once.
 
-    In JSON, `baseline`, which is null unless the table has starts: `observed` (the keys of a run that a table can fill,
-    and `peakGPUs`), `kubeLike` (a run, and its `changes`), `error`, and `about` (the explanation that the text shows).
-    Jobs played by `--backlog` count in both replays, but neither in `observed` nor in `error`.
+    Jobs played by `--backlog` count in both replays, but neither in `observed` nor in `gap`.
     """
 
     observed: ReplayResult

@@ -1,8 +1,6 @@
 """Plays GPUs that fail at random, and a driver that taints them as NVIDIA's does: `NoSchedule`, in their slice.
 
-GPUs fail whether they are in use or not, and do not count as present until they are mended. The rates in the help are
-from arXiv 2410.21680: 2.3 and 6.5 failures in 1,000 days of a node with 8 GPUs give 0.3 and 0.8, and 7.9 hours between
-failures of a job with 1,024 GPUs give 3.
+GPUs fail whether they are in use or not, and do not count as present until they are mended.
 """
 
 import heapq

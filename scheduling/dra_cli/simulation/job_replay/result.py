@@ -13,11 +13,7 @@ SIZES = (("no GPU", 0), ("under 1", 0.999), ("1 to 4", 4), ("5 to 8", 8), ("9 to
 
 
 class JobOutcome(msgspec.Struct, frozen=True, kw_only=True, gc=False):
-    """One job. `start` is its first one. A job without an `end` could not finish, and `reason` says why.
-
-    In JSON, an item of `jobs`: `name`, `queue`, `gpus`, `submit`, `start`, `end`, `waitSeconds`, `evictions`,
-    `timedOut` and `reason`.
-    """
+    """One job. `start` is its first one. A job without an `end` could not finish, and `reason` says why."""
 
     row: JobRow
     group: str
@@ -41,11 +37,7 @@ class JobOutcome(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
 
 class JobEviction(msgspec.Struct, metaclass=OldKeywords, frozen=True, kw_only=True, gc=False):
-    """The eviction of a job. `job` and `winner` are places in `ReplayResult.jobs`.
-
-    In JSON, an item of `evictions`: `time`, `job`, `for` (the winner), `reason`, `gpus`, `lostGPUHours`,
-    `interruptedGPUHours` and `inVain` (`is_wasted`).
-    """
+    """The eviction of a job. `job` and `winner` are places in `ReplayResult.jobs`."""
 
     time: float
     job: int
@@ -62,11 +54,7 @@ class JobEviction(msgspec.Struct, metaclass=OldKeywords, frozen=True, kw_only=Tr
 
 
 class GpuFailure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
-    """The failure of a GPU. `job` is the index in `ReplayResult.jobs` of the job that it stopped, if any.
-
-    In JSON, an item of `failures`: `time`, `device`, `job`, `gpus`, `lostGPUHours`, `idleGPUHours`, `outageSeconds` and
-    `inPlace`.
-    """
+    """The failure of a GPU. `job` is the index in `ReplayResult.jobs` of the job that it stopped, if any."""
 
     time: float
     device: str
@@ -83,10 +71,7 @@ class GpuFailure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
 
 class FailureCosts(msgspec.Struct, frozen=True, kw_only=True):
-    """The sums over the failures that stopped a job. A job that never ran again counts in no outage.
-
-    In JSON, `lostToFailures`, `idleAfterFailures` and `outage` of `gpuHours`.
-    """
+    """The sums over the failures that stopped a job. A job that never ran again counts in no outage."""
 
     stops: int
     of_gangs: int
@@ -99,10 +84,7 @@ class FailureCosts(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class WaitTimes(msgspec.Struct, frozen=True, kw_only=True):
-    """How long some finished jobs have waited. Percentiles are by nearest rank.
-
-    In JSON: `jobs`, `meanSeconds`, `p50Seconds`, `p99Seconds` and `maxSeconds`.
-    """
+    """How long some finished jobs have waited. Percentiles are by nearest rank."""
 
     jobs: int = 0
     mean: float = 0.0
@@ -112,11 +94,7 @@ class WaitTimes(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class UsePoint(msgspec.Struct, frozen=True, kw_only=True, gc=False):
-    """The means from `time` until the next point. The first four are numbers of GPUs.
-
-    In JSON, an item of `timeline`, which has 500 equal spans: `time`, `allocated`, `present`, `waiting`, `stranded`,
-    `waitingJobs` and `nodes`.
-    """
+    """The means from `time` until the next point. The first four are numbers of GPUs."""
 
     time: float
     allocated: float
@@ -128,10 +106,7 @@ class UsePoint(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
 
 class GpuUse(msgspec.Struct, frozen=True, kw_only=True):
-    """What became of the GPUs. A job that could not finish does not count as waiting.
-
-    In JSON, `overall` and `whileWaiting` of `use`, and `present`, `allocated` and `stranded` of `gpuHours`.
-    """
+    """What became of the GPUs. A job that could not finish does not count as waiting."""
 
     present: float
     allocated: float
@@ -150,8 +125,7 @@ class GpuUse(msgspec.Struct, frozen=True, kw_only=True):
 class NodeUse(msgspec.Struct, frozen=True, kw_only=True):
     """How many nodes there were, and what they cost. `cost` is None if no node has a price.
 
-    In JSON, `nodes`: `first`, `most`, `mostGPUs`, `launched`, `removed`, `hours`, `hoursWithoutPrice` and `cost`. Hours
-    include the launch. The price is that of the InstanceType, or else `--node-price`.
+    Times include the launch. The price is that of the InstanceType, or else `--node-price`.
     """
 
     first: int
@@ -172,13 +146,7 @@ class LoopCost(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
-    """The jobs in the order of their arrival, evictions and failures in theirs, and the figures of the whole.
-
-    In JSON, an item of `runs` of the kind `JobReplay`: `name` (its changes), `seconds`, the numbers of jobs `finished`
-    and `unfinished`, `use`, `gpuHours`, `waits` (`all`, `bySize` and `byQueue`), `nodes`, `jobs`, `evictions`,
-    `failures` and `timeline`. `gpuHours` has `work`, `lost` and `interrupted`, besides the keys of `GpuUse` and
-    `FailureCosts`.
-    """
+    """The jobs in the order of their arrival, evictions and failures in theirs, and the figures of the whole."""
 
     jobs: tuple[JobOutcome, ...]
     evictions: tuple[JobEviction, ...]

@@ -13,7 +13,7 @@ from dra_cli.ui.source_notices import visitor_notices
 from dra_cli.ui.web_site import WebSite
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.podgroups import PodGroup
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF, SCHEDULER
 from dra_scheduling.model.namespaces import Namespace
@@ -148,7 +148,7 @@ class UserSites:
     def _is_of_jobs(self, value: KubernetesObject) -> bool:
         if isinstance(value, Pod):
             return value.spec.scheduler_name in self._whole.snapshot.scheduler_names
-        return isinstance(value, ResourceClaim | PodGroup | EvictionEvent)
+        return isinstance(value, ResourceClaim | PodGroup | KubernetesEvent)
 
 
 def _size(snapshot: Snapshot) -> int:

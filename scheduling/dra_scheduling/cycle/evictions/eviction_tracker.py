@@ -190,6 +190,12 @@ class DecidedEvictions(LoopPart):
         self._set(key, replace(spec, readiness=readiness), now)
         self._cluster.holds.wake(self._cluster.failed_starts.set_record(key, self._records.get(key)))
 
+    def note_lone_start(self, leader: Pod, start: eviction_records.LoneStart, now: float) -> None:
+        """Store when the leader's gang may next start in part."""
+        key = eviction_backoff.record_key(self._cluster, leader)
+        spec = self._counted(key) or EvictionRecordSpec(job=eviction_backoff.job_reference(self._cluster, leader))
+        self._set(key, replace(spec, lone_start=start), now)
+
     def passes(self, gang: EvictionRequest, now: float) -> bool:
         """Whether the eviction passes the last check. If it does, it counts as decided."""
         cluster, pod = self._cluster, gang.pods[0]
@@ -290,4 +296,5 @@ class DecidedEvictions(LoopPart):
 
 def _is_stored(spec: EvictionRecordSpec) -> bool:
     units = () if spec.under_way is None else spec.under_way.units
-    return bool(spec.evictions or spec.evicted_for or spec.readiness) or any(unit[1:] for unit in units)
+    lasting = spec.evictions or spec.evicted_for or spec.readiness or spec.lone_start.failures
+    return bool(lasting) or any(unit[1:] for unit in units)

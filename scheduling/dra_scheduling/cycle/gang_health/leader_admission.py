@@ -6,7 +6,7 @@ A stand-in that gets a place becomes a hold. All of this follows from the object
 
 The holds have no time limit until all members exist. If a held node is lost and the later members fit nowhere, the
 leader keeps running with its devices: the gang was never whole, so it is not stale. Nobody is evicted for them until
-they exist. The same holds for a leader that has started alone beside an autoscaler (`lone_leaders`).
+they exist. Where there may be an autoscaler, `idle_leaders` limits that wait.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence

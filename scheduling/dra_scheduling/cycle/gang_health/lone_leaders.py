@@ -1,14 +1,15 @@
 """Lets a leader start without room for its gang beside an autoscaler, which buys nodes only for pods that exist.
 
 The autoscaler may be at its limit. So a lone leader evicts nobody, and takes no node that another started gang still
-needs: leaders would otherwise fill the last nodes, and no gang could ever become whole.
+needs: leaders would otherwise fill the last nodes, and no gang could ever become whole. `idle_leaders` ends its wait.
+
+An idle Cluster Autoscaler leaves no trace that this scheduler may read, but it needs a `providerID` on its nodes. On
+such nodes a leader also starts without any sign, if its gang would otherwise never start.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 
-from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -19,22 +20,27 @@ from dra_scheduling.cycle.holds.lent_holds import lent_by_trial
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
-from dra_scheduling.gangs.empty_nodes import demands_of, may_fit_when_empty, pods_when_empty
+from dra_scheduling.gangs.empty_nodes import may_fit_when_empty
+from dra_scheduling.gangs.room_after_jobs import nodes_that_suit, waits_in_vain
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.opt_in import asks_for_devices
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.holds import HoldSet
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.provisioning.gangs.autoscaled import ShortGang, is_fresh, one_of_each_kind, place_some, short_gangs
 from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
 from dra_scheduling.provisioning.who_provisions import karpenter_pools, suits
 from dra_scheduling.settings.table import AutoscalerMode
+from dra_scheduling.victims.eviction_backoff import group_record_key
 
 PATIENCE_SECONDS = 30.0
 """So long a new leader waits for room for its whole gang, and for this scheduler's own plan."""
 REVIEW_SECONDS = 5.0
+HOPE_SECONDS = 300.0
+"""So long the finding holds that a gang will get room on today's nodes."""
 
 
 class LoneState(Value, frozen=True):
@@ -42,14 +48,21 @@ class LoneState(Value, frozen=True):
 
     due: float | None = None
     gang: JobKey | None = None
+    hopes: tuple[tuple[JobKey, float], ...] = ()
 
 
 def _may_be_autoscaled(node: Node, now: float) -> bool:
     return is_fresh(node, now) or NODE_POOL_LABEL in node.metadata.labels
 
 
-def _has_devices(pod: Pod) -> bool:
-    return bool(pod.spec.resource_claims or extended_names(pod_requests(pod)))
+def _may_be_in_node_group(node: Node) -> bool:
+    return bool(node.spec.provider_id) and NODE_POOL_LABEL not in node.metadata.labels
+
+
+def may_have_autoscaler(cluster: Cluster, mode: AutoscalerMode) -> bool:
+    """Whether any leader could start alone."""
+    is_possible = mode is AutoscalerMode.ASSUME or cluster.has_machines
+    return is_possible or bool(cluster.inventory.foreign.events or karpenter_pools(cluster))
 
 
 class LoneLeaders(LoopPart):
@@ -66,20 +79,25 @@ class LoneLeaders(LoopPart):
     ) -> None:
         self._cluster, self._leaders, self._state_of, self._reporter = cluster, leaders, state_of, reporter
         self._mode, self._due, cluster.lone_leader = mode, state.due, state.gang
+        self._hopes = dict(state.hopes)
+        """By gang, when it was found to get room by waiting."""
+        self._hope_seconds = HOPE_SECONDS
 
     def saved(self) -> Mapping[str, object]:
-        """Return the time and the gang."""
-        return {"lone_leader": LoneState(self._due, self._cluster.lone_leader)}
+        """Return the times and the gang."""
+        return {"lone_leader": LoneState(self._due, self._cluster.lone_leader, tuple(self._hopes.items()))}
 
     def next_time(self) -> float | None:
         """Return when the waiting leaders are reviewed."""
         return self._due
 
-    @hears(Pod, HoldSet, EvictionEvent, wakes=True, foreign=False)
+    @hears(Pod, HoldSet, EvictionRecord, KubernetesEvent, wakes=True, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Have the waiting leaders reviewed soon, if there may be an autoscaler."""
-        if self._due is None and self._leaders.has_stand_ins and (self._serves_all or karpenter_pools(self._cluster)):
-            self._due = change.now + REVIEW_SECONDS
+        soon = change.now + REVIEW_SECONDS
+        is_later = self._due is None or soon < self._due
+        if is_later and self._leaders.has_stand_ins and may_have_autoscaler(self._cluster, self._mode):
+            self._due = soon
 
     def update(self, now: float) -> None:
         """End the turn of the last leader, or give one to the next."""
@@ -94,56 +112,100 @@ class LoneLeaders(LoopPart):
             self._leaders.touch(changed)
             self._due = now + REVIEW_SECONDS
 
-    @property
-    def _serves_all(self) -> bool:
-        """Whether there is an autoscaler whose node groups are unknown."""
-        return self._mode is AutoscalerMode.ASSUME or bool(self._cluster.inventory.foreign.events)
+    def _review_by(self, when: float) -> None:
+        self._due = when if self._due is None else min(self._due, when)
 
     def _next_gang(self, now: float) -> JobKey | None:
-        gangs = short_gangs(self._cluster) if self._leaders.has_stand_ins else []
-        started = [one for one in gangs if self._cluster.jobs.placed(one.job)]
-        for gang in filter(self._lacks_only_nodes, gangs):
+        cluster = self._cluster
+        gangs = short_gangs(cluster) if self._leaders.has_stand_ins else []
+        started = [one for one in gangs if cluster.jobs.placed(one.job)]
+        paused = {one.job.key: one for one in gangs if now < self._pause_end(one)}
+        # A long backlog keeps its findings until each gang has had a search.
+        self._hope_seconds = max(HOPE_SECONDS, 2 * REVIEW_SECONDS * len(gangs))
+        self._hopes = {key: since for key, since in self._hopes.items() if now < since + self._hope_seconds}
+        for gang in paused.values():
+            self._review_by(self._pause_end(gang))
+        for gang in (one for one in gangs if one.job.key not in paused and self._lacks_only_nodes(one)):
             is_new = now < seconds_of(gang.asking[0].metadata.creation_timestamp) + PATIENCE_SECONDS
             if is_new or self._state_of(gang.asking[0].metadata.uid) is EntryState.READY:
-                self._due = now + REVIEW_SECONDS
-            elif self._has_room(gang, started, now) and not self._suits_fixed_nodes(gang, now):
+                self._review_by(now + REVIEW_SECONDS)
+            elif self._may_start(gang, _pods_ahead(gang, started, paused.values()), now):
                 return gang.job.key
         return None
 
+    def _pause_end(self, gang: ShortGang) -> float:
+        record = self._cluster.eviction_records.get(group_record_key(gang.job.key))
+        return 0.0 if record is None else seconds_of(record.spec.lone_start.retry_at)
+
     def _lacks_only_nodes(self, gang: ShortGang) -> bool:
         """Whether its queue has room for all of the gang, and only an autoscaler could bring the nodes."""
-        cluster, later = self._cluster, list(filter(is_stand_in, gang.pods))
-        if not (later and gang.asking) or awaits_nodes(cluster, gang.job) or cluster.limits.would_exceed(gang.pods):
-            return False
-        pools = karpenter_pools(cluster)
-        return self._serves_all or any(suits(pool, pod) for pod in one_of_each_kind(later) for pool in pools)
+        cluster, has_leader = self._cluster, bool(gang.asking) and any(map(is_stand_in, gang.pods))
+        return has_leader and not (awaits_nodes(cluster, gang.job) or cluster.limits.would_exceed(gang.pods))
 
-    def _suits_fixed_nodes(self, gang: ShortGang, now: float) -> bool:
-        """Whether the leader would idle devices of nodes that nobody is seen to add to, and that can hold its gang."""
-        if self._mode is AutoscalerMode.ASSUME or not any(map(_has_devices, gang.asking)):
+    def _may_start(self, gang: ShortGang, ahead: Iterable[Pod], now: float) -> bool:
+        has_sign = self._has_sign(gang)
+        if not has_sign and self._has_hope(gang):
             return False
-        cluster = self._cluster
-        for demands, pods in grouped_by(filter(_has_devices, gang.pods), partial(demands_of, cluster)).items():
-            room = ((one.node, pods_when_empty(cluster, one, demands, len(pods))) for one in cluster.nodes.values())
-            usable = [(node, count) for node, count in room if count and is_usable(cluster, node.name, pods[-1])]
-            if sum(count for _, count in usable) < len(pods) or any(_may_be_autoscaled(one, now) for one, _ in usable):
-                return False
-        return True
+        nodes = self._nodes_for_leader(gang, ahead)
+        if not nodes or self._mode is AutoscalerMode.ASSUME:
+            return bool(nodes)
+        is_pinned = any(one.constraint.required_topology_level for one in gang.job.root.walk())
+        # The leader ties such a gang to its domain, so a sign counts only if nodes are added there.
+        if has_sign and (not is_pinned or all(_may_be_autoscaled(one, now) for one in nodes)):
+            return not self._idles_fixed_devices(gang, now) or self._waits_in_vain(gang, now)
+        return all(map(_may_be_in_node_group, nodes)) and self._waits_in_vain(gang, now)
 
-    def _has_room(self, gang: ShortGang, started: Sequence[ShortGang], now: float) -> bool:
+    def _has_sign(self, gang: ShortGang) -> bool:
+        """Whether an autoscaler is seen that may serve the later pods. Cluster Autoscaler's groups are unknown."""
+        later, pools = one_of_each_kind(filter(is_stand_in, gang.pods)), karpenter_pools(self._cluster)
+        return bool(self._cluster.inventory.foreign.events) or any(suits(pool, pod) for pod in later for pool in pools)
+
+    def _idles_fixed_devices(self, gang: ShortGang, now: float) -> bool:
+        """Whether the leader takes devices, and nobody is seen to add to the nodes that suit its gang."""
+        cluster, has_devices = self._cluster, partial(asks_for_devices, terms=self._cluster.opt_in.terms)
+        return any(map(has_devices, gang.asking)) and not any(
+            _may_be_autoscaled(cluster.nodes[name].node, now)
+            for pod in filter(has_devices, one_of_each_kind(gang.pods))
+            for name in nodes_that_suit(cluster, gang.job, pod)
+        )
+
+    def _has_hope(self, gang: ShortGang) -> bool:
+        """Whether the gang was lately found to get room by waiting. It is reviewed when that runs out."""
+        if (since := self._hopes.get(gang.job.key)) is not None:
+            self._review_by(since + self._hope_seconds)
+        return since is not None
+
+    def _waits_in_vain(self, gang: ShortGang, now: float) -> bool:
+        if self._has_hope(gang):
+            return False
+        self._review_by(now + REVIEW_SECONDS)
+        if now in self._hopes.values():
+            # One search in each review, so that a backlog does not stall the loop.
+            return False
+        if waits_in_vain(self._cluster, gang.pods, [*one_of_each_kind(gang.pods)], by_steps(), now):
+            return True
+        self._hopes[gang.job.key] = now
+        return False
+
+    def _nodes_for_leader(self, gang: ShortGang, ahead: Iterable[Pod]) -> list[Node]:
+        """Return where the pods that exist would start; nothing if they do not fit, or one `ahead` could run there."""
         cluster, real = self._cluster, [pod for pod in gang.pods if not is_stand_in(pod)]
         with cluster.statement() as trial, lent_by_trial(cluster, real):
             places = place_some(cluster, trial, real, by_steps())
-        if sum(map(len, places.values())) < len(real):
-            return False
-        nodes = [cluster.nodes[name] for name in places]
-        is_pinned = any(one.constraint.required_topology_level for one in gang.job.root.walk())
-        may_grow = all(_may_be_autoscaled(one.node, now) for one in nodes)
-        if is_pinned and not (may_grow or self._mode is AutoscalerMode.ASSUME):
-            # The leader would tie its gang to a domain that no autoscaler is known to add to.
-            return False
-        others = (pod for one in started if one is not gang for pod in one_of_each_kind(one.pods))
-        pairs = ((pod, one) for pod in others for one in nodes)
-        return not any(
-            is_usable(cluster, one.node.name, pod) and may_fit_when_empty(cluster, one, pod) for pod, one in pairs
-        )
+        if sum(map(len, places.values())) < len(real) or any(
+            is_usable(cluster, name, pod) and may_fit_when_empty(cluster, cluster.nodes[name], pod)
+            for pod in ahead
+            for name in places
+        ):
+            return []
+        return [cluster.nodes[name].node for name in places]
+
+
+def _pods_ahead(gang: ShortGang, started: Iterable[ShortGang], paused: Iterable[ShortGang]) -> Iterator[Pod]:
+    """Yield the pods whose nodes the gang's leader must not take."""
+    for one in started:
+        yield from () if one is gang else one_of_each_kind(one.pods)
+    for one in paused:
+        # Otherwise the replicas of a workload would keep the same devices idle in turns.
+        if one.job.key.namespace == gang.job.key.namespace and len(one.pods) <= len(gang.pods):
+            yield from one_of_each_kind(filter(is_stand_in, one.pods))

@@ -17,9 +17,9 @@ from dra_scheduling.inventory.foreign_launches import NOT_TRIGGERED, TRIGGERED
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.crds.holds import whole_amounts
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, claim_keys
 from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
-from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE
+from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED
 from dra_scheduling.state.assignments import Nominated, Refused, Waiting
 
 OF_QUEUES = frozenset(

@@ -23,7 +23,7 @@ from dra_scheduling.jobs.opt_in import asks_for_devices
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import FRESH_NODE, Hold
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
-from dra_scheduling.model.eviction_events import EvictionEvent
+from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
@@ -66,6 +66,8 @@ class AwaitedLaunches(LoopPart):
         """By gang, until when its launch counts."""
         self._hold_ends = dict(state.hold_ends)
         """By gang, when its holds end, and how many members were bound when they began."""
+        self._fresh: set[str] | None = None
+        """The nodes that may still be fresh; None until a gang first needs them."""
         cluster.holds.put(*state.holds)
 
     def saved(self) -> Mapping[str, object]:
@@ -86,9 +88,12 @@ class AwaitedLaunches(LoopPart):
         """Start over, before any gang is evicted or any node is given away."""
         self._awaited, self._hold_ends, self._due = {}, {}, now if is_leading and self._may_have_launches else None
 
-    @hears(Pod, Node, ResourceSlice, NodeClaim, EvictionEvent, foreign=False)
+    @hears(Pod, Node, ResourceSlice, NodeClaim, KubernetesEvent, foreign=False)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Bring the next review forward."""
+        if self._fresh is not None and isinstance(node := change.value, Node):
+            is_kept = not change.is_removed and is_fresh(node, change.now)
+            (self._fresh.add if is_kept else self._fresh.discard)(node.name)
         if (self._awaited or self._may_have_launches) and (delay := self._delay_after(change, wake)) is not None:
             self._due = change.now + delay if self._due is None else min(self._due, change.now + delay)
 
@@ -114,7 +119,7 @@ class AwaitedLaunches(LoopPart):
     def _delay_after(self, change: ObservedChange, wake: ClusterEvent) -> float | None:
         """Return how long the review may wait; None if the change needs none."""
         cluster, value = self._cluster, change.value
-        if isinstance(value, EvictionEvent):
+        if isinstance(value, KubernetesEvent):
             pod = cluster.pod(ObjectKey(value.metadata.namespace, value.involved_object.name))
             job = gang_of(cluster, pod) if pod is not None and value.reason == TRIGGERED else None
             return 0.0 if job is not None and job.key not in self._awaited else None
@@ -145,9 +150,15 @@ class AwaitedLaunches(LoopPart):
                 self._hold_ends[key] = (end, bound)
         return [one for one in gangs if one.job.key in self._awaited]
 
+    def _fresh_nodes(self, now: float) -> set[str]:
+        nodes = self._cluster.nodes
+        names = nodes.keys() if self._fresh is None else self._fresh
+        self._fresh = {name for name in names if name in nodes and is_fresh(nodes[name].node, now)}
+        return set(self._fresh)
+
     def _holds(self, gangs: Sequence[ShortGang], before: Sequence[Hold], now: float) -> list[Hold]:
         cluster, found = self._cluster, list[Hold]()
-        fresh = {name for name, one in cluster.nodes.items() if is_fresh(one.node, now)} if gangs else set()
+        fresh = self._fresh_nodes(now) if gangs else set()
         fresh |= {one.node for one in before if one.node in cluster.nodes}
         if not (gangs and fresh):
             return found

@@ -51,6 +51,13 @@ class GangReadiness(Value, frozen=True, kw_only=True):
     avoided_until: str = ""
 
 
+class LoneStart(Value, frozen=True, kw_only=True):
+    """How often in a row a gang's leader has waited alone in vain, and when it may start alone again (RFC 3339)."""
+
+    failures: int = 0
+    retry_at: str = ""
+
+
 class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     """Times are RFC 3339. Pods that have started since `spared_since` are not evicted before `spared_until`.
 
@@ -69,6 +76,7 @@ class EvictionRecordSpec(Value, frozen=True, kw_only=True):
     evicted_for: tuple[EvictedFor, ...] = ()
     awaited_start: AwaitedStart | None = None
     is_limited: bool = False
+    lone_start: LoneStart = LoneStart()
 
 
 class EvictionRecord(NamespacedObject, frozen=True):

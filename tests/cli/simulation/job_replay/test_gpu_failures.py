@@ -15,6 +15,8 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.victims.settings import EvictionSettings
 
+pytestmark = pytest.mark.slow
+
 DAY, GRACE, HANG, STALE = 24 * HOUR, 30, 600, 60
 ONCE = ("--failure-rate", "30", "--failure-seed", "18")
 """On four nodes, one GPU of the first two fails on the first day, and no other within three."""

@@ -13,6 +13,8 @@ from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.victims.settings import EvictionSettings
 
+pytestmark = pytest.mark.slow
+
 GRACE = 30
 
 

@@ -16,6 +16,8 @@ from dra_cases.turns import told
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.wire import read_as
 
+pytestmark = pytest.mark.slow
+
 WORLDS = Path(__file__).parents[3] / "scheduling" / "provisioning"
 # Both tests ask for the plan of a world.
 dra_once = cache(dra)

@@ -79,6 +79,7 @@ def variables_of(objects):
     return {one["name"]: one["value"] for one in pod_of(objects)["containers"][0]["env"]}
 
 
+@pytest.mark.tools
 def test_the_chart_grants_exactly_what_the_role_needs_in_the_management_cluster():
     kinds = ["AWSMachine", "TalosConfig", "Server.example.com"]
     objects = of_the_role({**SELF_MANAGED, "clusterApi": {**SELF_MANAGED["clusterApi"], "kinds": kinds}})
@@ -95,6 +96,7 @@ def test_the_chart_grants_exactly_what_the_role_needs_in_the_management_cluster(
     assert granted == {(one.verb, one.group, one.resource, one.namespace, one.name) for one in needed}
 
 
+@pytest.mark.tools
 def test_a_separate_management_cluster_is_reached_by_the_secret_and_needs_no_rights_here():
     objects = of_the_role(WITHOUT_CRDS | VALUES)
     (volume,), (mount,) = pod_of(objects)["volumes"], pod_of(objects)["containers"][0]["volumeMounts"]

@@ -14,6 +14,8 @@ from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import PodResourceClaim
 
+pytestmark = pytest.mark.slow
+
 NO_RESERVATIONS = SchedulerSettings(reservation_seconds=-1)
 KINDS = {
     "lone pods": ({}, {}),

@@ -24,6 +24,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 from kube_cel import compile_selector
 
+pytestmark = pytest.mark.slow
+
 GPU_CLASS = read(manifests.device_class(DRIVER, f'device.driver == "{DRIVER}"'))
 MACHINES = ((48_000, 200_000, 4, "a"), (48_000, 200_000, 4, "b"), (48_000, 200_000, 2, "c"), (16_000, 60_000, 2, "a"))
 PODS = (

@@ -126,7 +126,35 @@ def test_the_first_refusal_after_room_came_free_may_be_older_than_that(after):
     assert_waits_for(world, SECONDS)
 
 
-def test_the_second_one_is_not():
+@WAYS
+@pytest.mark.parametrize("order", ["come leave", "leave come", "leave tick come", "leave tick resume come"])
+def test_nor_is_a_refusal_trusted_that_a_watch_brings_together_with_the_pod_and_the_room(by, order):
+    world = world_of({"a": node(by)}, {"old": asks(by) | {"runs": "a"}})
+    passes(world, 5)
+    steps = {
+        "come": lambda: add(world, theirs=asks(by) | THEIRS),
+        "leave": lambda: world.ends("old"),
+        "tick": lambda: passes(world, 1),
+        "resume": world.resume,
+    }
+    for step in order.split():
+        steps[step]()
+    refuse(world, "theirs")
+    add(world, ours=asks(by))
+    assert_waits_for(world, SECONDS)
+
+
+def test_a_pod_that_comes_well_after_the_room_was_refused_that_room():
+    world = world_of({"a": node("plugin")}, {"old": asks("plugin") | {"runs": "a"}})
+    world.ends("old")
+    passes(world, 5)
+    add(world, theirs=asks("plugin") | THEIRS, ours=asks("plugin"))
+    refuse(world, "theirs")
+    passes(world, 3)
+    assert world.placed == {"ours": "a"}
+
+
+def test_the_second_refusal_after_room_came_free_is_trusted():
     world = full_node("plugin")
     world.ends("old0")
     for message in ("still no room", "no volume"):

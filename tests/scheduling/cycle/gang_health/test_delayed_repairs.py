@@ -14,6 +14,8 @@ from dra_scheduling.model.crds.eviction_records import EvictionRecord, EvictionR
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.victims.eviction_backoff import job_reference, record_key
 
+pytestmark = pytest.mark.slow
+
 
 def broken(restart="never", cooldown=0, **more):
     """Return a gang that has lost m1 with its node. `new` replaces it, and x has the only other GPU."""

@@ -17,6 +17,8 @@ from dra_scheduling.model.pods import Node
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 RACK = {"topologyConstraint": {"topology": "default", "requiredTopologyLevel": "rack"}}
 TEMPLATE = merged(claim_template("t", [{"name": "r", "class": "a"}]), {"metadata": {"namespace": "default"}})
 NO_BRAKE = SchedulerSettings(eviction=EvictionSettings(brake=False))

@@ -14,6 +14,8 @@ from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = SchedulerSettings(staleness_seconds=-1)
 NAMES = ("m0", "m1", "m2", "m3")
 TEMPLATE = merged(claim_template("t", [{"name": "r", "class": "a"}]), {"metadata": {"namespace": "default"}})

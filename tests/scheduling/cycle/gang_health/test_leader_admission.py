@@ -5,8 +5,10 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from msgspec.structs import replace
 
-from dra_builders.gpu_worlds import NOW
+from dra_builders.gpu_worlds import GPU_NAME, NOW
+from dra_builders.scale_ups import karpenter_claim
 from dra_builders.shorthand import merged
 from dra_builders.staged_workloads import KINDS, claim_template, claims_of
 from dra_cases.case_files import load_yaml
@@ -31,11 +33,14 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.opt_in_terms import OptInTerms
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.eviction_records import EvictionRecord, LoneStart
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.namespaces import OPT_IN_LABEL, Namespace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import read, write
+
+pytestmark = pytest.mark.slow
 
 CASES = load_yaml(Path(__file__).with_name("leaders.yaml").read_text())
 PRIORITIES = {"priorities": {"usual": 50, "high": 75}}
@@ -71,9 +76,7 @@ class Run:
     def __init__(self, case):
         world = Scenario(name="", world=merged(PRIORITIES, case["world"]), steps={}).manifests(NOW)
         templates = [claim_template(gpus) for gpus in case.get("templates", (1, 2))]
-        self.settings = msgspec.structs.replace(
-            DEFAULT_SETTINGS, opt_in=msgspec.convert(case.get("optIn", {}), OptInTerms)
-        )
+        self.settings = replace(DEFAULT_SETTINGS, opt_in=msgspec.convert(case.get("optIn", {}), OptInTerms))
         self.played = WatchedCluster(map(read, (*world, *templates)), self.settings, (), time_of(NOW))
         self.grouper = PodGrouper(DEFAULT_SETTINGS.scheduler_names)
         self.workloads, self.to_come = [], {}
@@ -87,7 +90,7 @@ class Run:
         api = self.played.api
         for group in api.of(PodGroup):
             report = group_report(api.cluster, api.cluster.jobs.get(JobKey(*group.key)), {})
-            api.put(msgspec.structs.replace(group, status=pod_group_status(report, group.status, time_of(api.time))))
+            api.put(replace(group, status=pod_group_status(report, group.status, time_of(api.time))))
         self.played = WatchedCluster(api.objects.values(), self.settings, (), time_of(api.time))
 
     def change(self, step):
@@ -224,3 +227,81 @@ def test_a_scheduler_goes_on_from_a_snapshot_with_stand_ins():
     assert [one.pod.metadata.name for one in decisions.assignments] == ["llm-0"]
     assert decisions == first.decide(NOW + 5)
     assert list(second.cluster.holds) == list(first.cluster.holds) != []
+
+
+class OnMachine(Run):
+    """One workload on a node with a `providerID`, so that its leader may start alone."""
+
+    def __init__(self, gpus=1, **workload):
+        nodes = {"n1": {"gpus": gpus, "spec": {"providerID": "cloud://n1"}}}
+        super().__init__({"world": {"nodes": nodes}, "workloads": {"w": workload or {"kind": "lws"}}})
+
+    def stamped(self, body):
+        return merged(body, {"metadata": {"creationTimestamp": time_of(self.played.api.time)}})
+
+    def running_after(self, minutes, *creates):
+        asks = {"status": {"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}]}}
+        self.change(StagedStep(creates=creates, admitted=self.stamped(asks)))
+        self.played.run_for(60 * minutes)
+        return sum(bool(pod.spec.node_name) for pod in self.played.api.of(Pod))
+
+
+def alone():
+    run = OnMachine()
+    assert run.running_after(1, "w-0") == 1
+    return run
+
+
+def test_the_clock_of_a_lone_leader_starts_when_the_last_of_its_pods_is_created():
+    run = alone()
+
+    assert [run.running_after(*step) for step in ((60,), (15, "w-0-1"), (20, "w-0-2"), (2,))] == [1, 1, 1, 0]
+
+
+def test_a_leader_stays_while_room_is_held_for_pods_that_are_slow_to_be_created():
+    run = OnMachine(gpus=3)
+
+    assert [run.running_after(60, name) for name in ("w-0", "w-0-1", "w-0-2")] == [1, 1, 3]
+
+
+def test_a_working_gang_that_grows_beyond_its_room_is_no_lone_leader():
+    exclusive = {"annotations": {"alpha.jobset.sigs.k8s.io/exclusive-topology": "kubernetes.io/hostname"}}
+    run, grown = (OnMachine(3, kind="jobset", jobs={"head": exclusive, "rest": {"pods": pods}}) for pods in (2, 3))
+    assert run.running_after(1, "w-*") == 3
+    grown.running_after(0, "w-*")
+    run.to_come = grown.to_come
+    run.played.api.put(*grown.played.api.of(PodGroup))
+
+    assert run.running_after(60, "w-rest-0-2") == 3
+
+
+def test_launches_give_a_lone_leader_twenty_more_minutes_at_most():
+    run = alone()
+    run.running_after(10, "w-0-*")
+    for name in ("first", "second"):
+        run.played.api.put(read(run.stamped(karpenter_claim(name, {GPU_NAME: 1}))))
+        assert run.running_after(15) == 1
+
+    assert run.running_after(2) == 0
+
+
+def paused():
+    run = alone()
+    assert run.running_after(22, "w-0-*") == 0
+    run.change(StagedStep(removes=("Pod/*",)))
+    assert run.running_after(5, "w-0") == 0
+    return run, *run.played.api.of(EvictionRecord)
+
+
+def test_deleting_the_record_ends_the_pause_of_a_lone_leader():
+    run, record = paused()
+    run.played.api.remove(record)
+
+    assert run.running_after(1) == 1
+
+
+def test_the_pause_holds_although_an_older_crd_drops_it():
+    run, record = paused()
+    run.played.api.put(replace(record, spec=replace(record.spec, lone_start=LoneStart())))
+
+    assert [run.running_after(50), run.running_after(6)] == [0, 1]

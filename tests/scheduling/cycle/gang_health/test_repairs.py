@@ -20,6 +20,8 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 SETTINGS = SchedulerSettings(gpu=gpu_resource())
 TEMPLATE = read(merged(claim_template("t", [{"name": "r", "class": "a"}]), {"metadata": {"namespace": "default"}}))
 XID = "gpu.nvidia.com/xid"

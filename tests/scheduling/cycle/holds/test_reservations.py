@@ -26,6 +26,8 @@ from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read, write
 
+pytestmark = pytest.mark.slow
+
 CASES = load_yaml(Path(__file__).with_name("reservations.yaml").read_text())
 CASES |= load_yaml(Path(__file__).with_name("drivers.yaml").read_text())
 RESTARTS = ("never", "stored", "replayed")

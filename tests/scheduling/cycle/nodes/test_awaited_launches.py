@@ -13,7 +13,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.crds.holds import FRESH_NODE
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.provisioning.gangs.autoscaled import place_some
+from dra_scheduling.provisioning.gangs.autoscaled import is_fresh, place_some
 from dra_scheduling.wire import read, write
 
 
@@ -138,6 +138,14 @@ def test_a_running_gang_is_not_evicted_beside_a_held_node_on_which_the_autoscale
 
     assert not any(one.stale for one in cloud.due(120))
     assert cloud.find(Pod, "small").spec.node_name == node
+
+
+def test_a_review_looks_at_no_old_node():
+    few, many = holding(), holding()
+    for number in range(20):
+        many.node(f"old-{number}", age=1300, gpus=1)
+
+    assert calls_to(lambda: many.held(31), is_fresh)[0] < 2 * calls_to(lambda: few.held(31), is_fresh)[0]
 
 
 def test_a_higher_priority_passes():

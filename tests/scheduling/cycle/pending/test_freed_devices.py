@@ -13,6 +13,8 @@ from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, PodCondition
 
+pytestmark = pytest.mark.slow
+
 
 class Rollout(VictimWorld):
     """Four non-preemptible pods have all GPUs and their queue's whole quota. Pods of another queue wait.

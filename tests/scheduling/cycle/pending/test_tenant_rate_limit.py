@@ -10,6 +10,8 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.search_policy import BATCH, COSTLY_ATTEMPTS, CROWD, SMALL_BATCH
 from dra_scheduling.model.pods import Pod
 
+pytestmark = pytest.mark.slow
+
 PODS = CROWD + 20
 FLOODS: dict[str, Callable[[int], Json]] = {
     "equal": lambda _: {"cpu": 999},

@@ -17,6 +17,8 @@ from dra_scheduling.cycle.recording.replay import replay, with_decisions_of_now
 from dra_scheduling.model.pods import Node
 from dra_scheduling.wire import read
 
+pytestmark = pytest.mark.slow
+
 TURNS = 150
 SECRET = "do-not-tell"  # noqa: S105  it stands for one
 

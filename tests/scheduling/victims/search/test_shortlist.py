@@ -18,6 +18,8 @@ from dra_scheduling.victims.rights import Preempt
 from dra_scheduling.victims.search import candidates
 from dra_scheduling.victims.search.slot_prices import SlotPrices
 
+pytestmark = pytest.mark.slow
+
 RACKS = {"default": {"levels": ["rack"]}}
 
 

@@ -4,12 +4,16 @@ import os
 from collections import Counter
 from random import Random
 
+import pytest
+
 from dra_cases.gpu_clusters import gpus, objects_of
 from dra_cases.invariants import shuffled
 from dra_cases.victim_oracle import OWN, Pods, RandomCluster, VictimOracle
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.victims.settings import EvictionSettings
+
+pytestmark = pytest.mark.slow
 
 WORLDS = int(os.environ.get("DRA_VICTIM_WORLDS", "150"))
 SETTINGS = SchedulerSettings(eviction=EvictionSettings(consolidation=False))

@@ -37,6 +37,7 @@ class NodeSet(NamedTuple):
     has_mig: bool = False
     """Each GPU can also be had as two halves."""
     is_dead: bool = False
+    has_provider: bool = False
 
     @property
     def has_shares(self) -> bool:

@@ -6,6 +6,7 @@ from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+from dra_histories.checker.launches import LAUNCH_SECONDS
 from dra_histories.checker.rivals import collisions
 from dra_histories.checker.room import packs, serves
 
@@ -27,8 +28,9 @@ class Evictions:
 
     def faults(self) -> Iterator[tuple[str, str]]:
         """Yield the invariants that are broken, each with a sentence."""
-        for pod in (one for one in self._faulty if not self._books.is_faulty(one)):
-            yield "right", f"{pod.made.pod} is evicted for a fault, though its GPUs have none"
+        for pod in (one for one in self._faulty if one.gang.workload.is_guest or not self._books.is_faulty(one)):
+            why = "it is a guest" if pod.gang.workload.is_guest else "its GPUs have none"
+            yield "right", f"{pod.made.pod} is evicted for a fault, though {why}"
         contested = {self._books.known[one].node for one in self._books.colliding}
         for name in self._giving_way:
             pod = self._books.pods[name]
@@ -63,6 +65,8 @@ class Evictions:
             # A leader whose group has lost its room must go, too.
             began = min(one.bound_at for one in gang.running)
             since = began if self._disturbed_at >= began else since
+            # So must one whose later pods have got no nodes.
+            since = min(since, began + LAUNCH_SECONDS) if gang.needs.later else since
         if gang.workload.is_never_stale:
             yield "right", "though its gang is never stale"
         elif has(gang.running, gang.needs.minimum) and pod not in halves(gang.running):

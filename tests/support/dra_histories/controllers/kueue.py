@@ -41,6 +41,8 @@ class Admissions:
     def _save(self, gang: str) -> None:
         wish, counts = self._workload.wish, {part or "main": count for part, count in self._counts[gang].items()}
         sets = [{"name": name, "count": count} for name, count in counts.items()]
+        if wish.share_by:
+            sets[0]["template"] = self._workload.template(wish.gpus)
         if wish.kind == "Gang":
             sets[0] |= {"count": wish.size, "minCount": 1} if wish.surplus else {}
             sets[0] |= {"topologyRequest": {"required": RACK}} if wish.in_one_rack else {}

@@ -5,8 +5,8 @@ from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.controllers.kueue import Admissions
-from dra_histories.manifests import GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest, reference
-from dra_histories.plans import GUEST, KUBERNETES, KUEUE, RIVAL, Wish
+from dra_histories.manifests import FRACTION, GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest, reference
+from dra_histories.plans import ANNOTATION, GUEST, KUBERNETES, KUEUE, RIVAL, Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
@@ -124,7 +124,9 @@ class Workload:
             "terminationGracePeriodSeconds": wish.linger + 10,
             "containers": [{"name": "main", "image": "app", "resources": {"limits": limits, "requests": limits}}],
         }
-        if gpus and wish.has_claims:
+        if wish.share_by == ANNOTATION:
+            annotations = (annotations or {}) | {FRACTION: str(gpus)}
+        elif gpus and wish.has_claims:
             spec["resourceClaims"] = [{"name": "gpu", "resourceClaimTemplateName": f"{self.name}-{gpus}"}]
         elif gpus:
             limits[GPU] = str(gpus)

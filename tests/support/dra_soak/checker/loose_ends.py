@@ -32,7 +32,13 @@ def loose_ends(stored: Stored, books: Books, awaits_launch: Callable[[Gang], boo
             yield "part", f"{gang.name} runs in part: {', '.join(one.made.pod for one in gang.running)}"
 
 
-def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...], storage: StoragePlan | None = None) -> Faults:
+def idle_jobs(
+    stored: Stored,
+    books: Books,
+    sharing: tuple[str, ...],
+    storage: StoragePlan | None = None,
+    refused: tuple[str, ...] = (),
+) -> Faults:
     """Yield the gangs that wait, though free GPUs or machines that the NodePool still allows would hold them."""
     reserved = [
         (
@@ -50,12 +56,12 @@ def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...], storage: S
     claims = stored.of("ResourceClaim").items()
     linked = {key[1].partition("-")[0] for key, one in claims if any(device[0] == FABRIC for device in devices_of(one))}
     unlinked = {*sharing} - linked if len(linked) >= FABRIC_DEVICES else set()
-    yield from (one for one in found if one[1].split()[0].partition("-")[0] not in unlinked)
+    yield from (one for one in found if one[1].split()[0].partition("-")[0] not in {*unlinked, *refused})
 
 
 def leftovers(stored: Stored) -> Faults:
     """Yield what is still there, though all workloads are deleted."""
-    for kind in ("Pod", "ResourceClaim", "BindRequest", "PodGroup", "HoldSet", "NodeClaim"):
+    for kind in ("Pod", "ResourceClaim", "BindRequest", "PodGroup", "HoldSet", "NodeClaim", "ResourceClaimTemplate"):
         left = (name for (_, name), one in stored.of(kind).items() if not announces_terms(one))
         yield from (("leak", f"{kind} {name} is left when all workloads are gone") for name in left)
 

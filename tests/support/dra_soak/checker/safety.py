@@ -27,7 +27,7 @@ class Safety:
         self._stored: Stored = world.stored
         self._books: Books = world.books
         self._rights = EvictionRights(world.history, world.books, trouble)
-        self.shared = SharedNodes(world.books, trouble, counts)
+        self.shared = SharedNodes(world, counts)
         self._plugin_gpus: dict[str, int] = {}
         self._to_undo: dict[str, set[str]] = {}
         """By a claim's UID, the pods whose Binding was refused while it was reserved for them, as it is still."""
@@ -112,6 +112,7 @@ class Safety:
             if pod.gang.workload.is_rivals:
                 return
             self._counts["binds"] += 1
+            self._counts["guests: binds"] += pod.gang.workload.is_guest
             yield from self._devices(pod, new)
             for queue in self._books.path(pod.gang.workload.queue) if pod.made.gpus else ():
                 if self._books.used(queue) > queue.limit:
@@ -178,7 +179,7 @@ class Safety:
         ):
             node = old["metadata"]["name"]
             if not self._stored.is_ours and all(_is_protected(books, node) for books in self._views()):
-                yield "right", f"the NodeClaim {node} is deleted under a running gang or a pod of Kueue"
+                yield "right", f"the NodeClaim {node} is deleted under a running gang, a guest or a pod of Kueue"
 
 
 def _is_reserved(claim: dict, pod: dict) -> bool:
@@ -201,7 +202,10 @@ def _tainted(books: Books, node: str) -> tuple[str, ...]:
 
 def _is_protected(books: Books, node: str) -> bool:
     gangs = (one.gang for one in books.pods.values() if one.runs and one.node == node)
-    return any(one.workload.is_kueues or (one.is_whole and sum(one.floor.values()) > 1) for one in gangs)
+    return any(
+        one.workload.is_kueues or one.workload.is_guest or (one.is_whole and sum(one.floor.values()) > 1)
+        for one in gangs
+    )
 
 
 def _is_decided(pod: Member) -> bool:

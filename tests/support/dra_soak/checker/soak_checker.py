@@ -10,6 +10,7 @@ from dra_histories.checker.launches import Launches
 from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
 from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
+from dra_soak.checker.kueue_fractions import FractionJudge
 from dra_soak.checker.loose_ends import loose_ends
 from dra_soak.checker.records import braked, held
 from dra_soak.checker.safety import Safety
@@ -23,6 +24,7 @@ INVARIANTS = {
     "cooldown": "no device of a force-deleted pod is given out within its cool-down",
     "volume": "a pod is bound only where it can have its volumes, and no volume is given twice",
     "admitted": "a pod of Kueue is bound only while its Workload is admitted",
+    "fraction": "a fraction that Kueue does not count starts with a warning, or waits if the setting refuses it",
     "limit": "no queue and no NodePool exceeds its limit",
     "right": "every eviction has a right",
     "part": "no gang starts in part, or stays so",
@@ -50,7 +52,9 @@ class SoakChecker:
         """The loose ends of the last look, each with the time since which it is there."""
         self.safety = Safety(world, self.trouble, self.broken, counts)
         cooldown = float((settings or {}).get("DRA_COOLDOWN_SECONDS", COOLDOWN_SECONDS))
+        self._fractions = FractionJudge(world, self.trouble, settings or {}, counts)
         for judge in (
+            self._fractions,
             CooldownJudge(world, self.trouble, cooldown, counts),
             VolumeJudge(world.stored, counts),
             AdmissionJudge(world, self.trouble, counts),
@@ -77,6 +81,7 @@ class SoakChecker:
         ends = (
             *loose_ends(stored, books, self._awaits_launch),
             *excess_demand(stored, books),
+            *self._fractions.refused_demand(),
             *wrong_marks(stored, books, is_autoscaled=self._is_autoscaled),
         )
         self.loose = {one: self.loose.get(one, now) for one in ends}
@@ -85,7 +90,7 @@ class SoakChecker:
                 SHOWN_SECONDS if invariant in {"demand", "mark"} else LOOSE_SECONDS
             ):
                 self.broken(invariant, f"{text}, since {since:.0f}s")
-        for invariant, text in self.waiting.faults(now) if self.waiting else ():
+        for invariant, text in (*self._fractions.unwarned(), *(self.waiting.faults(now) if self.waiting else ())):
             self.broken(invariant, text)
 
     def _awaits_launch(self, gang: Gang) -> bool:

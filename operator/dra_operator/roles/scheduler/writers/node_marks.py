@@ -61,8 +61,7 @@ class NodeMarkWriter(Writer):
         if node is None or not self._may_write():
             return
         meta, is_held = node.metadata, name in self._held
-        owner = next((one.name for one in meta.owner_references if one.kind == "NodeClaim"), "")
-        claim = self._cache.get(NodeClaim, ObjectKey("", owner))
+        claim = self._cache.get(NodeClaim, ObjectKey("", node.node_claim))
         if not (changes := mark_changes(meta.annotations, claim, is_held=is_held, is_protected=self._is_protected)):
             return
         if not is_held:

@@ -29,9 +29,9 @@ from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES, queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
 from dra_scheduling.cycle.status.wait_messages import LONGEST_MESSAGE
 from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
-from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.pods import UNSCHEDULABLE, Pod, PodCondition
 from dra_scheduling.model.shards import NO_LEADER
-from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
+from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, WAITING_FOR_NODE
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
 NOT_MARKED = NOT_SCHEDULED

@@ -91,7 +91,7 @@ def add_run_flags(group: argparse._ActionsContainer) -> None:
     single("--launch-time", "DURATION", _duration, "how long a new node takes to come up (default: 3m)")
     add_setting_flags(group, REPLAY_SETTINGS)
     single("--node-price", "PRICE", _price, "the price by the hour of nodes without an InstanceType")
-    meaning = "let N GPUs fail in 1,000 GPU days; published rates are 0.3 to 3 (default: none)"
+    meaning = "let N GPUs fail in 1,000 GPU days (default: none)"
     single("--failure-rate", "N", _rate, meaning)
     single("--failure-seed", "N", _count, "let other GPUs fail, at other times")
     single("--mend-time", "DURATION", _period, "how long a failed GPU stays tainted (default: 24h)")

@@ -4,8 +4,12 @@ import json
 from html import escape
 from pathlib import Path
 
+import pytest
+
 from dra_cases.command import as_list, dra
 from dra_cases.replays import gpu_class, machine, node_pool, nodes, table, team
+
+pytestmark = pytest.mark.slow
 
 # Only the quota of queue b lets its job evict the first. In reality it waited until 400 seconds after that had ended.
 JOBS = table("a,0,3600,8,a,0", "b,600,3600,8,b,4000", more="queue,start_s")

@@ -18,6 +18,8 @@ from dra_cli.manifests.load import load
 from dra_cli.simulation.job_replay.player import play
 from dra_cli.simulation.job_tables.rows import JobRow
 
+pytestmark = pytest.mark.slow
+
 JOBS = table("a,0,3600,8,a", "b,600,3600,8,b", more="queue")
 CLUSTER = nodes(1, team("a", 0), team("b", 8))
 SERVER = {

@@ -15,6 +15,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as
 
+pytestmark = pytest.mark.slow
+
 COLLECTION = "/apis/scheduling.run.ai/v1alpha2/namespaces/default/bindrequests"
 PATH = f"{COLLECTION}/p"
 

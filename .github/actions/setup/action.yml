@@ -1,0 +1,11 @@
+name: Set up
+description: Python, and micromamba, with which make installs other programs.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-python@v6
+      with:
+        python-version: "3.13"
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none

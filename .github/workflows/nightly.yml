@@ -1,0 +1,28 @@
+name: Nightly
+on:
+  schedule:
+    - cron: "23 1 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  verify:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/dra-scheduler
+          key: verify-${{ hashFiles('tests/**/go.sum', 'tests/**/*.go') }}
+      - run: make verify
+        # A job has six hours, and the logs are still to be saved.
+        timeout-minutes: 340
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: verify
+          path: build/verify

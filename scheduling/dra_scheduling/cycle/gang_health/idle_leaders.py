@@ -1,0 +1,110 @@
+"""Evicts a leader as stale if the rest of its gang gets no nodes from an autoscaler.
+
+The clock runs from the creation of the last later pod, and the pause before the next lone start is in the gang's
+EvictionRecord, so a restart changes neither.
+"""
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
+from dra_scheduling.cycle.gang_health.gang_timers import GangTimers
+from dra_scheduling.cycle.gang_health.lone_leaders import may_have_autoscaler
+from dra_scheduling.cycle.gang_health.stale_gangs import AwaitsNode
+from dra_scheduling.gangs.leader_holds import holds_of
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.members.reached_minimums import running_members
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.opt_in import asks_for_devices
+from dra_scheduling.jobs.run_times import start_of
+from dra_scheduling.jobs.staleness import grace_of, stale_parts
+from dra_scheduling.model.eviction_events import EvictionCause
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.gangs.autoscaled import LAUNCH_SECONDS
+from dra_scheduling.provisioning.gangs.waiting import pending_members
+from dra_scheduling.settings.table import AutoscalerMode
+from dra_scheduling.victims.eviction_backoff import group_record_key, is_being_evicted, next_lone_start
+
+CHECK_SECONDS = 30.0
+
+
+class IdleLeaders(GangTimers):
+    """The clocks of the leaders whose later pods wait. `grace` is for gangs that have no grace period of their own."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        evictions: DecidedEvictions,
+        awaits_node: AwaitsNode,
+        due: Sequence[tuple[JobKey, float]],
+        *,
+        grace: float,
+        mode: AutoscalerMode,
+    ) -> None:
+        super().__init__(due)
+        self._cluster, self._evictions, self._awaits_node = cluster, evictions, awaits_node
+        self._grace, self._mode = grace, mode
+        cluster.jobs.group_watchers.append(self._touch)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the times of the checks."""
+        return {"idle_leaders": tuple(self._due.items())}
+
+    def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
+        """Start over, and let the later pods be tried before any leader is evicted."""
+        self.now, self._due, self._next = now, {}, math.inf
+        for job in self._cluster.jobs:
+            self._touch(job.key)
+
+    def _touch(self, key: JobKey) -> None:
+        if not self._cluster.jobs.starting_leaves(key):
+            self._due.pop(key, None)
+        elif key not in self._due and may_have_autoscaler(self._cluster, self._mode):
+            self._check_by(key, self.now + CHECK_SECONDS)
+
+    def _check(self, key: JobKey) -> Iterator[EvictionRequest]:
+        cluster, jobs, now = self._cluster, self._cluster.jobs, self.now
+        job, leaves = jobs.get(key), jobs.starting_leaves(key)
+        if job is None or not leaves or not (leaders := running_members(jobs, job)):
+            return
+        # A pod in another leaf follows no leader: it may be the growth of a gang that works.
+        pending = (pod for pod in pending_members(cluster, job) if not is_stand_in(pod))
+        later = [pod for pod in pending if jobs.leaf_of(job, pod) in leaves]
+        since = max((seconds_of(pod.metadata.creation_timestamp) or now for pod in later), default=now)
+        since = max(since, *(start_of(pod, now) for pod in leaders))
+        if (end := since + LAUNCH_SECONDS + grace_of(job, self._grace)) == math.inf:
+            return
+        self._check_by(key, max(end, now + CHECK_SECONDS))
+        if now < end or (now < end + LAUNCH_SECONDS and any(self._awaits_node(pod, now) for pod in later)):
+            return
+        if self._is_stuck(job, leaders, later) and self._may_go(leaders):
+            start = next_lone_start(cluster.eviction_records.get(group_record_key(key)), now)
+            lack = f"the later pods of {key} have had no room since {time_of(since)}"
+            message = f"{lack}; until {start.retry_at}, its leader starts only with room for all"
+            eviction = EvictionRequest(key, tuple(leaders), message, EvictionCause.STALE)
+            if self._evictions.passes(eviction, now):
+                self._evictions.note_lone_start(leaders[0], start, now)
+                yield eviction
+
+    def _is_stuck(self, job: Job, leaders: Sequence[Pod], later: Sequence[Pod]) -> bool:
+        """Whether no place is held or on its way. A gang that has lost a member is left to `StaleGangs`."""
+        cluster, jobs = self._cluster, self._cluster.jobs
+        return not (
+            job.fault is not None
+            or job.root.is_satisfied(jobs.tally(job).counts)
+            or jobs.completed(job)
+            or any(cluster.placements.plan_of(pod.metadata.uid) for pod in later)
+            or holds_of(cluster, job.key)
+            or is_being_evicted(cluster, job.key)
+            or stale_parts(jobs, job, leaders, cluster.reached_minimums.get(job.key))
+        )
+
+    def _may_go(self, leaders: Sequence[Pod]) -> bool:
+        """Whether that frees devices, and all come back without the last retry of a Job."""
+        jobs, opt_in = self._cluster.jobs, self._cluster.opt_in
+        return any(asks_for_devices(pod, opt_in.terms) for pod in leaders) and all(
+            jobs.comes_back(pod) and len(leaders) < jobs.retries_left(pod) for pod in leaders
+        )

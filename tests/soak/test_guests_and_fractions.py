@@ -1,0 +1,71 @@
+"""Guests, and fractions of GPUs under Kueue: small plans hold, and planted faults do not."""
+
+import pytest
+
+from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.plans import ANNOTATION, GUEST, KUEUE, OWN_CLAIM, Step, Wish
+from dra_soak.plans import FIRST_WITH_GUESTS, REFUSING, SoakPlan, soak_plan
+from dra_soak.planted import PLANTED
+from dra_soak.play import play
+
+
+def plan(*wishes: Wish, steps: tuple[Step, ...] = ()) -> SoakPlan:
+    nodes, queues = (NodeSet("n0", 4, has_dra=True, rack=1),), (QueueSet("a", 4),)
+    submits = (Step(5 + 5 * index, "submit", one.name) for index, one in enumerate(wishes))
+    settings = (("DRA_LEASE_SECONDS", "90"),)
+    return SoakPlan(FIRST_WITH_GUESTS, nodes, queues, wishes, (*submits, *steps), settings=settings)
+
+
+LOW = Wish("low", "Pod", "a", "low", gpus=4, source=GUEST)
+# Only the second guest may evict the first.
+GUESTS = plan(LOW, Wish("queued", "Pod", "a", gpus=4), LOW._replace(name="high", priority="high"))
+FAULTY = plan(LOW._replace(kind="Deployment"), steps=(Step(20, "taint", "low"),))
+DRIFTED = plan(LOW._replace(kind="Deployment", size=2), steps=(Step(90, "drift"),))._replace(machines=2)
+SHARE = Wish("uncounted", "Gang", "a", gpus=0.5, size=2, has_claims=True, source=KUEUE, share_by=ANNOTATION)
+WARNED = plan(SHARE, SHARE._replace(name="claimed", share_by=OWN_CLAIM), SHARE._replace(name="queued", source=""))
+REFUSED = WARNED._replace(settings=(*WARNED.settings, REFUSING))
+
+CASES = {
+    "no-guests": (GUESTS, "right", "guests only preempt"),
+    "faulty-guest": (FAULTY, "right", "low-0"),
+    "drained-guest": (DRIFTED, "right", "a guest"),
+    "silent-fraction": (WARNED, "fraction", "without the warning"),
+    "any-fraction": (WARNED, "fraction", "though a quota counts it"),
+    "unrefused-fraction": (REFUSED, "fraction", "is refused"),
+    "kept-template": (WARNED, "leak", "gpu-fraction-0.5"),
+}
+
+
+@pytest.mark.parametrize(
+    ("case", "counted"),
+    [
+        (GUESTS, {"guests: binds": 2, "evictions": 1}),
+        (FAULTY, {"guests: binds": 1, "evictions": 0}),
+        (DRIFTED, {"guests: binds": 2, "evictions": 0}),
+        (WARNED, {"kueue: warned fractions": 2, "binds": 6 + 4}),
+        (REFUSED, {"kueue: refused fractions": 2, "kueue: warned fractions": 0, "binds": 4 + 4}),
+    ],
+    ids=["guests", "faulty", "drifted", "warned", "refused"],
+)
+def test_the_invariants_hold(case: SoakPlan, counted: dict[str, int]) -> None:
+    outcome = play(case)
+
+    assert outcome.violation is None
+    assert {name: outcome.counts[name] for name in counted} == counted
+
+
+@pytest.mark.parametrize("plant", CASES)
+def test_a_planted_fault_breaks_an_invariant(plant: str) -> None:
+    case, invariant, text = CASES[plant]
+    with PLANTED[plant].patched():
+        violation = play(case).violation
+
+    assert violation is not None
+    assert (violation.invariant, text in violation.text) == (invariant, True), violation
+
+
+def test_some_seeds_have_both_beside_a_second_scheduler_and_an_autoscaler() -> None:
+    plans = [soak_plan(seed) for seed in range(FIRST_WITH_GUESTS, FIRST_WITH_GUESTS + 60)]
+    full = [one for one in plans if one.rival and one.node_group and any(wish.source == GUEST for wish in one.wishes)]
+
+    assert {bool(one.refused) for one in full if any(wish.share_by for wish in one.wishes)} == {False, True}
