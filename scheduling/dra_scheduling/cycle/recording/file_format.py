@@ -32,7 +32,7 @@ from dra_scheduling.wire.faults import fault_of, missing_field
 FORMAT = "dra-scheduler/recording/v1"
 WORD = re.compile(r"[\w.:/+-]{0,253}")
 """What an annotation of a pod must be to be recorded: decisions read names, numbers and durations only."""
-_OF_REASON = ("reason", "message", "nodes", "asides")
+_OF_REASON = ("reason", "message", "nodes")
 _LEFT_OUT = frozenset({LAST_APPLIED_ANNOTATION, *UNRECORDED})
 
 Json = dict[str, Any]
@@ -49,7 +49,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class DecideCall(msgspec.Struct, frozen=True, kw_only=True):
-    """A call of `decide` and its result, as bytes that can be compared. `late` are searches that a clock has ended."""
+    """A call of `decide` and its result, as JSON. `late` are searches that a clock has ended."""
 
     steps: int
     late: tuple[LateCall, ...]
