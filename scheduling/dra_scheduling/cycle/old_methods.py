@@ -1,9 +1,9 @@
-"""Deprecated methods of `Scheduler`, which only old programs call."""
+"""Deprecated methods of `Scheduler` and its queue, which only old programs call."""
 
 from collections.abc import Iterable
 from typing import Any
 
-from dra_deprecated.old_members import warn
+from dra_deprecated.old_members import OldAttribute, warn
 from dra_scheduling.model.pods import Pod
 
 
@@ -15,4 +15,31 @@ class OldScheduler:
         warn("Scheduler", "pass_over", "freeze")
         for pod in pods:
             if self.cluster.jobs.job_of(pod).key not in self.cluster.reservations.terms:
-                self._loop.pods.queue.withdraw(pod.metadata.uid)
+                self._loop.pods.queue.delete(pod.metadata.uid)
+
+
+class OldSchedulingQueue:
+    """The earlier verbs of `SchedulingQueue`."""
+
+    admit_paced = OldAttribute("admit_limited")
+    arrival = OldAttribute("arrival_or_zero")
+    count_turn = OldAttribute("count_attempt")
+    failed = OldAttribute("back_off")
+    hand_over = OldAttribute("drain")
+    lull = OldAttribute("deactivate")
+    offer = OldAttribute("push_or_update")
+    pace = OldAttribute("rate_limit")
+    pacing = OldAttribute("rate_limiter")
+    put_back = OldAttribute("requeue")
+    resume = OldAttribute("activate")
+    rouse = OldAttribute("activate_entry")
+    settle = OldAttribute("done")
+    take = OldAttribute("pop")
+    take_waiting = OldAttribute("pop_these")
+    unseat = OldAttribute("leave_set")
+    withdraw = OldAttribute("delete")
+
+    def is_current(self: Any, ticket: int, uid: str) -> bool:
+        """Whether the pod is still in the state for which it got the ticket."""
+        warn("SchedulingQueue", "is_current", "the ticket of its entry")
+        return uid in self and bool(self[uid].ticket == ticket)

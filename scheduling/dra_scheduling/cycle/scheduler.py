@@ -157,7 +157,7 @@ class Scheduler(OldScheduler):
     def freeze(self, pods: Iterable[Pod]) -> None:
         """Take any pending pods out of the queue until they change. If there is one, all reservations stay for good."""
         for pod in pods:
-            self._loop.pods.queue.withdraw(pod.metadata.uid)
+            self._loop.pods.queue.delete(pod.metadata.uid)
             self._loop.reservations.stop_reviews()
 
     def next_time(self) -> float | None:

@@ -105,7 +105,7 @@ class JobAttempts:
         if searches.has_plan:
             # They have had no attempt since their plan began.
             known = {one.pod.metadata.uid: one for one in provisioner.take_these(searches.by_key[PLAN].uids)}
-            for pod in self._pods.queue.take_waiting(known):
+            for pod in self._pods.queue.pop_these(known):
                 found[pod.metadata.uid] = replace(known[pod.metadata.uid], pod=pod)
         else:
             yield from self._last_attempts(provisioner, found, now)
@@ -144,7 +144,7 @@ class JobAttempts:
         """Yield the steps of trying the pods of a plan on the nodes. Once that takes long, their last refusals hold."""
         known = {} if self._searches.patience is None else provisioner.gathered
         is_long = foreground_deadline(self._deadlines, self._searches.patience)
-        for pod in in_job_order(self.cluster, self._pods.queue.take_waiting(provisioner.take(now)), found):
+        for pod in in_job_order(self.cluster, self._pods.queue.pop_these(provisioner.take(now)), found):
             uid = pod.metadata.uid
             if uid in self.refused:
                 found.setdefault(uid, self.refused[uid])
@@ -241,7 +241,7 @@ class JobAttempts:
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)
-            self._pods.queue.failed(pod.metadata.uid, 1, now)
+            self._pods.queue.back_off(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
         remarks = (*remarks_on(self.cluster, found), self._lost.remark(found) if self._lost else None)
@@ -256,7 +256,7 @@ class JobAttempts:
                 self._reservations.note(outcome, now)
         if pod.metadata.uid not in outcomes:
             # The minimum was met without it, so it has another attempt as surplus.
-            self._pods.queue.put_back((pod,), now)
+            self._pods.queue.requeue((pod,), now)
         return steps
 
     def has_place(self, pods: Sequence[Pod]) -> bool:

@@ -136,7 +136,7 @@ class PendingPods(LoopPart):
 
     def settle(self, outcome: Outcome | Nominated, now: float) -> None:
         """Put the pod where its outcome says."""
-        self.queue.settle(outcome, now)
+        self.queue.done(outcome, now)
         if (entry := self.queue.entry(outcome.pod)) is not None:
             self.queue.assign(entry, *self._tenant_of(entry.pod))
         if isinstance(outcome, Assignment):
@@ -157,7 +157,7 @@ class PendingPods(LoopPart):
     def pause(self, key: ObjectKey, uid: str, now: float) -> None:
         """Let a pod back off whose decision could not be written, if it is still there."""
         if self._is_there(key, uid):
-            self.queue.failed(uid, 1, now)
+            self.queue.back_off(uid, 1, now)
 
     def evicts_from(self, pod: Pod) -> float:
         """Return from when on the pod may evict. Each bind that fails lets its victims back in, to be evicted again."""
@@ -197,7 +197,7 @@ class PendingPods(LoopPart):
             most = 1 if request.refused_victim else MOST_FAILURES
             # Not later than now, whatever the binder's clock says.
             when = min(now, seconds_of(request.status.last_attempt_time) or now)
-            self.queue.failed(request.pod_uid, request.status.failed_attempts, when, most)
+            self.queue.back_off(request.pod_uid, request.status.failed_attempts, when, most)
             if request.spec.volume_bindings:
                 before = self.failed_nodes.get(request.pod_uid, ())
                 self.failed_nodes[request.pod_uid] = with_failure(before, request.spec.selected_node)
@@ -212,8 +212,8 @@ class PendingPods(LoopPart):
         if pod is None:
             return
         if self._cluster.is_pending(pod):
-            self.queue.offer(pod, now, *self._tenant_of(pod))
+            self.queue.push_or_update(pod, now, *self._tenant_of(pod))
         elif pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
             self.forget(pod.metadata.uid)
         else:
-            self.queue.withdraw(pod.metadata.uid)
+            self.queue.delete(pod.metadata.uid)
