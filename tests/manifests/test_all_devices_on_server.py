@@ -102,8 +102,9 @@ def test_both_namespaces_get_freed_gpus_in_turn(admin, seen, way, queue, request
         world.create(merged(body, {"metadata": {"labels": {"kai.scheduler/queue": "team"} if world is team else {}}}))
         if number < FREED:
             world.bound(name)
-    for world, name in pods[FREED:]:
-        world.pending(name, "0/2 nodes")
+        else:
+            # Creation times have whole seconds, so pods that the scheduler sees together would be of one age.
+            world.pending(name, "0/2 nodes")
     other.pod("web", schedulerName=KUBE)
     other.bound("web")
 

@@ -88,5 +88,15 @@ subjects:
 {{- /* Without a kubelet, Helm would wait for the Job in vain. From `helm template`, kubectl would run it at once. */}}
 {{- define "dra.hasUninstallHook" -}}
 {{- $enabled := dig "enabled" "auto" (.Values.uninstallHook | default dict) | toString }}
-{{- if or (eq $enabled "true") (and (eq $enabled "auto") (lookup "coordination.k8s.io/v1" "Lease" "kube-node-lease" "").items) }}true{{ end }}
+{{- $wanted := eq $enabled "true" }}
+{{- if eq $enabled "auto" }}
+{{- range (lookup "coordination.k8s.io/v1" "Lease" "kube-node-lease" "").items }}
+{{- if not $wanted }}
+{{- $node := lookup "v1" "Node" "" .metadata.name }}
+{{- $isSimulated := or (hasPrefix "kwok://" (dig "spec" "providerID" "" $node)) (dig "metadata" "annotations" "kwok.x-k8s.io/node" "" $node) }}
+{{- $wanted = not $isSimulated }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $wanted }}true{{ end }}
 {{- end }}
