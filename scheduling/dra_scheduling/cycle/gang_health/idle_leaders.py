@@ -29,6 +29,8 @@ from dra_scheduling.settings.table import AutoscalerMode
 from dra_scheduling.victims.eviction_backoff import group_record_key, is_being_evicted, next_lone_start
 
 CHECK_SECONDS = 30.0
+FOLLOW_SECONDS = 300.0
+"""The Job controller tries every minute to create the pods that follow an exclusive Job's first one."""
 
 
 class IdleLeaders(GangTimers):
@@ -96,10 +98,20 @@ class IdleLeaders(GangTimers):
             job.fault is not None
             or job.root.is_satisfied(jobs.tally(job).counts)
             or jobs.completed(job)
+            or self._has_worked_alone(job, leaders, later)
             or any(cluster.placements.plan_of(pod.metadata.uid) for pod in later)
             or holds_of(cluster, job.key)
             or is_being_evicted(cluster, job.key)
             or stale_parts(jobs, job, leaders, cluster.reached_minimums.get(job.key))
+        )
+
+    def _has_worked_alone(self, job: Job, leaders: Sequence[Pod], later: Sequence[Pod]) -> bool:
+        """Whether the pods came so long after the first of their own leaf that they are its growth."""
+        leaf_of, now = self._cluster.jobs.leaf_of, self.now
+        starts = {leaf_of(job, pod): start_of(pod, now) for pod in leaders}
+        return all(
+            seconds_of(pod.metadata.creation_timestamp) > starts.get(leaf_of(job, pod), math.inf) + FOLLOW_SECONDS
+            for pod in later
         )
 
     def _may_go(self, leaders: Sequence[Pod]) -> bool:

@@ -275,6 +275,18 @@ def test_a_working_gang_that_grows_beyond_its_room_is_no_lone_leader():
     assert run.running_after(60, "w-rest-0-2") == 3
 
 
+@pytest.mark.parametrize(("minutes_alone", "running"), [(1, 0), (6, 1)])
+def test_an_exclusive_job_that_has_worked_with_one_pod_keeps_it_when_it_grows(minutes_alone, running):
+    exclusive = {"annotations": {"alpha.jobset.sigs.k8s.io/exclusive-topology": "kubernetes.io/hostname"}}
+    run, grown = (OnMachine(kind="jobset", jobs={"all": {"pods": pods, **exclusive}}) for pods in (1, 2))
+    assert run.running_after(minutes_alone, "w-*") == 1
+    grown.running_after(0, "w-*")
+    run.to_come = grown.to_come
+    run.played.api.put(*grown.played.api.of(PodGroup))
+
+    assert run.running_after(60, "w-all-0-1") == running
+
+
 def test_launches_give_a_lone_leader_twenty_more_minutes_at_most():
     run = alone()
     run.running_after(10, "w-0-*")
