@@ -4,7 +4,6 @@ The members of a gang are marked so that the binder keeps them together, and `bi
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import nullcontext
 
 from msgspec.structs import replace
 
@@ -230,11 +229,8 @@ def allocate_gang(
     leader = "" if all(map(is_stand_in, pods)) else _awaited_member(cluster, job)
     if isinstance(leader, Refusal):
         return [waiting(pod, leader) for pod in pods], 0
-    outer = cluster.open_statement
-    with cluster.statement() if outer is None else nullcontext(outer) as trial:
-        start = trial.checkpoint()
+    with cluster.statement() as trial:
         found = search.place_job(cluster, trial, pods, budget, hints)
-        trial.rollback(start)
     names = tuple(sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod)))
     gang, promise_of = names if len(names) > 1 else (), cluster.placements.promise_of
     placed = [

@@ -274,8 +274,12 @@ class ReservedNodes:
 
     def refresh(self) -> None:
         """Forget the ranks if charges or shares have changed, other than by trial."""
-        if not self._book.is_in_trial and self._revisions != (revisions := self._shares.revisions):
-            self._ranks, self._revisions = {}, revisions
+        if not self._book.is_in_trial and self._revisions != self._shares.revisions:
+            self.rank_anew()
+
+    def rank_anew(self) -> None:
+        """Forget the ranks. A trial calls this if its changes so far are to count for them."""
+        self._ranks, self._revisions = {}, self._shares.revisions
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
         """Return what the pod's attempt adds to the charges of its queue."""

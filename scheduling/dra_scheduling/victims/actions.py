@@ -68,7 +68,7 @@ def find_victims(
     turn: SearchAttempt = FIRST_ATTEMPT,
     is_late: IsLate = never,
 ) -> SearchResult:
-    """Return who would have to go for the job. The cluster stays as it is; no statement may be open."""
+    """Return who would have to go for the job. The cluster stays as it is."""
     cluster, ended = occupants.cluster, frozenset[str]()
 
     def search(job: Preemptor) -> SearchResult:

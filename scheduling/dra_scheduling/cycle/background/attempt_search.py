@@ -12,7 +12,6 @@ and keeps its promise until then. If the search found victims, the loop first ma
 """
 
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
@@ -80,8 +79,7 @@ class ForegroundSearch(PlaceSearch):
         """Return what the nodes say to the pod, and the steps."""
         found = self._result
         if found is not None and found.places:
-            outer = cluster.open_statement
-            with cluster.statement() if outer is None else nullcontext(outer) as trial:
+            with cluster.statement() as trial:
                 placed = checked_places(cluster, trial, found.places, (pod,))
             if placed:
                 return pod_without_borrowing(cluster, placed[0], self._short(budget), hints)

@@ -18,7 +18,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of, only_devices
 from dra_scheduling.cluster.pod_placement import NodeHints
-from dra_scheduling.cluster.statement import EVICTED_AT, EvictedAs
+from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import NewBudget
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.gangs.job_placement import place_job
@@ -69,7 +69,7 @@ class SpareTrial:
         return [one for one in found.refusals if isinstance(one, Refused)]
 
     def members_leaving(self) -> AbstractContextManager[None]:
-        """Let the members that still run be terminating within the block. No statement may be open."""
+        """Let the members that still run be terminating within the block."""
         return terminating(self._cluster, list(filter(is_alive, self._formers)))
 
     def holds_at(self, places: Iterable[Assignment], awaited: Iterable[str]) -> list[Hold]:
@@ -98,33 +98,24 @@ class SpareTrial:
 @contextmanager
 def spare_trial(cluster: Cluster, job: Job, holds: Sequence[Hold], now: float) -> Iterator[SpareTrial]:
     """Let a pending stand-in take the place of each of these holds within the block."""
-    booked = [one for one in holds if cluster.holds.get(one.key) is not None]
     created = time_of(now)
     lost = [
         Pod(replace(one.pod.metadata, creation_timestamp=created), replace(one.pod.spec, volumes=one.volumes))
         for one in holds
         if one.pod
     ]
-    cluster.holds.lift(booked)
-    try:
-        with standing_in(cluster, lost) as pods:
-            yield SpareTrial(cluster, job, holds, pods)
-    finally:
-        cluster.holds.put(*booked)
+    with standing_in(cluster, lost) as pods, cluster.statement():
+        cluster.holds.lift(holds)
+        yield SpareTrial(cluster, job, holds, pods)
 
 
 @contextmanager
 def terminating(cluster: Cluster, running: Sequence[Pod]) -> Iterator[None]:
-    """Let these pods be terminating within the block. No statement may be open."""
-    at = cluster.placements
-    for pod in running:
-        leaving = replace(pod, metadata=replace(pod.metadata, deletion_timestamp=EVICTED_AT))
-        at.put(leaving, at.plan_of(pod.metadata.uid))
-    try:
-        yield
-    finally:
+    """Let these pods be terminating, in a statement around the block."""
+    with cluster.statement() as trial:
         for pod in running:
-            at.put(pod, at.plan_of(pod.metadata.uid))
+            trial.evict(pod, EvictedAs.TERMINATING)
+        yield
 
 
 def _needs_binder(found: Victims) -> bool:
