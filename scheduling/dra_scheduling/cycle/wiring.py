@@ -177,7 +177,15 @@ class Wiring:
         spares = SpareSearch(cluster, preemption, makes_nodes=self.provisioner is not None)
         due = known.spares, known.gang_moves
         self.repair = GangRepair(
-            cluster, self.replacements, spares, self.evictions, due, grace=grace, deadlines=deadlines, reporter=reporter
+            cluster,
+            self.replacements,
+            spares,
+            self.evictions,
+            due,
+            grace=grace,
+            deadlines=deadlines,
+            reporter=reporter,
+            promised=known.spare_promises,
         )
         cooldown = settings.cooldown_seconds
         unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None
@@ -202,6 +210,7 @@ class Wiring:
             # Before `repair`, which asks it for the gangs that want a spare.
             self.replacements,
             self.repair,
+            self.repair.promises,
             None if self.provisioner is None else NewNodes(self.provisioner, pods, reporter, self.searches),
             self.vanished,
             promises,

@@ -46,7 +46,7 @@ class Plans:
         self._on_victim = on_victim
         self.get = self._plans.get
         self.victims = Counter[str]()
-        """The UIDs of the pods that promises evict, or that make room for a spare."""
+        """The UIDs of the pods that promises evict."""
 
     def __iter__(self) -> Iterator[PlannedPlacement]:
         return iter(self._plans.values())
@@ -72,11 +72,11 @@ class Plans:
                 del self._awaiting[awaited][uid]
                 if not self._awaiting[awaited]:
                     del self._awaiting[awaited]
-            self._count_victims(before.assignment.promise, -1)
+            self.count_victims(before.assignment.promise, -1)
         if plan is not None and plan.promise is not None:
             for awaited in _awaited(plan.promise):
                 self._awaiting.setdefault(awaited, {})[uid] = plan.promise
-            self._count_victims(plan.assignment.promise, 1)
+            self.count_victims(plan.assignment.promise, 1)
 
     def follow(self, pod: Pod, before: BindRequest | None, request: BindRequest | None) -> None:
         """Take note that the pod's own BindRequest has changed from `before`; None stands for none.
@@ -104,7 +104,8 @@ class Plans:
             del self.victims[uid]
         self._on_victim(uid)
 
-    def _count_victims(self, terms: BindPromise | None, change: int) -> None:
+    def count_victims(self, terms: BindPromise | None, change: int) -> None:
+        """Count more or fewer promises with these terms."""
         for victim in () if terms is None else terms.victims:
             self.count_victim(victim.uid, change)
 

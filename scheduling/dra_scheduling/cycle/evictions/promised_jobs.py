@@ -252,8 +252,12 @@ class PromisedJobs(LoopPart):
             self._wasted.ended(assignment.pod.metadata.uid)
             self._wasted.promised((assignment,))
             self._placements.promise(as_promise(assignment))
-            self._made[assignment.pod.metadata.uid] = assignment
+            self.store(assignment)
         return self._waiting(pods, refused)
+
+    def store(self, assignment: Assignment) -> None:
+        """Have a promise written as a BindRequest."""
+        self._made[assignment.pod.metadata.uid] = assignment
 
     def clear_way(self, found: Victims, now: float) -> Victims:
         """End the holds and nominations among the victims, hold the places of moved ones, and return the pods."""

@@ -3,8 +3,7 @@
 Victims are a last resort. None are sought while the loss or its replacement is uncertain, while real replacements can
 preempt by themselves, or while a new node or the end of an abandoned bind would do. `repair` decides when this runs.
 
-The scheduler itself evicts for a replacement that does not exist yet: a promise needs a pod, and waiting for one would
-add two grace periods. The replacement's hold covers the victims' place.
+Victims go before the replacement exists, since waiting for it would add two grace periods.
 """
 
 from collections import Counter
@@ -118,8 +117,8 @@ def terminating(cluster: Cluster, running: Sequence[Pod]) -> Iterator[None]:
         yield
 
 
-def _needs_binder(found: Victims) -> bool:
-    """Whether it goes past a budget or takes claims from a group. Only the binder may, for a real replacement."""
+def _needs_real_pod(found: Victims) -> bool:
+    """Whether it goes past a budget or takes claims from a group. Only a real replacement may do that."""
     return bool(found.violating) or any(claim.reserving_group for one in found.pods for claim in one.claims)
 
 
@@ -161,7 +160,7 @@ class SpareSearch:
             return None
         preemptor = waiting_preemptor(cluster, [*pending, *successors])
         found = None if preemptor is None else self.preemption.checked(preemptor, now, budget.is_late).victims
-        return None if found is None or _needs_binder(found) else found
+        return None if found is None or _needs_real_pod(found) else found
 
     @property
     def _prefers_node(self) -> bool:
@@ -197,7 +196,7 @@ class SpareSearch:
             result = None if preemptor is None else preemption.checked(preemptor, now, budget.is_late)
         if preemptor is not None and result is not None:
             if (found := result.victims) is not None:
-                return None if _needs_binder(found) else found
+                return None if _needs_real_pod(found) else found
             is_final &= not (result.searched or result.is_delayed)
         if is_final and trial.is_conclusive:
             cluster.repairs.set_blocked(trial.job.key, is_blocked=True)
