@@ -11,6 +11,7 @@ from dra_scheduling.allocation.refusals import (
     stored_device_reason,
     without_subject,
 )
+from dra_scheduling.basics.old_wording import stored_text_of_equal
 from dra_scheduling.basics.refusals import ClusterEvent, fold, one_line, read_line
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
@@ -42,7 +43,7 @@ from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_events import PREEMPTED, preempted_by, preempted_for_spare, read_preemption
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain, stored_text_of_equal
+from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain
 from dra_scheduling.victims.mass_fault_guard import CALMING, MassFault, stored_guard
 from dra_scheduling.volumes.pod_volumes import missing_claim
 from dra_scheduling.wire import read, read_as

@@ -19,7 +19,6 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_pages import queue_test
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.refusals import without_steps
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.claims import ResourceClaim
@@ -128,11 +127,10 @@ def _verdicts(snapshot: Snapshot, request: PageRequest, report: JobReport) -> di
     groups.sort(key=lambda one: not one.fits and nearest not in one.names)
     types = [one for one in found.supply.groups if not one.view.is_foreign] if found.supply else []
     requests = next((one.view.requests for one in found.nodes if one.view.requests), ())
-    unfinished = found.unfinished
 
     def short(message: str) -> str:
         """Leave out what the page says once, above all verdicts."""
-        return without_steps(snapshot.cluster.jobs.named(without_requests(message, requests)), unfinished)
+        return snapshot.cluster.jobs.named(without_requests(message, requests))
 
     return {
         "requests": requests,

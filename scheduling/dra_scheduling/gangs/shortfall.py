@@ -5,9 +5,10 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
@@ -151,8 +152,8 @@ class NextStep:
         if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
             # It has no condition of its own that could say this.
             why = self.unready[stand_in.key]
-            message = self.job.key.sentence(f"waits for pod {stand_in.metadata.name}: {why.message}")
-            return Refusal(reason=why.reason, message=message, wake=why.wake | ClusterEvent.MEMBERS, facts=why.facts)
+            lead = self.job.key.sentence(f"waits for pod {stand_in.metadata.name}: ")
+            return framed(replace(why, wake=why.wake | ClusterEvent.MEMBERS, facts=replace(why.facts, lead=lead)), lead)
         while child := next((one for one in group.children if not one.is_satisfied(counts)), None):
             group = child
         # Without the present number: each new pod would rewrite the condition of all others.

@@ -4,7 +4,6 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping
 from types import MappingProxyType
 
 import msgspec
-from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims import validation
 from dra_scheduling.allocation.claims.query import ClaimQuery
@@ -12,7 +11,7 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import Called, NotCompiled
 from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.basics.features import DEFAULT_FEATURES, PRIORITIZED_LIST, Features
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import Refusal, framed
 from dra_scheduling.devices import INCOMPLETE, INVALID, PoolOnNode
 from dra_scheduling.model.claims import DeviceSubRequest, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.ids import ObjectKey
@@ -110,7 +109,7 @@ def validated(
 
 def with_known_phrase(refusal: Refusal, phrase: str) -> Refusal:
     """Return the refusal with the phrase that people look for."""
-    return replace(refusal, message=f"{phrase}: {refusal.message}")
+    return framed(refusal, f"{phrase}: ")
 
 
 def pool_problem_text(pools: Iterable[PoolOnNode]) -> str:

@@ -16,7 +16,7 @@ from dra_cli.reports.explain.wait_summary import WaitSummary
 from dra_cli.reports.instance_type_tables import reasons_text, supply_blocks
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Paragraph, Table, paragraph
-from dra_scheduling.basics.refusals import one_line, without_steps
+from dra_scheduling.basics.refusals import one_line
 from dra_scheduling.basics.resources import amount_text
 
 MOST_SHOWN = 20
@@ -64,10 +64,7 @@ def detail_blocks(explanation: Explanation, named: Callable[[str], str] = str) -
         *(_refusals(explanation) if explanation.reasons else _verdicts(explanation, requests)),
         *([] if explanation.source is None else [str(explanation.source)]),
     ]
-    unfinished = explanation.unfinished
-    return [
-        _tidied(one, lambda text: without_steps(named(without_requests(text, requests)), unfinished)) for one in blocks
-    ]
+    return [_tidied(one, lambda text: named(without_requests(text, requests))) for one in blocks]
 
 
 def _refusals(explanation: Explanation) -> list[Block]:

@@ -87,15 +87,6 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
         """What would lift `reasons`, as far as it is known."""
         return [POD_REMEDIES[one.reason] for one in self.reasons if one.reason in POD_REMEDIES]
 
-    @property
-    def unfinished(self) -> list[Refusal]:
-        """The refusals of searches that have run out of steps, on nodes and on nodes to be."""
-        supply = self.supply or ProvisioningExplanation()
-        of_nodes = (each for one in self.nodes for each in one.view.refusals)
-        of_types = (each for one in supply.groups for each in one.view.refusals)
-        every = (*of_nodes, *of_types, *(one.refusal for one in supply.hosts), *supply.refusals)
-        return [one for one in every if one and one.facts.steps]
-
 
 class Listener:
     """A listener for one pod while pods are decided; `explanation` is None until it came."""

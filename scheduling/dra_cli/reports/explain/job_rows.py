@@ -16,7 +16,7 @@ from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Refused, parts_of
+from dra_scheduling.state.assignments import Refused
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -63,7 +63,6 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
     has_no_queue = not job.manager and cluster.queues.refusal(job.queue) is not None
     search = SearchResult(message=awaited) if awaited or has_no_queue else _search(kept, tried, settings, now)
     victims = None if search.victims is None else choice_of(cluster, search.victims)
-    why_not = "; ".join(one.forms[-1] for one in parts_of(search.message, search.parts))
     return JobExplanation(
         name=job_title(cluster, pod),
         queue=job.queue if cluster.queues and not job.manager else None,
@@ -71,7 +70,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         guest=job.is_guest,
         preemptible=not job.admitted_by and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
-        preemption=cluster.jobs.named(why_not) if victims is None else choice_text(victims),
+        preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
         victims=victims,
     )
 

@@ -7,7 +7,7 @@ from dra_cli.reports.explain.request_counts import RequestCount
 from dra_cli.reports.wait_causes import NO_SUCH_DEVICE, devices_text, free_text, shortage_text
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET, without_subject
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.refusals import Refusal, fold
+from dra_scheduling.basics.refusals import Refusal, as_reason
 from dra_scheduling.basics.resources import amount_text, in_base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.wait_messages import unserved_in
@@ -53,7 +53,7 @@ def nodes_cause(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup], who: st
         return f"{who} {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=is_busy)}"
     if refusal.reason == OUT_OF_BUDGET:
         return "the search for its devices has not found an answer in time"
-    said = refusal.after_name or without_subject(fold([refusal])[0].message, has_one_request=True)
+    said = refusal.after_name or without_subject(as_reason(refusal).message, has_one_request=True)
     return f"no node takes {'its pods' if who == EACH_POD else who}; the nearest is {group.view.node}: {said}"
 
 
@@ -124,15 +124,8 @@ def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
         return ""
     if (count.lacking_capacity and not _had(count)) or any(one.failed and not one.left for one in count.selectors):
         return ""
-    need, same = (
-        _need(view, count),
-        [
-            one
-            for each in groups
-            for one in each.view.requests
-            if one.request == count.request and one.claim == count.claim
-        ],
-    )
+    every = (other for group in groups for other in group.view.requests)
+    same = [other for other in every if (other.claim, other.request) == (count.claim, count.request)]
     most = max(map(_had, same))
     if _had(count) >= count.wanted:
         elsewhere = " where it may run" if any(one.available > count.available for one in same) else ""
@@ -144,7 +137,7 @@ def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
         left = f"{view.node}, the nearest node where it may run, has {_had(count) or 'none'}"
     else:
         left = f"no node has more than {most}" if most else NO_SUCH_DEVICE
-    return shortage_text(need, left, count.wanted)
+    return shortage_text(_need(view, count), left, count.wanted)
 
 
 def _room_shortage(

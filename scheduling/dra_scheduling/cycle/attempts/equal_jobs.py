@@ -137,7 +137,7 @@ class EqualJobs:
         for uid, entries in equal.jobs.items():
             if uid not in reported:
                 pods = [one.pod for one in entries]
-                said = refusal_of_equal(outcome, job, own, (job_of(pods[0]), pods)) if job.is_gang else outcome
+                said = refusal_of_equal(outcome, job, own, (job_of(pods[0]), pods))
                 yield from (replace(said, pod=pod) for pod in pods)
 
     def _seat(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetSeat | None:

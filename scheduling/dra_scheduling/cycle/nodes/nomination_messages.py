@@ -5,13 +5,15 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, FoldedReason, ReasonFacts, without_repeated_hints
+from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, FoldedReason, ReasonFacts, joined
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
+from dra_scheduling.provisioning.offering_backoff import LAUNCH_FAILED_LEAD
+from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Unschedulable, remarked
 
 NOMINATED = "Nominated"
@@ -35,10 +37,9 @@ def stored_nomination(message: str) -> WaitFor | None:
 
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
-    facts = ReasonFacts(optional=f" ({_pool_and_types(claim)})")
-    message = f"{WaitFor.NODE_CLAIM.value} {claim.name}{facts.optional}"
-    if answer := launch_answer(claim):
-        message += f", which is not launched yet: {answer}"
+    lead, answer = f"{WaitFor.NODE_CLAIM.value} {claim.name}", launch_answer(claim)
+    end = answer and f", which is not launched yet: {answer}"
+    message, facts = f"{lead} ({_pool_and_types(claim)}){end}", ReasonFacts(brief=lead + end)
     wake, place = _events_for(pod), place_in(claim, pod)
     reasons = (_reason(message, facts=facts),)
     return Nominated(pod=pod, message=message, reasons=reasons, wake=wake, node_claim=claim.name, place=place)
@@ -89,7 +90,8 @@ def not_launched(pod: Pod, claim: NodeClaim) -> Unschedulable:
     """Return the message for a pod whose NodeClaim could not be launched, until another one is made."""
     why = launch_answer(claim)
     message = f"no new node: NodeClaim {claim.name} was not launched, another one is made after a pause"
-    return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message, ReasonFacts(answer=why))
+    facts = ReasonFacts(cause=why and NO_NEW_NODE_LEAD + LAUNCH_FAILED_LEAD + why)
+    return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message, facts)
 
 
 def plan_failed(pod: Pod) -> Unschedulable:
@@ -99,8 +101,9 @@ def plan_failed(pod: Pod) -> Unschedulable:
 
 def combine(outcome: R, refused: Refused) -> R:
     """Return the refusal of the nodes followed by the refusal of the plan for a new one."""
-    both = remarked(outcome, RemarkKind.NEW_NODE, refused.message, refused.reasons)
-    return replace(both, message=without_repeated_hints(both.message, both.reasons), wake=outcome.wake | refused.wake)
+    has_asides = any(reason.asides for reason in refused.reasons)
+    text = NO_NEW_NODE_LEAD + joined(refused.reasons, outcome.reasons) if has_asides else refused.message
+    return replace(remarked(outcome, RemarkKind.NEW_NODE, text, refused.reasons), wake=outcome.wake | refused.wake)
 
 
 def _reason(message: str, reason: str = NOMINATED, facts: ReasonFacts = NO_FACTS) -> FoldedReason:

@@ -106,7 +106,9 @@ def read_line(line: bytes) -> KubernetesObject | RecordedMoment:
     try:
         if "object" in found and "event" not in found:
             return read(found["object"])
-        return RecordedMoment(at=float(found["at"]), content=_call(line) if "decide" in found else _event(found))
+        return RecordedMoment(
+            at=float(found["at"]), content=_call(found["decide"]) if "decide" in found else _event(found)
+        )
     except (KeyError, ValueError, TypeError) as error:
         raise InvalidRecordingError(_with_problem("expected an object, an event or a decision", error)) from error
 
@@ -227,19 +229,12 @@ def _result(found: Json) -> WriteResult:
     return WriteResult(found["result"])
 
 
-class _Call(msgspec.Struct):
-    steps: int
-    late: tuple[LateCall, ...]
-    decisions: msgspec.Raw
-
-
 class _CallLine(msgspec.Struct):
-    decide: _Call
+    decide: DecideCall
 
 
-def _call(line: bytes) -> DecideCall:
-    call = msgspec.json.decode(line, type=_CallLine).decide
-    return DecideCall(steps=call.steps, late=call.late, decisions=bytes(call.decisions))
+def _call(call: Json) -> DecideCall:
+    return msgspec.convert({"decide": call | {"decisions": _encoded(call["decisions"])}}, _CallLine).decide
 
 
 def _read(line: bytes) -> Json:

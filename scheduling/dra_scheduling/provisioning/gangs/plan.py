@@ -14,7 +14,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains
@@ -311,7 +311,7 @@ class GangPlan:
                 self._has_met_limit |= any(one.reason == LIMIT_REACHED.reason for one in verdict)
             domain = ", ".join(f"{key}={value}" for key, value in where.labels if value and key != HOSTNAME_LABEL)
             about = f"pod {asked.pod.metadata.name}{f' in {domain}' if domain else ''}"
-            self._note_obstacle(replace(verdict[0], message=f"{about}: {verdict[0].message}"), *verdict[1:])
+            self._note_obstacle(framed(verdict[0], f"{about}: "), *verdict[1:])
         return verdict
 
     def _count(self, leaf: str, asked: PendingPod, nomination: Nomination) -> None:

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import NO_MATCH
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short, nearest_of
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_short, nearest_of, wake_of
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.fit.plugins.taint_toleration import AVOIDING_EFFECT, taint_text, untolerated
 from dra_scheduling.model.pods import Pod
@@ -115,13 +115,10 @@ def merge(said: Iterable[tuple[RefusalSource, Refusal]]) -> tuple[Refusal, ...]:
 
 
 def _as_one(who: Sequence[RefusalSource], refusals: Sequence[Refusal]) -> Refusal:
-    wake = ClusterEvent.NOTHING
-    for one in refusals:
-        wake |= one.wake
     nearest = nearest_of(refusals)
     if nearest.reason == REQUIREMENTS_CONFLICT and len({one.details for one in refusals}) > 1:
         nearest = replace(nearest, details=())
-    return replace(nearest, message=f"{_called(who)}: {nearest.message}", wake=wake)
+    return framed(replace(nearest, wake=wake_of(refusals)), f"{_called(who)}: ")
 
 
 def _called(who: Sequence[RefusalSource]) -> str:

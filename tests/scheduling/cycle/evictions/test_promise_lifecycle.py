@@ -256,7 +256,7 @@ def test_a_search_that_runs_out_of_steps_goes_on_where_it_stopped_also_from_a_sn
     settings = SchedulerSettings(eviction=EvictionSettings(steps=1000))
     world = VictimWorld(objects, settings)
     world.run()
-    assert "no victims found in 3000 steps" in world.says["h"]
+    assert "no victims found within the search limit" in world.says["h"]
     world.resume()
     world.run(1)
     assert world.victims == ["x-n29"]
