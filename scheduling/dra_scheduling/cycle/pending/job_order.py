@@ -43,7 +43,7 @@ class JobOrder:
         self._serving: ServingOrder | None = None
         self._tree_revision = self._mark = 0
         self.pods_left = 0
-        """What the last `take` has left of its limit. The pod at which it was closed is not counted."""
+        """How many pods the last `take` has left of its limit."""
 
     def take(self, now: float, limit: int, decided: Container[str]) -> Generator[Pod]:
         """Yield up to `limit` pods; decide each before asking for the next, and close the generator to stop early.

@@ -133,3 +133,4 @@ class QueueState(Value, frozen=True, kw_only=True):
     """What has happened since the sets were last looked at."""
     new_terms: ClusterEvent = ClusterEvent.NOTHING
     pacing: RateLimitState = RateLimitState()
+    tried_in_round: tuple[str, ...] = ()

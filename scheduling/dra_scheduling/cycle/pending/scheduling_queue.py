@@ -82,6 +82,8 @@ class SchedulingQueue(OldSchedulingQueue):
         """`JobOrder` sorts the drained pods into these two. A pod leaves its heap when its state changes."""
         self.touched_queues: set[str] = set()
         """The Queues of the entries that have changed state since `drain`. Its caller clears this."""
+        self.tried_in_round = set(state.tried_in_round)
+        """The UIDs of the pods that have had an attempt since a call of `decide` last left no pod ready."""
         self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
         self.rate_limiter = TenantRateLimiter(state.pacing)
         self._restore(state)
@@ -212,6 +214,7 @@ class SchedulingQueue(OldSchedulingQueue):
         if (entry := self._entries.pop(uid, None)) is not None:
             self._single_out(entry)
             self._leave(entry)
+            self.tried_in_round.discard(uid)
             self._counts[entry.state] -= 1
             self.rate_limiter.count(entry.tenant, -1)
 
@@ -340,6 +343,13 @@ class SchedulingQueue(OldSchedulingQueue):
         else:
             self._wait_for(entry, outcome.wake & ClusterEvent.CLAIMS)
 
+    def end_call(self, tried: Iterable[str]) -> None:
+        """Add these pods to the round, or end the round if no pod is ready."""
+        if self.depth.ready:
+            self.tried_in_round.update(uid for uid in tried if uid in self._entries)
+        else:
+            self.tried_in_round.clear()
+
     def pop(self, now: float, limit: int) -> tuple[Pod, ...]:
         """Return at most `limit` ready pods, the most important first; each needs a call of `done`."""
         self._flush_timers(now)
@@ -384,6 +394,7 @@ class SchedulingQueue(OldSchedulingQueue):
             change=self.sets.change,
             new_terms=self.sets.new_terms,
             pacing=self.rate_limiter.state,
+            tried_in_round=tuple(sorted(self.tried_in_round)),
         )
 
     def next_time(self) -> float | None:
