@@ -108,6 +108,8 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     expired_records: tuple[ObjectKey, ...] = ()
     notices: tuple[EvictionNotice, ...] = ()
     collisions: tuple[CollisionReport, ...] = ()
+    number: int = 0
+    """A serial number for `BindRequestWrite`; 0 without `bind_groups` and `promises`."""
 
     @property
     def victims(self) -> tuple[Victim, ...]:

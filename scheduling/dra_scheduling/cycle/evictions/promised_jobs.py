@@ -298,7 +298,8 @@ class PromisedJobs(LoopPart):
         if not self._made and not self._withdrawn:
             return decisions
         made, withdrawn, self._made, self._withdrawn = self._made, self._withdrawn, {}, {}
-        self._pods.in_flight.update(made)
+        for uid in made:
+            self._pods.begin_write(uid)
         replaced = {*made, *(one.pod.metadata.uid for one in decisions.assignments)}
         return replace(
             decisions,

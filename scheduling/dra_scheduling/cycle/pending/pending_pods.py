@@ -3,12 +3,14 @@
 from collections.abc import Callable, Iterable, Mapping
 
 from msgspec import field
+from msgspec.structs import replace
 
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import with_failure
-from dra_scheduling.cycle.events import BindRequestWrite, Event
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import QueueState
 from dra_scheduling.cycle.pending.scheduling_queue import MOST_FAILURES, SchedulingQueue
@@ -33,6 +35,8 @@ class PendingState(Value, frozen=True, kw_only=True):
     in_flight: tuple[str, ...] = ()
     failed_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)
     refused_evictions: dict[str, RefusedEviction] = field(default_factory=dict)
+    next_decision: int = 1
+    last_decisions: dict[str, int] = field(default_factory=dict)
 
 
 class PendingPods(LoopPart):
@@ -45,6 +49,8 @@ class PendingPods(LoopPart):
         self._also_forget = forget
         self.queue = SchedulingQueue(known.queue)
         self.in_flight = set(known.in_flight)
+        self._next_decision, self._last_decisions = known.next_decision, dict(known.last_decisions)
+        """By pod UID, the number of its last decision, until the write of that has ended."""
         self.failed_nodes = dict(known.failed_nodes)
         """By pod UID, the nodes on which a bind with volumes failed, oldest failure first."""
         self._failed: dict[ObjectKey, BindRequest] = {}
@@ -61,6 +67,8 @@ class PendingPods(LoopPart):
             in_flight=tuple(sorted(self.in_flight)),
             failed_nodes=dict(self.failed_nodes),
             refused_evictions=dict(self._cluster.refused_evictions.state),
+            next_decision=self._next_decision,
+            last_decisions=dict(self._last_decisions),
         )
 
     def saved(self) -> Mapping[str, object]:
@@ -93,8 +101,10 @@ class PendingPods(LoopPart):
         if isinstance(event, BindRequestWrite):
             if event.has_failed:
                 self.not_written(event.pod, event.uid, now)
-            else:
+            elif event.result is WriteResult.DONE and self.is_last_decision(event):
                 self.written(event.uid)
+            else:
+                self.in_flight.discard(event.uid)
 
     def restore(self, requests: Iterable[BindRequest]) -> None:
         """Take note of the BindRequests that were there when the state was kept."""
@@ -140,15 +150,30 @@ class PendingPods(LoopPart):
         if (entry := self.queue.entry(outcome.pod)) is not None:
             self.queue.assign(entry, *self._tenant_of(entry.pod))
         if isinstance(outcome, Assignment):
-            self.in_flight.add(outcome.pod.metadata.uid)
+            self.begin_write(outcome.pod.metadata.uid)
+
+    def begin_write(self, uid: str) -> None:
+        """Take note that the next decisions have a place or a promise for the pod."""
+        self.in_flight.add(uid)
+        self._last_decisions[uid] = self._next_decision
+
+    def numbered(self, decisions: Decisions) -> Decisions:
+        """Return the decisions with the next number."""
+        self._next_decision += 1
+        return replace(decisions, number=self._next_decision - 1)
+
+    def is_last_decision(self, write: BindRequestWrite) -> bool:
+        """Whether the pod has had no decision since the one that was written."""
+        return write.decision in {0, self._last_decisions.get(write.uid)}
 
     def written(self, uid: str) -> None:
-        """Take note that the decision about a pod is in the API."""
+        """Take note that the write of the last decision about a pod has ended."""
+        self._last_decisions.pop(uid, None)
         self.in_flight.discard(uid)
 
     def not_written(self, key: ObjectKey, uid: str, now: float) -> None:
         """Take a decision back that could not be written: the pod pauses, what it took is free for others."""
-        self.in_flight.discard(uid)
+        self.written(uid)
         self.pause(key, uid, now)
         wake = self._cluster.forget(uid)
         self._reconcile(key, now)

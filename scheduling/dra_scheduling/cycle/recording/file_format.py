@@ -207,7 +207,9 @@ def _plain_event(event: Event) -> Json:
 READERS: Mapping[str, Callable[[Json], Event]] = {
     "ObjectChanged": lambda found: ObjectChanged(read(found["object"])),
     "ObjectRemoved": lambda found: ObjectRemoved(read(found["object"])),
-    "BindRequestWrite": lambda found: events.BindRequestWrite(ObjectKey(*found["pod"]), found["uid"], _result(found)),
+    "BindRequestWrite": lambda found: events.BindRequestWrite(
+        ObjectKey(*found["pod"]), found["uid"], _result(found), int(found.get("decision", 0))
+    ),
     "NodeClaimWrite": lambda found: events.NodeClaimWrite(found["name"], _result(found)),
     "DisruptionWrites": lambda found: events.DisruptionWrites(frozenset(found["created"]), _result(found)),
     "LeadershipChanged": lambda found: events.LeadershipChanged(is_leading=bool(found["isLeading"])),
