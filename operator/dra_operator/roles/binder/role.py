@@ -29,10 +29,11 @@ from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.eviction_events import PREEMPTED, preempted_by, preempted_for_spare
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.claim_releases import releases_of
+from dra_scheduling.model.metadata.revocations import announced_terms
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
@@ -199,6 +200,9 @@ class BinderRole:
         """Pass an object on."""
         if isinstance(value, BindRequest):
             self._terms.see(value)
+            if not value.phase and not value.pod_uid and announced_terms(value):
+                status = BindRequestStatus(phase=SUCCEEDED, observed_generation=value.metadata.generation)
+                self._successes.submit(value, status)
         self._binding.changed(value)
         if isinstance(value, Pod) and releases_of(value):
             self._releases.add(value.key)
