@@ -23,6 +23,8 @@ class Victims:
         exposed = [one for one in gangs if self._is_exposed(one)]
         lower = [one for one in exposed if books.outranks(ask.job, one.workload)]
         self._staying = _without(staying, lower)
+        # Pods that are preempted for the quota alone return at once, and would make a preemptible job a victim.
+        self._charged = staying if is_sure and books.is_preemptible(ask.job) else self._staying
         self._has_lower = bool(lower)
         others = books.queues.keys() - {ask.job.queue} if ask.job.queue in books.queues else ()
         self._foreign = [one for one in exposed if one.workload.queue in others and gpus(one.running)]
@@ -31,7 +33,7 @@ class Victims:
         books, ask = self._books, self._ask
         if self._has_lower and self._makes_room(()):
             return True
-        if not self._foreign or not is_in_quota(books, ask, self._staying):
+        if not self._foreign or not is_in_quota(books, ask, self._charged):
             return False
         above = {one.gang for one in victims_of(books, ask, [one for one in self._staying if one.runs])}
         quotas = {name: one.quota for name, one in books.queues.items()}
@@ -46,7 +48,7 @@ class Victims:
         books, ask = self._books, self._ask
         own, other = (floor, ceil) if self._is_sure else (ceil, floor)
         path = books.path(ask.job.queue)
-        if any(gpus(books.below(one, self._staying)) + sum(ask.sizes) > own(shares[one.name]) for one in path):
+        if any(gpus(books.below(one, self._charged)) + sum(ask.sizes) > own(shares[one.name]) for one in path):
             return False
         return self._reclaims({name: max(one.quota, other(shares[name])) for name, one in books.queues.items()})
 
