@@ -45,63 +45,17 @@ WHOLE = "1.00"
 
 
 class PlaceSearch:
-    """The search for the places of an attempt. This one runs to the end; that of `attempt_search` may stop early.
-
-    A job takes reserved room from which it would be evicted only if it fits nowhere else.
-    """
+    """The search for the places of an attempt. This one runs to the end; that of `attempt_search` may stop early."""
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return the pod's place or refusal, and the steps."""
-        outcome, steps = decide_pod(cluster, pod, budget, hints)
-        if not isinstance(outcome, Assignment):
-            return outcome, steps
-        place, more = pod_without_borrowing(cluster, outcome, budget, hints)
-        return place, steps + more
+        return decide_pod(cluster, pod, budget, hints)
 
     def place_job(
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
     ) -> JobPlacement:
         """Return the places of a gang's next step, or the refusals. They need not be assumed in the `trial`."""
-        start = trial.checkpoint()
-        found = place_job(cluster, trial, pods, budget, hints=hints)
-        if not any(cluster.reservations.on(one.node) for one in found.assignments):
-            return found
-        trial.rollback(start)
-        return job_without_borrowing(
-            cluster, found, hints, lambda: place_job(cluster, trial, pods, budget, hints=hints)
-        )
-
-
-def pod_without_borrowing(
-    cluster: Cluster, place: Assignment, budget: SearchBudget, hints: NodeHints
-) -> tuple[Assignment, int]:
-    """Return the place, or another one if the pod would be evicted from it for a reservation; and the steps."""
-    if cluster.reservations.on(place.node) is None:
-        return place, 0
-
-    def again() -> JobPlacement:
-        other, steps = decide_pod(cluster, place.pod, budget, hints)
-        return JobPlacement(assignments=(other,) if isinstance(other, Assignment) else (), steps=steps)
-
-    found = job_without_borrowing(cluster, JobPlacement(assignments=(place,)), lambda _: hints, again)
-    return found.assignments[0], found.steps
-
-
-def job_without_borrowing(
-    cluster: Cluster, found: JobPlacement, hints: HintsOf, place_again: Callable[[], JobPlacement]
-) -> JobPlacement:
-    """Return the same for the places of a job, which are not assumed."""
-    chosen = ((one.pod, one.node) for one in found.assignments if not _is_settled(cluster, one, hints(one.pod)))
-    if (other := cluster.reservations.search_elsewhere(chosen, place_again)) is None:
-        return found
-    fits = other.assignments and not any(one.node in hints(one.pod).failed for one in other.assignments)
-    return replace(other if fits else found, steps=found.steps + other.steps)
-
-
-def _is_settled(cluster: Cluster, place: Assignment, hints: NodeHints) -> bool:
-    """Whether the place is held or planned for the pod, or the pod has a promise."""
-    is_meant = place.node in (*hints.nominated, hints.only)
-    return is_meant or cluster.placements.promise_of(place.pod.metadata.uid) is not None
+        return place_job(cluster, trial, pods, budget, hints=hints)
 
 
 TO_THE_END = PlaceSearch()

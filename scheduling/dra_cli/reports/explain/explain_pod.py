@@ -255,19 +255,8 @@ def _of_nodes(kept: ExplainCache, pod: Pod, *, is_scored: bool) -> Explanation:
         nearest_miss=_nearest_miss(cluster, pod_class, groups),
         volumes=volumes,
         domains=tuple(term_domains(cluster, pod_class)),
-        scores=_scores(cluster, pod, pod_class) if is_scored and groups and groups[0].fits else (),
+        scores=score_groups(cluster, pod_class) if is_scored and groups and groups[0].fits else (),
     )
-
-
-def _scores(cluster: Cluster, pod: Pod, pod_class: PodClass) -> tuple[ScoreGroup, ...]:
-    """Return the scores that decide: reserved room from which the pod would be evicted wins only if no other fits."""
-
-    def again() -> tuple[ScoreGroup, ...]:
-        closed = class_of(cluster, pod)
-        return () if isinstance(closed, Refusal) else score_groups(cluster, closed)
-
-    scores = score_groups(cluster, pod_class)
-    return cluster.reservations.search_elsewhere(((pod, best.names[0]) for best in scores[:1]), again) or scores
 
 
 def class_of(cluster: Cluster, pod: Pod) -> PodClass | Refusal:

@@ -676,3 +676,24 @@ a job keeps its quota while only that is missing for a reclaim:
     - {end: [x], wait: 1}
     - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, wait: 35, says: {z: "reserved for Pod default/big"}}
     - {end: [y], evicts: [guest], started: {z: b}}
+
+no other score outweighs an eviction:
+  nodes: {a: {gpus: 4}, b: {gpus: 3, taints: ["old=yes:PreferNoSchedule"]}}
+  pods: *awaits
+  steps: &avoids
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {low: {gpus: 1}}}, started: {low: b}}
+
+nor with the scores of kube-scheduler:
+  profile: kube
+  nodes: {a: {gpus: 4}, b: {gpus: 3, taints: ["old=yes:PreferNoSchedule"]}}
+  pods: *awaits
+  steps: *avoids
+
+a gang borrows in a rack if no other rack holds it:
+  nodes: {a: {gpus: 4, labels: {rack: r1}}, b: {gpus: 1, labels: {rack: r2}}}
+  pods: *awaits
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - add: {groups: {g: {min: 2, required: rack, topology: ""}}, pods: {m: {gpus: 1, group: g, count: 2}}}
+      started: {m-00: a, m-01: a}

@@ -53,6 +53,7 @@ class Waiting(VictimWorld):
         start = with_times({"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, **world}, NOW)
         settings = SchedulerSettings(
             staleness_seconds=-1,
+            profile=world.get("profile", "pack"),
             reservation_seconds=world.get("seconds", 900),
             eviction=EvictionSettings(mode=EvictionMode(world.get("eviction", "on"))),
         )
