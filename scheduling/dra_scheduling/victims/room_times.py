@@ -72,6 +72,11 @@ class FreeRoom(NamedTuple):
     """Whether counting alone finds this room."""
 
     @property
+    def ends(self) -> list[PodEnd]:
+        """The awaited pods of all nodes."""
+        return [one for some in self.awaited.values() for one in some]
+
+    @property
     def time(self) -> float:
         """When all of it is free, as for a `RoomSlot`."""
         return max((one.time for some in self.awaited.values() for one in some), default=-inf)
@@ -170,7 +175,7 @@ class RoomTimes:
         """Return the room with the job's placement in it, None if the rules refuse that."""
         with self._cluster.statement() as statement:
             trials = Trials(self._cluster, statement, self._preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
-            found = _tried(trials, [one for some in room.awaited.values() for one in some], room.pods)
+            found = _tried(trials, room.ends, room.pods)
         self.steps += trials.steps
         return found
 
@@ -196,7 +201,7 @@ class RoomTimes:
                 found = _tried(trials, leaving[: bisect_left(range(high), 1, low, key=fits)], nodes)
             # Closing these nodes is of no use if the job also needs pods elsewhere to end.
             if found:
-                awaited, own = [one for some in found.awaited.values() for one in some], self._own.intersection(nodes)
+                awaited, own = found.ends, self._own.intersection(nodes)
                 # Of equal places, the job keeps what it has.
                 there = [one for one in awaited if one.occupant.node in own]
                 kept = _tried(trials, there, own) if own and not own.issuperset(found.pods) else None

@@ -202,7 +202,7 @@ class JobAttempts:
                 retried = uid if is_retry and not is_placed else ""
                 if is_late := is_over():
                     queue.rate_limiter.note_overrun(entry.tenant if entry else "")
-                if self._is_new_blockage(outcome):
+                if self._is_new_blockage(outcome) or self._reservations.reserves_at_once(outcome, now):
                     return ""
                 if is_late or steps <= 0:
                     return retried

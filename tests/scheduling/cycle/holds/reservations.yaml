@@ -697,3 +697,48 @@ a gang borrows in a rack if no other rack holds it:
     - {wait: 15, reserved: {a: big}}
     - add: {groups: {g: {min: 2, required: rack, topology: ""}}, pods: {m: {gpus: 1, group: g, count: 2}}}
       started: {m-00: a, m-01: a}
+
+a reservation that higher priorities keep passing is given up:
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1}, p1: &vip {gpus: 1, priority: 5}}}, started: {p1: a}, wait: 20}
+    - {add: {pods: {p2: *vip}}, started: {p2: a}, wait: 20}
+    - {end: [p1], add: {pods: {p3: *vip}}, started: {p3: a}, reserved: {a: big}}
+    - {end: [x], started: {own: a}, reserved: {}}
+
+so is room in a limit that higher priorities keep passing:
+  nodes: {a: {gpus: 8}}
+  quotas: *limited
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, says: {big: room in its queue is reserved}}
+    - {add: {pods: {own: {gpus: 1, queue: q}, p1: &queued {gpus: 1, priority: 5, queue: q}}}, started: {p1: a}, wait: 20}
+    - {end: [x], add: {pods: {p2: *queued}}, started: {p2: a}, wait: 20}
+    - {end: [p1], add: {pods: {p3: *queued}}, started: {p3: a, own: a}}
+
+one burst of higher priorities does not end a reservation:
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1}, p1: *vip, p2: *vip, p3: *vip}}, started: {p1: a, p2: a, p3: a}, wait: 20}
+    - {end: [x, p1], reserved: {a: big}}
+    - {end: [p2, p3], started: {big: a}}
+
+a pod that may reserve at once does so before the next attempt:
+  seconds: 0
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 2, runs: a, started: 0, limit: 60}}
+  steps: &at_once
+    - {add: {pods: {big: {gpus: 4}, later: {gpus: 1}}}, wait: 1, reserved: {a: big}, says: {big: is reserved for it}}
+    - {end: [x], started: {big: a}}
+
+it reserves at once beside a NodePool that cannot help:
+  seconds: 0
+  nodes: {a: {gpus: 4}}
+  pools: {default: {}}
+  types: {t: {}}
+  pods: {x: {gpus: 2, runs: a, started: 0, limit: 60}}
+  steps: *at_once
