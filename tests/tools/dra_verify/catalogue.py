@@ -44,17 +44,19 @@ def _on_older_servers(name: str, *words: str) -> list[Suite]:
     ]
 
 
+WORKLOAD_LIVES = "steady and (start-to-end or lost-node or preempted)"
+MACHINE_LIVES = "[claim] or [extended] or [gang] or [finished] or [default-gang]"
 SOAKS = {"soak": (), "neighbours": ("FIRST=6000000",), "guests": ("FIRST=7000000",)}
 OF_ONE_SIZE = (
     Suite("full", ("make", "test-all", "FULL=1")),
-    Suite("workloads", ("make", "test-workloads"), check_allowed),
-    Suite("machines", ("make", "test-machines"), _check_machines),
-    Suite("e2e", ("make", "e2e"), machine.check),
     Suite("brute-force", ("make", "brute-force")),
     Suite("docs", ("make", "docs")),
 )
 SUITES = (
     *OF_ONE_SIZE,
+    Suite("workloads", ("make", "test-workloads", f"ONLY={WORKLOAD_LIVES}"), check_allowed),
+    Suite("machines", ("make", "test-machines", f"ONLY={MACHINE_LIVES}"), _check_machines),
+    Suite("e2e", ("make", "e2e", "DRA_CHURN_SECONDS=180"), machine.check),
     Suite("oracle", ("make", "oracle", "WORLDS=1000")),
     Suite("histories", ("make", "histories", "HISTORIES=500")),
     Suite("upstream", ("make", "upstream-tests", "ONLY=quick")),
@@ -65,6 +67,9 @@ SUITES = (
 # Results are stored by name, so a larger campaign has another.
 LONG_SUITES = (
     *OF_ONE_SIZE,
+    Suite("workloads-long", ("make", "test-workloads"), check_allowed),
+    Suite("machines-long", ("make", "test-machines"), _check_machines),
+    Suite("e2e-long", ("make", "e2e"), machine.check),
     Suite("oracle-long", ("make", "oracle")),
     *(
         Suite(f"histories-{part}", ("make", "histories", f"FIRST={first}", f"HISTORIES={HISTORIES_PER_PART}"))
