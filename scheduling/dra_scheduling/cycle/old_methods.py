@@ -4,7 +4,10 @@ from collections.abc import Iterable
 from typing import Any
 
 from dra_deprecated.old_members import OldAttribute, warn
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import KubernetesObject
 
 
 class OldScheduler:
@@ -43,3 +46,24 @@ class OldSchedulingQueue:
         """Whether the pod is still in the state for which it got the ticket."""
         warn("SchedulingQueue", "is_current", "the ticket of its entry")
         return uid in self and bool(self[uid].ticket == ticket)
+
+
+class OldPendingPods:
+    """What `PendingPods` had beside its hooks."""
+
+    def replaced(self: Any, value: KubernetesObject) -> Pod | None:
+        """Return the pod that had the object's name before; it is forgotten if it was another one."""
+        warn("PendingPods", "replaced", "before_change")
+        before: Pod | None = self._cluster.pod(value.key) if isinstance(value, Pod) else None
+        self.before_change(ObservedChange(value, before, is_removed=False, now=0.0))
+        return before
+
+    def changed(self: Any, value: KubernetesObject, now: float) -> None:
+        """Take note of a pod or BindRequest that the cluster has taken in."""
+        warn("PendingPods", "changed", "after_change")
+        self.after_change(ObservedChange(value, None, is_removed=False, now=now), ClusterEvent.NOTHING)
+
+    def removed(self: Any, value: KubernetesObject, now: float) -> None:
+        """Take note of an object that the cluster has removed."""
+        warn("PendingPods", "removed", "after_change")
+        self.after_change(ObservedChange(value, None, is_removed=True, now=now), ClusterEvent.NOTHING)

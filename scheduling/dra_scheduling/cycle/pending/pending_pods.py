@@ -5,12 +5,14 @@ from collections.abc import Callable, Iterable, Mapping
 from msgspec import field
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import with_failure
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
+from dra_scheduling.cycle.old_methods import OldPendingPods
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import QueueState
 from dra_scheduling.cycle.pending.scheduling_queue import MOST_FAILURES, SchedulingQueue
@@ -22,7 +24,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.state.refused_evictions import RefusedEviction
-from dra_scheduling.wire import KubernetesObject
 
 FIRST_EVICTION_PAUSE = 60.0
 LONGEST_EVICTION_PAUSE = 3_600.0
@@ -39,7 +40,7 @@ class PendingState(Value, frozen=True, kw_only=True):
     last_decisions: dict[str, int] = field(default_factory=dict)
 
 
-class PendingPods(LoopPart):
+class PendingPods(LoopPart, OldPendingPods):
     """The queue of a cluster's pending pods, and the pods that are decided and not written yet (`in_flight`)."""
 
     def __init__(self, cluster: Cluster, forget: Callable[[str], None], state: PendingState | None = None) -> None:
@@ -82,19 +83,35 @@ class PendingPods(LoopPart):
     @hears(Pod, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
         """Forget a pod that is removed, or whose name another one takes."""
-        if change.is_removed and isinstance(change.value, Pod):
-            self.forget(change.value.metadata.uid)
-        elif change.before is not None:
-            self.replaced(change.value)
+        uid = change.value.metadata.uid
+        if change.is_removed:
+            self.forget(uid)
+        elif change.before is not None and change.before.metadata.uid != uid:
+            self.forget(change.before.metadata.uid)
 
     @hears(Pod, BindRequest, foreign=False)
-    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Keep the queue true to the cluster."""
-        (self.removed if change.is_removed else self.changed)(change.value, change.now)
+        value, now = change.value, change.now
+        self.after_other_change(change, wake)
+        if isinstance(value, BindRequest):
+            if change.is_removed:
+                self._failed.pop(value.pod_key, None)
+            else:
+                if (refused := value.refused_victim) and (victim := self._cluster.pod(refused[0])):
+                    self._cluster.refused_evictions.note(victim.metadata.uid, refused[1], now)
+                self._remember(value)
+                self._note_failure(value.pod_key, now)
+            self._reconcile(value.pod_key, now)
+        elif isinstance(value, Pod) and not change.is_removed:
+            self._note_failure(value.key, now)
+            self._reconcile(value.key, now)
 
     def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Retry the pods whose job has changed."""
-        self._retry_regrouped(change.now)
+        if self._regrouped:
+            self.queue.retry(self._regrouped, change.now)
+            self._regrouped.clear()
 
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""
@@ -110,33 +127,6 @@ class PendingPods(LoopPart):
         """Take note of the BindRequests that were there when the state was kept."""
         for request in requests:
             self._remember(request)
-
-    def replaced(self, value: KubernetesObject) -> Pod | None:
-        """Return the pod that had the object's name before; it is forgotten if it was another one."""
-        before = self._cluster.pod(value.key) if isinstance(value, Pod) else None
-        if before is not None and before.metadata.uid != value.metadata.uid:
-            self.forget(before.metadata.uid)
-        return before
-
-    def changed(self, value: KubernetesObject, now: float) -> None:
-        """Take note of a pod or BindRequest that the cluster has taken in."""
-        self._retry_regrouped(now)
-        if isinstance(value, BindRequest):
-            if (refused := value.refused_victim) and (victim := self._cluster.pod(refused[0])):
-                self._cluster.refused_evictions.note(victim.metadata.uid, refused[1], now)
-            self._remember(value)
-            self._note_failure(value.pod_key, now)
-            self._reconcile(value.pod_key, now)
-        elif isinstance(value, Pod):
-            self._note_failure(value.key, now)
-            self._reconcile(value.key, now)
-
-    def removed(self, value: KubernetesObject, now: float) -> None:
-        """Take note of an object that the cluster has removed."""
-        self._retry_regrouped(now)
-        if isinstance(value, BindRequest):
-            self._failed.pop(value.pod_key, None)
-            self._reconcile(value.pod_key, now)
 
     def forget(self, uid: str) -> None:
         """Forget a pod that is bound, or gone."""
@@ -203,16 +193,8 @@ class PendingPods(LoopPart):
         has_queue = cluster.queues and not job.manager and job.queue != DEFAULT_QUEUE
         return f"/{job.queue}" if has_queue else pod.metadata.namespace, job.priority
 
-    def _retry_regrouped(self, now: float) -> None:
-        if self._regrouped:
-            self.queue.retry(self._regrouped, now)
-            self._regrouped.clear()
-
     def _remember(self, request: BindRequest) -> None:
-        if request.phase == FAILED:
-            self._failed[request.pod_key] = request
-        else:
-            self._failed.pop(request.pod_key, None)
+        exchange(self._failed, request.pod_key, request if request.phase == FAILED else None)
 
     def _note_failure(self, key: ObjectKey, now: float) -> None:
         """Let the pod of a failed BindRequest back off, whichever of the two was seen first."""

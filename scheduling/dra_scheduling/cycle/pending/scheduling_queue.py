@@ -9,12 +9,12 @@ Times are seconds on one clock of the caller's, which is passed in.
 from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from math import inf
-from typing import TypeVar
 
 import msgspec
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.old_methods import OldSchedulingQueue
@@ -45,7 +45,6 @@ RETRY_INTERVAL = 1.0
 NOMINATED_INTERVAL = 5.0
 FREES_ROOM = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.NODE
 _DUE = EntryState.READY, EntryState.PACED
-K = TypeVar("K")
 JobHeap = KeyedHeap[str, JobSortKey]
 Claim = ResourceClaim | PersistentVolumeClaim
 
@@ -197,7 +196,6 @@ class SchedulingQueue(OldSchedulingQueue):
         for entry in filter(None, map(self.entry, pods)):
             self._single_out(entry)
             if entry.state is not EntryState.HELD and not entry.node_claim:
-                self._enter(entry, EntryState.WAITING)
                 self._wait_for(entry, ClusterEvent.NOTHING)
                 self._set_timer(now + SAFETY_NET, entry)
 
@@ -271,7 +269,6 @@ class SchedulingQueue(OldSchedulingQueue):
 
     def deactivate(self, entry: QueueEntry) -> None:
         """Return a pod of a set of equal jobs to waiting, without an attempt."""
-        self._enter(entry, EntryState.WAITING)
         self._wait_for(entry, entry.wake)
 
     def leave_set(self, entry: QueueEntry) -> None:
@@ -328,20 +325,16 @@ class SchedulingQueue(OldSchedulingQueue):
             return
         if not isinstance(outcome, Unschedulable) and not is_yielding(outcome):
             self._single_out(entry)
-        # First, since a member of a gang may still be listed under what it waited for.
-        self._enter(entry, EntryState.WAITING)
         entry.settled = now
         entry.tries += 1
         entry.overruns = entry.overruns + 1 if isinstance(outcome, OutOfBudget) else 0
         pause = backoff(entry.overruns) if entry.overruns else SAFETY_NET
-        entry.node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
-        entry.is_nominated = bool(entry.node_claim)
+        node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
+        entry.is_nominated = bool(node_claim)
         entry.place = outcome.place if isinstance(outcome, Nominated) else 0
+        self._wait_for(entry, outcome.wake if entry.seat is None else outcome.wake & ClusterEvent.CLAIMS, node_claim)
         if entry.seat is None:
-            self._wait_for(entry, outcome.wake)
             self._set_timer(now + pause, entry)
-        else:
-            self._wait_for(entry, outcome.wake & ClusterEvent.CLAIMS)
 
     def end_call(self, tried: Iterable[str]) -> None:
         """Add these pods to the round, or end the round if no pod is ready."""
@@ -429,8 +422,9 @@ class SchedulingQueue(OldSchedulingQueue):
             self.leave_set(entry)
             self.sets.note(ClusterEvent.VICTIMS)
 
-    def _wait_for(self, entry: QueueEntry, wake: ClusterEvent) -> None:
-        entry.wake, entry.is_due = wake, False
+    def _wait_for(self, entry: QueueEntry, wake: ClusterEvent, node_claim: str = "") -> None:
+        self._enter(entry, EntryState.WAITING)
+        entry.wake, entry.node_claim, entry.is_due = wake, node_claim, False
         entry.claims = _claims_of(entry.pod) if wake & ClusterEvent.CLAIMS else ()
         self._index_waiting(entry)
 
@@ -460,8 +454,7 @@ class SchedulingQueue(OldSchedulingQueue):
 
     def _activate_or_delay(self, entry: QueueEntry, now: float) -> None:
         """Make a waiting pod ready, at once unless it was tried so often that it may wait a moment."""
-        is_repair = entry.job_turn is not None and entry.job_turn.is_repair
-        is_prompt = (entry.tries < PROMPT_TRIES or is_repair) and not entry.node_claim
+        is_prompt = (entry.tries < PROMPT_TRIES or self.is_repair(entry.pod)) and not entry.node_claim
         again = entry.settled + (NOMINATED_INTERVAL if entry.node_claim else RETRY_INTERVAL)
         if is_prompt or again <= now:
             self._make_ready(entry, now)
@@ -525,23 +518,17 @@ class SchedulingQueue(OldSchedulingQueue):
             self.rate_limiter.remove(entry)
         elif entry.state is EntryState.WAITING:
             self._delayed.pop(uid, None)
-            _take_out(self._by_wake, entry.wake, uid)
+            remove_member(self._by_wake, entry.wake, uid)
             for key in entry.claims:
-                _take_out(self._by_claim, key, uid)
+                remove_member(self._by_claim, key, uid)
             if entry.node_claim:
-                _take_out(self._by_node_claim, entry.node_claim, uid)
+                remove_member(self._by_node_claim, entry.node_claim, uid)
             entry.claims, entry.node_claim = (), ""
 
 
 def _claims_of(pod: Pod) -> tuple[ObjectKey, ...]:
     """Return the pod's claims of both kinds. A claim of the other kind with the same name costs one needless try."""
     return tuple(sorted({*claim_keys(pod).values(), *(one.key for one in volume_claims(pod))}))
-
-
-def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:
-    del groups[key][uid]
-    if not groups[key]:
-        del groups[key]
 
 
 def _read_by_decisions(pod: Pod) -> object:

@@ -16,6 +16,7 @@ import msgspec
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.keyed_heap import KeyedHeap
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.cycle import search_policy as policy
 from dra_scheduling.cycle.pending.queue_state import QueueEntry, RateLimitState
 from dra_scheduling.cycle.pending.sort_keys import SortKey
@@ -59,9 +60,7 @@ class TenantRateLimiter:
 
     def count(self, tenant: str, more: int) -> None:
         """Count pods that enter or leave the queue."""
-        pods = self._pods[tenant] = self._pods.get(tenant, 0) + more
-        if not pods:
-            del self._pods[tenant]
+        if not add_count(self._pods, tenant, more):
             self._crowds.pop(tenant, None)
 
     def is_crowded(self, tenant: str) -> bool:
