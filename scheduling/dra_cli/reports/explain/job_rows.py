@@ -7,9 +7,11 @@ from dra_cli.reports.eviction_rows import SHOWN, VictimChoice, choice_of, choice
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import no_hints
 from dra_scheduling.cycle.allocate import TO_THE_END, by_steps, other_members
+from dra_scheduling.cycle.evictions.outranked_reclaims import OutrankedReclaims
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
@@ -86,7 +88,14 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     cluster = kept.cluster
     refused = refused_among(cluster, tried.refusals)
     preemptor = preemptor_of(cluster, refused) if refused and settings.mode is not EvictionMode.OFF else None
-    return SearchResult() if preemptor is None else find_victims(kept.occupants, preemptor, settings, now)
+    if preemptor is None:
+        return SearchResult()
+    result, pending = find_victims(kept.occupants, preemptor, settings, now), kept.cluster.pending
+    rivals = OutrankedReclaims(
+        kept.cluster, lambda time: (one for one in pending() if seconds_of(one.metadata.creation_timestamp) <= time)
+    )
+    why = result.victims and rivals.objection(kept.occupants, preemptor, result.victims, settings, now)
+    return SearchResult(message=why) if why else result
 
 
 def promise_text(cluster: Cluster, pod: Pod) -> str:

@@ -249,7 +249,6 @@ class PromisedJobs(LoopPart):
         self._note_awaiting_others(replace(found, pods=[one for one in found.pods if one.hold is None]))
         found = self.clear_way(found, now)
         for assignment in promised(self._cluster, found, expiry(found, now) + detach_seconds(self._cluster, found)):
-            self._wasted.ended(assignment.pod.metadata.uid)
             self._wasted.promised((assignment,))
             self._placements.promise(as_promise(assignment))
             self.store(assignment)
@@ -311,7 +310,6 @@ class PromisedJobs(LoopPart):
         """End the promises, and have their BindRequests deleted unless another decision replaces them."""
         for one in held:
             uid = one.assignment.pod.metadata.uid
-            self._wasted.ended(uid)
             self._cluster.holds.wake()
             if self._placements.promise_of(uid) is not None:
                 self._cluster.forget(uid)
