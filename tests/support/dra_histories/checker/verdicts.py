@@ -1,11 +1,11 @@
 """Says of each job that waits at one moment whether it does so rightly, wrongly, or for a cause that is not judged."""
 
 from functools import cached_property
-from math import inf
+from math import ceil, inf
 from typing import NamedTuple
 
 from dra_histories.checker.asks import Ask, ask_of, can_start, may_start
-from dra_histories.checker.books import Books, Gang, Member
+from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import exemptions
 from dra_histories.checker.kept_room import KeptRoom, goes_first, takes_queue_room
 from dra_histories.checker.shares import fair_shares
@@ -120,8 +120,24 @@ class Verdicts:
         victims = Victims(books, ask, staying, closed | dict.fromkeys(ahead, inf))
         is_behind = any(takes_queue_room(books, ask, one, staying) for one in ahead.values())
         if not is_behind and (verdict := self._right_to(ask, victims)):
-            return verdict
+            is_contested = any(self._would_take(one, ask, staying) for one in self.waiting.values() if one)
+            return Verdict(UNJUDGED, "another job might take its victims' place") if is_contested else verdict
         return Verdict(UNJUDGED, "its victims may be in reserved room" if ahead else "its right to victims is in doubt")
+
+    def _would_take(self, other: Ask, ask: Ask, staying: list[Member]) -> bool:
+        """Whether the other job fits in the place of this one's victims, and would have a right to evict it there."""
+        books, job, rival = self._books, ask.job, other.job
+        if ask.gang.running or not books.is_preemptible(job) or not {job.queue, rival.queue} <= books.queues.keys():
+            return False
+        left = [one for one in staying if not books.outranks(job, one.gang.workload)]
+        if not can_start(books, ask, left):
+            was_evicted = any(by and one.gang.workload is rival for one, by in books.evictions)
+            own = [one for one in left if one.gang.workload.queue == job.queue]
+            return books.outranks(rival, job) and was_evicted and can_start(books, other, own)
+        left = [one for one in left if not books.outranks(rival, one.gang.workload)]
+        ours, theirs = (gpus(books.below(books.queues[one.job.queue], left)) + sum(one.sizes) for one in (ask, other))
+        is_unfair = ours > self._shares[job.queue] and theirs <= ceil(self._shares[rival.queue])
+        return rival.queue != job.queue and is_unfair and can_start(books, other, left)
 
     def _right_to(self, ask: Ask, victims: Victims) -> Verdict | None:
         name = ask.gang.name
