@@ -112,7 +112,7 @@ def test_a_surplus_pod_costs_no_more_in_a_larger_gang(group: Json) -> None:
     assert calls(100) < 1.05 * calls(5)
 
 
-def test_a_gang_that_lacks_one_claim_costs_less_than_three_that_lack_a_pod() -> None:
+def test_a_gang_that_lacks_one_claim_costs_less_than_twice_one_that_lacks_a_pod() -> None:
     def calls(reason: str) -> int:
         cluster = with_gang({"g": {"min": 32}, "pods": {"p": "32x1"}})
         last = cluster.pending()[-1]
@@ -125,7 +125,7 @@ def test_a_gang_that_lacks_one_claim_costs_less_than_three_that_lack_a_pod() -> 
         assert allocate_job(cluster, pods, SearchBudget())[0][-1].reasons[0].reason == reason
         return calls_of(lambda: allocate_job(cluster, pods, SearchBudget()))
 
-    assert calls("ClaimNotCreated") < 3 * calls("GangIncomplete")
+    assert calls("ClaimNotCreated") < 2 * calls("GangIncomplete")
 
 
 def test_kept_room_follows_nodes_that_move_or_go() -> None:
