@@ -145,9 +145,9 @@ def no_choice(asks: Sequence[FlatRequest]) -> Refusal:
     return _of_claims(asks, NO_CHOICE, "no choice of free devices meets all requests and constraints at once")
 
 
-def gave_up(asks: Sequence[FlatRequest], budget: int = 0) -> Refusal:  # noqa: ARG001  old programs pass it
+def gave_up(asks: Sequence[FlatRequest], budget: int) -> Refusal:
     """The budget ended."""
-    return _of_claims(asks, OUT_OF_BUDGET, f"no answer {AT_THE_LIMIT}")
+    return _of_claims(asks, OUT_OF_BUDGET, f"no answer {AT_THE_LIMIT}", f"after {budget} search steps")
 
 
 def out_of_time(asks: Sequence[FlatRequest]) -> Refusal:
@@ -164,8 +164,9 @@ def _need(asks: Sequence[FlatRequest]) -> str:
     return "needs" if len(asks) == 1 else "need"
 
 
-def _of_claims(asks: Sequence[FlatRequest], reason: str, text: str) -> Refusal:
-    return Refusal(reason=reason, message=f"{claims_of(asks)}: {text}", wake=ANY_DEVICE_CHANGE)
+def _of_claims(asks: Sequence[FlatRequest], reason: str, text: str, steps: str = "") -> Refusal:
+    message = f"{claims_of(asks)}: {text}"
+    return Refusal(reason=reason, message=message, wake=ANY_DEVICE_CHANGE, facts=ReasonFacts(steps=steps))
 
 
 def without_subject(message: str, *, has_one_request: bool = False) -> str:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from dra_deprecated.old_members import warn
 from dra_scheduling.model.base import Value
 
 _NAMED_POD = re.compile(r"(?:(?<=\bpod )|(?<=\bpods like ))[a-z0-9]([-.a-z0-9]*[a-z0-9])?")
@@ -13,11 +14,28 @@ _NAMED_REQUEST = re.compile(
 
 
 class OldFacts(Value, frozen=True, kw_only=True):
-    """The fields of `ReasonFacts` that the scheduler no longer sets."""
+    """The fields of `ReasonFacts` that the scheduler sets, and only old programs read."""
 
     optional: str = ""
+    """A part of the message that a short text may leave out or replace."""
     steps: str = ""
-    answer: str = ""
+    """The steps that a search has spent without an answer, in words."""
+
+
+class OldExplanation:
+    """What the command's `Explanation` had while steps were edited out of its messages."""
+
+    __slots__ = ()
+
+    @property
+    def unfinished(self: Any) -> list[Any]:
+        """The refusals of searches that have run out of steps, on nodes and on planned nodes."""
+        warn("Explanation", "unfinished", "the refusals with the reason OutOfBudget")
+        every = [refusal for group in self.nodes for refusal in group.view.refusals]
+        if supply := self.supply:
+            every += (refusal for group in supply.groups for refusal in group.view.refusals)
+            every += (*(host.refusal for host in supply.hosts), *supply.refusals)
+        return [refusal for refusal in every if refusal and refusal.facts.steps]
 
 
 def without_repeated_hints(text: str, reasons: Iterable[Any]) -> str:

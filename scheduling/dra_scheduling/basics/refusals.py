@@ -91,12 +91,14 @@ class ReasonFacts(OldFacts, frozen=True, kw_only=True):
     """The message without its `asides`, if it has any."""
     cause: str = ""
     """The detail that says what to mend. It makes sense alone, and a short text keeps it rather than the message."""
+    answer: str = ""
+    """What a provider has said about a failed launch. It takes the place of `cause`."""
     resource: str = ""
     """The resource of which a node has too little."""
     templates: tuple[ObjectKey, ...] = ()
     """The ResourceClaimTemplates from which claims are still to be made."""
     lead: str = ""
-    """The beginning of the message, if those claims are another member's."""
+    """The beginning of the message, which a text made of `templates` or `answer` keeps."""
     awaits_deletions: bool = False
     """Whether the pod only waits for the terminating pods of the node that it is nominated to."""
 

@@ -17,7 +17,6 @@ from dra_scheduling.nodeclaims.conditions import is_own
 from dra_scheduling.nodeclaims.launch_failures import FIRST_PAUSE, failed, has_failed, in_offerings
 
 MOST_NAMED = 3
-LAUNCH_FAILED_LEAD = "a launch failed: "
 REASONS = {
     Failure.LAUNCH: "NodesNotLaunched",
     Failure.REGISTRATION: "NodesNotRegistered",
@@ -144,8 +143,7 @@ def refusal_of(backed_off: Iterable[TypeBackoff], who: str) -> Refusal:
     backed_off = tuple(backed_off)
     reason = next(word for failure, word in REASONS.items() if any(one.failure is failure for one in backed_off))
     message = f"{who} have failed to {_deeds(backed_off)} lately{_end(backed_off)}"
-    answer = last_answer(backed_off)
-    facts = ReasonFacts(cause=answer and LAUNCH_FAILED_LEAD + answer)
+    facts = ReasonFacts(answer=last_answer(backed_off))
     return Refusal(reason=reason, message=message, wake=ClusterEvent.NODE | ClusterEvent.SUPPLY, facts=facts)
 
 

@@ -12,7 +12,6 @@ from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
-from dra_scheduling.provisioning.offering_backoff import LAUNCH_FAILED_LEAD
 from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Unschedulable, remarked
 
@@ -38,8 +37,8 @@ def stored_nomination(message: str) -> WaitFor | None:
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
     lead, answer = f"{WaitFor.NODE_CLAIM.value} {claim.name}", launch_answer(claim)
-    end = answer and f", which is not launched yet: {answer}"
-    message, facts = f"{lead} ({_pool_and_types(claim)}){end}", ReasonFacts(brief=lead + end)
+    pool, end = f" ({_pool_and_types(claim)})", answer and f", which is not launched yet: {answer}"
+    message, facts = lead + pool + end, ReasonFacts(brief=lead + end, optional=pool)
     wake, place = _events_for(pod), place_in(claim, pod)
     reasons = (_reason(message, facts=facts),)
     return Nominated(pod=pod, message=message, reasons=reasons, wake=wake, node_claim=claim.name, place=place)
@@ -90,7 +89,7 @@ def not_launched(pod: Pod, claim: NodeClaim) -> Unschedulable:
     """Return the message for a pod whose NodeClaim could not be launched, until another one is made."""
     why = launch_answer(claim)
     message = f"no new node: NodeClaim {claim.name} was not launched, another one is made after a pause"
-    facts = ReasonFacts(cause=why and NO_NEW_NODE_LEAD + LAUNCH_FAILED_LEAD + why)
+    facts = ReasonFacts(answer=why, lead=NO_NEW_NODE_LEAD)
     return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message, facts)
 
 

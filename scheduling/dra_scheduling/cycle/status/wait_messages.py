@@ -316,8 +316,9 @@ def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
 
 def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     """Return the wordings of a reason, the shortest first. If it has a cause, all of them keep that."""
-    whole, cause = reason.message, reason.facts.cause
-    brief, next_rank = reason.facts.brief or whole, max(rank, Keep.FIGURES)
+    whole, facts = reason.message, reason.facts
+    cause = f"{facts.lead}a launch failed: {facts.answer}" if facts.answer else facts.cause
+    brief, next_rank = facts.brief or whole, max(rank, Keep.FIGURES)
     if reason.reason in NOT_WANTED and not cause:
         # The pod's own terms matter less than why it gets no new node.
         return [Form(rank, brief), Form(next_rank, whole, may_cut=rank is Keep.ESSENTIAL)]
@@ -326,7 +327,7 @@ def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
         least = shortened(cause, _LONGEST_CAUSE)
         forms = [Form(rank, least), Form(next_rank if rank is Keep.ESSENTIAL else rank, cause, may_cut=True)]
         forms += (Form(next_rank, text) for text in beginnings(brief) if least in text or text == brief)
-    return [*forms, Form(max(rank, Keep.WORDING), reason.facts.plain or whole), Form(Keep.REST, whole)]
+    return [*forms, Form(max(rank, Keep.WORDING), facts.plain or whole), Form(Keep.REST, whole)]
 
 
 def _in_part(text: str, rank: Keep) -> list[Form]:

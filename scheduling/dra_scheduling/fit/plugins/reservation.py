@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from dra_scheduling.allocation.allocator import survey
 from dra_scheduling.allocation.outcomes import Chosen
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.fit.backfill import ReservedAccess, ReservedNodes
@@ -123,7 +123,8 @@ def reserved_refusal(hold: Hold, room: ReservedRoom, wake: ClusterEvent) -> Refu
     """Return the refusal of a node that this hold reserves."""
     until = room.terms.lent_until
     lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
-    return Refusal(reason=NODE_RESERVED, message=f"reserved {hold.reason}{lent}", wake=wake)
+    facts = ReasonFacts(optional=lent)
+    return Refusal(reason=NODE_RESERVED, message=f"reserved {hold.reason}{lent}", wake=wake, facts=facts)
 
 
 def is_stored_reservation(message: str) -> bool:

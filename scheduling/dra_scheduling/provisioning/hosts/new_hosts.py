@@ -17,7 +17,7 @@ from dra_scheduling.provisioning.hosts.refusals import NOT_FOR_THE_POD
 from dra_scheduling.provisioning.hosts.spec import HostSpec, Origin
 from dra_scheduling.provisioning.nodeclaim_builder import claim_name
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.offering_backoff import LAUNCH_FAILED_LEAD, REASONS, TypeBackoffs, last_answer
+from dra_scheduling.provisioning.offering_backoff import REASONS, TypeBackoffs, last_answer
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import Variant
@@ -133,7 +133,7 @@ class NewHosts:
             return refusal
         backed_off = backoffs.describe(placement.types, has_devices=has_devices)
         answer = last_answer(backoffs.among(placement.types, has_devices=has_devices))
-        facts = replace(refusal.facts, cause=answer and LAUNCH_FAILED_LEAD + answer)
+        facts = replace(refusal.facts, cause="", answer=answer)
         return framed(replace(refusal, facts=facts), after=f", and {backed_off}")
 
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
