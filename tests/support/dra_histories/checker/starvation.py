@@ -1,7 +1,7 @@
 """Finds the jobs that only small jobs keep waiting, and the events after which one of them has to wait anew."""
 
 from collections.abc import Mapping
-from math import ceil
+from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, is_in_quota, victims_of
@@ -26,17 +26,22 @@ def lasting_pods(books: Books, ask: Ask, running: list[Member]) -> list[Member] 
 def awaits_long_job(books: Books, ask: Ask, lasting: list[Member], waiting: Mapping[Gang, Ask | None]) -> bool:
     """Whether its reservation, or one ahead of it, counts on a job that is not small. The scheduler cannot tell."""
     ending = [one for one in lasting if not books.is_endless(one)]
-    for node, gang in books.reserving.items():
+    reserving = books.reserving
+    for gang in dict.fromkeys(reserving.values()):
+        holder, nodes = waiting.get(gang), {node for node, one in reserving.items() if one is gang}
         if gang is not ask.gang:
-            other = waiting.get(gang)
-            if not _competes(books, ask, gang, node) or (other and goes_first(books, ask, other, lasting)):
+            is_passed = holder is not None and goes_first(books, ask, holder, lasting)
+            if is_passed or not any(_competes(books, ask, gang, node) for node in nodes):
                 continue
-            if not gang.workload.is_small and not (other and can_start(books, other, lasting)):
-                return True
-        in_queues = node.startswith(ev.IN_QUEUES)
-        if any(
-            books.share_a_queue(gang.workload, one.gang.workload) if in_queues else one.node == node for one in ending
-        ):
+        if holder is None or not can_start(books, holder, lasting):
+            return True
+        in_queues = any(node.startswith(ev.IN_QUEUES) for node in nodes)
+        others = (one for one in ending if in_queues and books.share_a_queue(gang.workload, one.gang.workload))
+        there = [one for one in ending if one.node in nodes]
+        # Small jobs may use the room until a declared end.
+        if any(one.gang.workload.declared for one in (*there, *others)):
+            return True
+        if there and not can_start(books, holder, lasting, dict.fromkeys(books.nodes.keys() - nodes, inf)):
             return True
     return False
 
