@@ -477,6 +477,7 @@ CASES = {
     "a pod follows three rejected ones": ("reject", [*REJECTED, 200, *bound("v", 3)]),
     "it does so after five minutes": ("", [*REJECTED, 301, *bound("v", 3)]),
     "a pod gives way in a collision": ("", [*COLLIDED, YIELDED]),
+    "so does its replacement of the same name": ("", [*COLLIDED, YIELDED, ev.Gone("v0"), *COLLIDED[2:-1], 4, YIELDED]),
     "the collision is over": ("right", [*COLLIDED, ev.Acted(ev.PART, "v0"), YIELDED]),
     "there is a place": ("failure", [*BROKEN, ev.Created("v2", "v", "v", 1), 70, *stale("v0"), FAILS]),
 }

@@ -139,7 +139,8 @@ class Books:
         """Each victim with the pod that it made room for."""
         self.shrunk_at = -inf
         """When a node or a queue last lost GPUs."""
-        self.colliding: set[str] = set()
+        self.colliding: list[Member] = []
+        """In the order of their collisions. A replacement of the same name may collide before the first has parted."""
         self.rejected: list[tuple[float, Member]] = []
         self.lost_at: dict[str, float] = {}
         """When each node was last lost."""
@@ -192,8 +193,10 @@ class Books:
                 self._brake(event)
             case ev.Held():
                 self._hold(event)
-            case ev.Acted(ev.COLLIDE | ev.PART, name):
-                self.colliding ^= {name}
+            case ev.Acted(ev.COLLIDE, name):
+                self.colliding.append(self.pods[name])
+            case ev.Acted(ev.PART, name):
+                self.colliding.remove(next(one for one in self.colliding if one.made.pod == name))
             case ev.Acted(ev.REJECT, name):
                 self.rejected.append((self.now, self.pods[name]))
             case ev.PoolSet():

@@ -40,7 +40,7 @@ def exemptions(books: Books, ask: Ask, unknown_holders: dict[str, Gang]) -> Iter
 def troubled_nodes(books: Books) -> list[str]:
     nodes = dict.fromkeys(pod.node for _, pod in books.rejected)
     rejecting = (one for one in nodes if books.keeps_rejecting(lambda _, pod, node=one: pod.node == node))
-    return [*rejecting, *(books.known[one].node for one in books.colliding)]
+    return [*rejecting, *(one.node for one in books.colliding)]
 
 
 def _charge(queue: str, amount: float) -> Member:
