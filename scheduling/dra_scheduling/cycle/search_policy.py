@@ -11,7 +11,7 @@ Four limits apply, each to its own kind of work:
 
 A call of `decide` has limits of time, steps and pods, and always begins with the most important ready job. A round
 lasts until a call leaves no pod ready. If a call reaches a limit at a job that is refused for the second time in a
-round, refused retries no longer end that call. Otherwise jobs that every change wakes would starve those behind them.
+round, it goes on through the retries. Otherwise jobs that every change wakes would starve those behind them.
 """
 
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
@@ -41,6 +41,8 @@ MOST_ROUNDS = 10
 """The budgets that a search in the background gets at most."""
 CALL_PART = 0.4
 """After this part of the foreground time limit, a call of `decide` begins no further attempt."""
+RETRIES_SECONDS = 1.0
+"""A call goes through retries for so long at most. Those refused then sit out changes until no pod is ready."""
 GANG_PART = 0.25
 """A gang gets this part of the foreground time limit while other searches are long: hard gangs come in numbers."""
 TWINS = 3

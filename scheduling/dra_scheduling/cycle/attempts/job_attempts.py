@@ -4,7 +4,7 @@ The queue holds pods. When a member of a gang is taken, the other pending member
 takes are gathered for a plan of new nodes, and tried once more before it.
 """
 
-from collections.abc import Generator, Iterable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from functools import partial
 from typing import cast
@@ -40,7 +40,7 @@ from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.cycle.search_policy import CALL_PART, attempt_budget, foreground_deadline
+from dra_scheduling.cycle.search_policy import CALL_PART, RETRIES_SECONDS, attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -166,11 +166,8 @@ class JobAttempts:
         admitted = self._pods.queue.admit_limited(now)
         with self._reporter.timed(Phase.ALLOCATE):
             attempt = partial(self._attempt_in_order, outcomes, admitted, now, steps)
-            goes_on = (last := attempt(limit)) in self._pods.queue.tried_in_round
-            while goes_on and self._pods.queue.ready:
-                # In a new order each time: the old one passes over the delayed jobs behind one that was refused.
-                left = limit - sum(type(one) is Assignment for one in outcomes.values())
-                goes_on = left > 0 and bool(attempt(left))
+            if (last := attempt(limit)) in self._pods.queue.tried_in_round:
+                self._go_through_retries(attempt, outcomes, limit)
         self._pods.queue.rate_limit(one for one in admitted if one.uid not in outcomes)
         orders = () if self._both is None else self._both.orders(now)
         for nominated in (one for order in orders for one in order.nominated):
@@ -178,9 +175,20 @@ class JobAttempts:
             self._settle(nominated, now)
         reported = self._considered(outcomes.values(), now)
         # A retry that waits for the background has no outcome.
-        self._pods.queue.end_call((*outcomes, last))
+        self._pods.queue.end_call((*outcomes, last), now)
         decisions = decided(*reported, *self._equal.retold(reported))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
+
+    def _go_through_retries(self, attempt: Callable[[int], str], outcomes: dict[str, Outcome], limit: int) -> None:
+        """Go on to the pods behind the retries. If that takes too long, the next call skips the jobs refused here."""
+        queue, first, is_over = self._pods.queue, len(outcomes), self._deadlines.start(RETRIES_SECONDS)
+        while queue.ready and (left := limit - sum(type(one) is Assignment for one in outcomes.values())) > 0:
+            # In a new order each time: the old one passes over the delayed jobs behind one that was refused.
+            if not attempt(left):
+                return
+            if is_over():
+                queue.sitting_out.update(list(outcomes)[first:])
+                return
 
     def _attempt_in_order(
         self, outcomes: dict[str, Outcome], admitted: list[QueueEntry], now: float, steps: int, limit: int

@@ -134,3 +134,4 @@ class QueueState(Value, frozen=True, kw_only=True):
     new_terms: ClusterEvent = ClusterEvent.NOTHING
     pacing: RateLimitState = RateLimitState()
     tried_in_round: tuple[str, ...] = ()
+    sitting_out: dict[str, int] = msgspec.field(default_factory=dict)

@@ -6,6 +6,7 @@ that change state. Pods with a seat among equal jobs (`sets`) are woken by `equa
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from math import inf
@@ -83,6 +84,8 @@ class SchedulingQueue(OldSchedulingQueue):
         """The Queues of the entries that have changed state since `drain`. Its caller clears this."""
         self.tried_in_round = set(state.tried_in_round)
         """The UIDs of the pods that have had an attempt since a call of `decide` last left no pod ready."""
+        self.sitting_out = Counter(state.sitting_out)
+        """By UID, how many calls have refused a pod and then run out of time for retries. Changes wake it later."""
         self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
         self.rate_limiter = TenantRateLimiter(state.pacing)
         self._restore(state)
@@ -213,6 +216,7 @@ class SchedulingQueue(OldSchedulingQueue):
             self._single_out(entry)
             self._leave(entry)
             self.tried_in_round.discard(uid)
+            del self.sitting_out[uid]
             self._counts[entry.state] -= 1
             self.rate_limiter.count(entry.tenant, -1)
 
@@ -265,7 +269,8 @@ class SchedulingQueue(OldSchedulingQueue):
     def activate_entry(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
         """Make a waiting pod ready, `at_once` or after its retry interval. It stays in its set of equal jobs."""
         if entry.state is EntryState.WAITING:
-            (self._make_ready if at_once else self._activate_or_delay)(entry, now)
+            # A job that sits out is woken for room that seems to fit, unless that has been in vain before.
+            (self._make_ready if at_once and self.sitting_out[entry.uid] <= 1 else self._activate_or_delay)(entry, now)
 
     def deactivate(self, entry: QueueEntry) -> None:
         """Return a pod of a set of equal jobs to waiting, without an attempt."""
@@ -336,12 +341,16 @@ class SchedulingQueue(OldSchedulingQueue):
         if entry.seat is None:
             self._set_timer(now + pause, entry)
 
-    def end_call(self, tried: Iterable[str]) -> None:
+    def end_call(self, tried: Iterable[str], now: float) -> None:
         """Add these pods to the round, or end the round if no pod is ready."""
         if self.depth.ready:
             self.tried_in_round.update(uid for uid in tried if uid in self._entries)
         else:
             self.tried_in_round.clear()
+        if self.sitting_out and not self.ready:
+            entries, self.sitting_out = filter(None, map(self._entries.get, sorted(self.sitting_out))), Counter()
+            for entry in [one for one in entries if one.state is EntryState.WAITING and one.is_due]:
+                self._make_ready(entry, now)
 
     def pop(self, now: float, limit: int) -> tuple[Pod, ...]:
         """Return at most `limit` ready pods, the most important first; each needs a call of `done`."""
@@ -388,11 +397,12 @@ class SchedulingQueue(OldSchedulingQueue):
             new_terms=self.sets.new_terms,
             pacing=self.rate_limiter.state,
             tried_in_round=tuple(sorted(self.tried_in_round)),
+            sitting_out=dict(self.sitting_out),
         )
 
     def next_time(self) -> float | None:
         """Return when the next pod becomes ready by itself; 0.0 if one is, None if none ever will."""
-        if self._counts[EntryState.READY]:
+        if self._counts[EntryState.READY] or self.sitting_out:
             return 0.0
         first = min(self._next_timer(), self.sets.next_time(), self.rate_limiter.next_time())
         return first if first < inf else None
@@ -456,7 +466,9 @@ class SchedulingQueue(OldSchedulingQueue):
         """Make a waiting pod ready, at once unless it was tried so often that it may wait a moment."""
         is_prompt = (entry.tries < PROMPT_TRIES or self.is_repair(entry.pod)) and not entry.node_claim
         again = entry.settled + (NOMINATED_INTERVAL if entry.node_claim else RETRY_INTERVAL)
-        if is_prompt or again <= now:
+        if self.sitting_out and entry.uid in self.sitting_out and not self.is_repair(entry.pod):
+            entry.is_due = True
+        elif is_prompt or again <= now:
             self._make_ready(entry, now)
         elif not entry.is_due:
             entry.is_due = True
@@ -464,7 +476,7 @@ class SchedulingQueue(OldSchedulingQueue):
             self._note_delay(entry)
 
     def _note_delay(self, entry: QueueEntry) -> None:
-        is_in_queue = entry.job_turn is not None and entry.job_turn.queue
+        is_in_queue = entry.job_turn is not None and entry.job_turn.queue and entry.uid not in self.sitting_out
         if entry.is_due and is_in_queue and not entry.node_claim and not self._is_limited(entry):
             self._delayed[entry.uid] = None
 

@@ -1,5 +1,7 @@
 """Waiting jobs that every change wakes do not keep the pods behind them from their attempts, nor lose room to them."""
 
+from math import inf
+
 import pytest
 
 from dra_cases.gpu_clusters import objects, objects_of
@@ -17,6 +19,7 @@ class SlowGangs(VictimWorld):
 
     def __init__(self, gangs: int = 1, *, is_promised: bool = True, **given) -> None:
         self.slow_attempts, self.slow_prefix, self.between_calls = 0, "g", 0.0
+        self.attempts_a_second = inf
         self._ending = (f"n0001-{slot}" for slot in range(8))
         said = with_gangs(full(2 * gangs), gangs, 2)
         for one in () if is_promised else said["pods"].values():
@@ -34,7 +37,7 @@ class SlowGangs(VictimWorld):
 
     def start(self, seconds: float):
         before = self.slow_attempts
-        return lambda: seconds < 1.0 and self.slow_attempts > before
+        return lambda: self.slow_attempts - before >= (1 if seconds < 1.0 else seconds * self.attempts_a_second)
 
     def one_call(self, steps: int = UNLIMITED, **pods) -> tuple[list[str], int]:
         """Free a GPU and add the pods. Return those that the next call places, and its slow attempts."""
@@ -108,3 +111,42 @@ def test_the_round_is_part_of_the_state() -> None:
     world.one_call(small=SMALL)
 
     assert SchedulingQueue(world.scheduler.state.pending.queue).tried_in_round == {"g00-000", "g00-001"}
+
+
+def overloaded(**given) -> SlowGangs:
+    """Return gangs whose retries take three seconds, after the first call that these have filled."""
+    world = SlowGangs(12, **given)
+    world.attempts_a_second = 4
+    assert [world.one_call(small=SMALL), world.one_call()] == [([], 1), ([], 5)]
+    return world
+
+
+@pytest.mark.parametrize("pause", [0.0, RETRY_INTERVAL])
+def test_retries_hold_up_an_urgent_pod_for_a_second_and_still_starve_nobody(pause) -> None:
+    world = overloaded()
+    world.between_calls = pause
+
+    assert world.one_call(urgent=SMALL | {"priority": 1_000}) == (["urgent"], 5)
+    assert world.one_call() == (["small"], 4)
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_jobs_that_sat_out_a_change_are_retried_once_nobody_else_is_ready(is_deleted) -> None:
+    world = overloaded()
+    world.ends(*(one.key.name for one in world.pods if one.spec.node_name and one.key.name.endswith("-7")))
+    queue = world.scheduler.state.pending.queue
+    assert SchedulingQueue(queue).sitting_out.keys() == {f"g0{gang}-00{pod}" for gang in range(1, 5) for pod in (0, 1)}
+    if is_deleted:
+        world.ends(*(one.uid for one in queue.entries if one.uid not in queue.sitting_out))
+    world.slow_prefix, world.slow_attempts = "g03", 0
+    world.run()
+
+    assert (world.slow_attempts, world.scheduler.state.pending.queue.sitting_out) == (1, {})
+
+
+def test_a_job_that_sits_out_takes_its_promised_place_at_once() -> None:
+    world = overloaded()
+    nodes = {world.requests[name].spec.selected_node for name in ("g03-000", "g03-001")}
+    world.ends(*(one.key.name for one in world.pods if one.spec.node_name in nodes))
+
+    assert world.one_call()[0] == ["g03-000", "g03-001"]
