@@ -62,13 +62,14 @@ class SparePromises(LoopPart):
 
     @hears(BindRequest)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
-        """Follow the stored promises."""
-        if isinstance(request := change.value, BindRequest) and (terms := request.spec.promise) and terms.spare_for:
+        """Follow the stored promises. An older binder deletes them, as does any if an older CRD drops `spareFor`."""
+        request = change.value
+        if change.is_removed:
+            if isinstance(request, BindRequest) and (promise := self._by_key.get(request.key)):
+                self._end(replace(promise, failure=promise.failure or "its BindRequest was deleted"), change.now)
+        elif isinstance(request, BindRequest) and (terms := request.spec.promise) and terms.spare_for:
             failure = (request.status.reason or FAILED) if request.phase == FAILED else ""
-            if change.is_removed:
-                self._forget(request.key)
-            else:
-                self._count(SparePromise(request.key, request.spec.selected_node, terms, failure))
+            self._count(SparePromise(request.key, request.spec.selected_node, terms, failure))
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Give up a promise that was not stored. One without an answer may yet evict, and counts until it expires."""
@@ -88,15 +89,9 @@ class SparePromises(LoopPart):
             self._promises.store(promise.assignment)
 
     def update(self, now: float) -> None:
-        """Withdraw the promises that are over. After a failure the victims back off, so that others are chosen."""
-        refused = self._cluster.refused_evictions
+        """Withdraw the promises that are over."""
         for promise in [one for one in self._by_key.values() if self._end_of(one) <= now]:
-            running, has_failed = self._running(promise), promise.failure or seconds_of(promise.terms.expires) <= now
-            # If the binder has named a victim, that one alone backs off.
-            if has_failed and all(refused.of(uid).until <= now for uid in running):
-                for uid in sorted(running):
-                    refused.note(uid, promise.failure or "it has not begun to terminate", now)
-            self._forget(promise.key)
+            self._end(promise, now)
             self._promises.withdraw((as_promise(promise.assignment),))
 
     def _end_of(self, promise: SparePromise) -> float:
@@ -118,8 +113,15 @@ class SparePromises(LoopPart):
         plans.count_victims(before.terms if before else None, -1)
         self._by_key[promise.key] = promise
 
-    def _forget(self, key: ObjectKey) -> None:
-        if (promise := self._by_key.pop(key, None)) is not None:
-            self._cluster.placements.plans.count_victims(promise.terms, -1)
-            for uid in self._running(promise):
-                self._stays(uid)
+    def _end(self, promise: SparePromise, now: float) -> None:
+        """Forget the promise. After a failure the victims back off, so that others are chosen."""
+        refused, running = self._cluster.refused_evictions, sorted(self._running(promise))
+        has_failed = promise.failure or seconds_of(promise.terms.expires) <= now
+        # If the binder has named a victim, that one alone backs off.
+        if has_failed and all(refused.of(uid).until <= now for uid in running):
+            for uid in running:
+                refused.note(uid, promise.failure or "it has not begun to terminate", now)
+        self._cluster.placements.plans.count_victims(self._by_key.pop(promise.key).terms, -1)
+        for uid in running:
+            self._stays(uid)
+            self._cluster.holds.wake()

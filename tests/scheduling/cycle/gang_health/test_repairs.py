@@ -564,3 +564,36 @@ def test_a_job_is_not_moved_for_a_spare_if_that_takes_its_last_retry(restart, sp
     rack.step()
     fails(rack)
     assert rack.step(2) == evicted
+
+
+@pytest.mark.parametrize("end", ["fails", "is deleted", "is pruned and deleted"])
+def test_a_replacement_preempts_by_itself_once_the_promise_for_its_spare_has_ended(end):
+    rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a"))
+    fails(rack)
+    rack.step()
+    (request,) = rack.requests.values()
+    rack.is_replaced()
+    rack.step(2)
+    assert rack.victims == []
+    if end == "is pruned and deleted":
+        # An older CRD drops the field, and the binder deletes a request without a pod.
+        rack.put(replace(request, spec=replace(request.spec, promise=replace(request.spec.promise, spare_for=""))))
+    if end == "fails":
+        rack.api.set_phase(request, FAILED)
+    else:
+        rack.drop(type(request), request.key.name)
+    rack.step(2)
+    assert len(rack.victims) == 1
+
+
+@pytest.mark.parametrize("end", ["fails", "is deleted"])
+def test_victims_back_off_if_the_binder_ends_their_promise(end):
+    rack = Rack(world({"x": ON_SPARE}, member={"grace": 300}))
+    is_deleted(rack)
+    promises, until = 0, rack.now + 9
+    while rack.now < until and promises < 30:
+        rack.step(1)
+        for request in list(rack.requests.values()):
+            promises += 1
+            rack.api.set_phase(request, FAILED) if end == "fails" else rack.drop(type(request), request.key.name)
+    assert promises == 1
