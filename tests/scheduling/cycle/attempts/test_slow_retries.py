@@ -150,3 +150,13 @@ def test_a_job_that_sits_out_takes_its_promised_place_at_once() -> None:
     world.ends(*(one.key.name for one in world.pods if one.spec.node_name in nodes))
 
     assert world.one_call()[0] == ["g03-000", "g03-001"]
+
+
+@pytest.mark.parametrize(("refusals", "ready"), [(1, 1), (2, 0)])
+def test_room_that_seems_to_fit_wakes_a_job_that_sits_out_once(refusals, ready) -> None:
+    world = SlowGangs(is_promised=False)
+    queue = SchedulingQueue(world.scheduler.state.pending.queue)
+    queue.sitting_out["g00-000"] = refusals
+    queue.activate_entry(queue["g00-000"], world.now, at_once=True)
+
+    assert queue.ready == ready
