@@ -18,6 +18,7 @@ from dra_scheduling.cycle.evictions.colliding_pods import CollidingPods
 from dra_scheduling.cycle.evictions.detaching_volumes import DetachingVolumes
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
+from dra_scheduling.cycle.evictions.outranked_reclaims import MOST_RIVALS
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
@@ -118,7 +119,7 @@ class Wiring:
             self.evictions,
             self.holds.end_outdated,
             self.timed_step,
-            pods.queue.arrived_by,
+            lambda time: pods.queue.arrived_by(time, cluster.jobs.job_of, MOST_RIVALS),
         )
         if warm:
             preemption.occupants = warm.occupants

@@ -6,8 +6,10 @@ from random import Random
 import pytest
 
 from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.evictions.outranked_reclaims import OutrankedReclaims
 from dra_scheduling.cycle.evictions.wasted_evictions import SHORT_RUN_SECONDS
 from dra_scheduling.model.crds.holds import CONTROLLER
 
@@ -163,3 +165,17 @@ def test_the_place_of_a_moved_pod_is_reclaimed_before_running_pods_and_counts_on
     world.run(20)
 
     assert len(world.victims[1:]) == victims
+
+
+def test_the_look_ahead_reads_only_the_first_jobs_of_a_backlog():
+    def pods_read(backlog):
+        pods = {f"w{number}": {"gpus": 8, "queue": "p"} for number in range(backlog)}
+        pods["low"] = {"gpus": 3, "queue": "p", "runs": "a"}
+        pods["other"] = {"gpus": 3, "queue": "q"}
+        nodes = {"a": {"gpus": 4}, "b": {"gpus": 2}}
+        world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 0, "q": 0}, "pods": pods}))
+        world.run(1)
+        world.put(*objects_of({"pods": {"high": {"gpus": 4, "queue": "p", "priority": 1}}}))
+        return calls_to(lambda: world.run(1), OutrankedReclaims._has_no_place)[0]  # noqa: SLF001
+
+    assert pods_read(40) == pods_read(5) > 0

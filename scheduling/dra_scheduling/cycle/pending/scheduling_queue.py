@@ -6,10 +6,11 @@ that change state. Pods with a seat among equal jobs (`sets`) are woken by `equa
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from math import inf
+from operator import attrgetter
 
 import msgspec
 
@@ -25,6 +26,7 @@ from dra_scheduling.cycle.pending.tenant_rate_limit import TenantRateLimiter
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSets
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.membership import named_membership
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import time_terms
@@ -127,9 +129,21 @@ class SchedulingQueue(OldSchedulingQueue):
         entry = self._entries.get(uid)
         return None if entry is None else entry.state
 
-    def arrived_by(self, time: float) -> Iterator[Pod]:
-        """Yield the pods that have been pending since then or for longer, in no order."""
-        return (one.pod for one in self._entries.values() if one.arrived <= time)
+    def arrived_by(self, time: float, job_of: Callable[[Pod], Job] | None = None, jobs: int = 0) -> Iterator[Pod]:
+        """Yield the pods that have been pending since then; with `job_of`, only those of each tenant's first `jobs`."""
+        lines = defaultdict[str, list[QueueEntry]](list)
+        for entry in self._entries.values():
+            if entry.arrived <= time:
+                lines[entry.tenant].append(entry)
+        for tenant, line in lines.items():
+            line.sort(key=attrgetter("pod.metadata.creation_timestamp", "pod.metadata.namespace", "pod.metadata.name"))
+            seen: set[JobKey] = set()
+            for entry in sorted(line, key=attrgetter("priority"), reverse=True):
+                if job_of and tenant:
+                    seen.add(job_of(entry.pod).key)
+                if len(seen) > jobs:
+                    break
+                yield entry.pod
 
     def pods_of(self, uids: Iterable[str]) -> list[Pod]:
         """Return those of the pods that are in the queue."""
