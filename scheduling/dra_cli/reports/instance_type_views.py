@@ -6,6 +6,7 @@ from typing import ClassVar
 import msgspec
 
 from dra_cli.reports.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold, framed
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import amount_text
@@ -264,9 +265,7 @@ class Surveyor:
 
 def grouped(views: Iterable[TypeView]) -> tuple[TypeGroup, ...]:
     """Return the views with those that look the same as one, the nearest first."""
-    equivalent: dict[Hashable, list[TypeView]] = {}
-    for view in views:
-        equivalent.setdefault(view.signature, []).append(view)
+    equivalent = grouped_by(views, lambda view: view.signature)
     groups = [
         TypeGroup(names=tuple(sorted(view.name for view in same)), view=min(same, key=_price))
         for same in equivalent.values()

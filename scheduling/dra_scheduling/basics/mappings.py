@@ -19,6 +19,22 @@ def grouped_by(items: Iterable[Item], key: Callable[[Item], Key]) -> dict[Key, l
     return groups
 
 
+def grouped(pairs: Iterable[tuple[Key, Item]]) -> dict[Key, list[Item]]:
+    """Do `grouped_by` for items that come with their keys."""
+    groups: dict[Key, list[Item]] = {}
+    for key, item in pairs:
+        groups.setdefault(key, []).append(item)
+    return groups
+
+
+def keep_bounded(cache: dict[Key, Item], key: Key, item: Item, most: int) -> Item:
+    """Store the item and return it. A full cache is emptied first: keys from users have no bound of their own."""
+    if len(cache) >= most:
+        cache.clear()
+    cache[key] = item
+    return item
+
+
 def exchange(items: dict[Key, Item], key: Key, item: Item | None) -> Item | None:
     """Store the item, or with None remove the key; return the previous item."""
     before = items.get(key)
@@ -51,7 +67,15 @@ def move_member(groups: dict[Key, set[Member]], member: Member, before: Key | No
 
 def remove_member(groups: dict[Key, dict[Member, Item]], key: Key, member: Member) -> None:
     """Remove a member from its group, and the group with the last one."""
-    groups[key].pop(member, None)
+    if (group := groups.get(key)) is not None:
+        group.pop(member, None)
+        if not group:
+            del groups[key]
+
+
+def discard_member(groups: dict[Key, set[Member]], key: Key, member: Member) -> None:
+    """Do `remove_member` for groups that are sets."""
+    groups[key].discard(member)
     if not groups[key]:
         del groups[key]
 

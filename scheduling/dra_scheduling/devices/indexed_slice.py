@@ -15,6 +15,7 @@ from dra_scheduling.basics.features import (
     PARTITIONABLE_DEVICES,
     Features,
 )
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.devices.bits import mask_of
 from dra_scheduling.devices.cel_views import Views, device_view
@@ -230,10 +231,8 @@ class IndexedSlice:
                     selected |= devices
             except EvaluationError:
                 failed |= devices
-        if len(self._answers) >= MAX_KEPT_ANSWERS:
-            self._answers.clear()
         # One assignment: searches that run side by side may evaluate the same device, but none loses an answer.
-        self._answers[program] = (known, selected, failed)
+        keep_bounded(self._answers, program, (known, selected, failed), MAX_KEPT_ANSWERS)
         return selected, failed
 
     def forget_answers(self) -> None:

@@ -9,6 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import lru_cache
 
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import marks
 from dra_scheduling.devices.consumable_capacity import Sizes, full_name, whole_rooms
@@ -92,9 +93,7 @@ class PoolShares:
             known = self._matches[reads] = _matches_of(look)
         found = known.get(criteria)
         if found is None:
-            if len(known) >= KEPT_MATCHES:
-                known.clear()
-            found = known[criteria] = self._matching(criteria)
+            found = keep_bounded(known, criteria, self._matching(criteria), KEPT_MATCHES)
         return found
 
     def _matching(self, criteria: DeviceCriteria) -> int:

@@ -10,6 +10,7 @@ from operator import or_
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import mask_of, members
@@ -130,9 +131,7 @@ class DaemonSetLoad:
         found = self._idle.get(asked)
         if found is None:
             found = tuple(self._find_idle(requirements))
-            if len(self._idle) >= MAX_KEPT_LOADS:
-                self._idle.clear()
-            self._idle[asked] = found
+            keep_bounded(self._idle, asked, found, MAX_KEPT_LOADS)
         return found
 
     def _find_idle(self, requirements: Requirements) -> Iterable[tuple[ObjectKey, int]]:
@@ -254,9 +253,7 @@ class MachineTable(OldMachineTable):
         found = self._candidates.get(mask)
         if found is None:
             found = tuple(_candidate_of(one.first, self.members(one.members & mask)) for one in self.classes_in(mask))
-            if len(self._candidates) >= MAX_KEPT_ANSWERS:
-                self._candidates.clear()
-            self._candidates[mask] = found
+            keep_bounded(self._candidates, mask, found, MAX_KEPT_ANSWERS)
         return found
 
     def classes_in(self, mask: int) -> Iterator[MachineClass]:
@@ -298,9 +295,7 @@ class MachineTable(OldMachineTable):
         if found is None:
             prices = [inf if (price := one.price_within(requirements)) is None else price for one in self.machines]
             found = mask_of(price < inf for price in prices), prices
-            if len(self._offered) >= MAX_KEPT_ANSWERS:
-                self._offered.clear()
-            self._offered[key] = found
+            keep_bounded(self._offered, key, found, MAX_KEPT_ANSWERS)
         return found
 
     def cheapest(self, mask: int, requirements: Requirements) -> float:
@@ -312,9 +307,7 @@ class MachineTable(OldMachineTable):
         key = _key_of(requirements)
         found = self._price_lists.get(key)
         if found is None:
-            if len(self._price_lists) >= MAX_KEPT_ANSWERS:
-                self._price_lists.clear()
-            found = self._price_lists[key] = _price_list(self._prices(requirements)[1])
+            found = keep_bounded(self._price_lists, key, _price_list(self._prices(requirements)[1]), MAX_KEPT_ANSWERS)
         return found
 
     def is_settled(self, mask: int, known: Requirements, wanted: Requirements) -> bool:
@@ -352,9 +345,7 @@ class MachineTable(OldMachineTable):
         question = key, _key_of(requirements)
         found = self._values.get(question)
         if found is None:
-            if len(self._values) >= MAX_KEPT_ANSWERS:
-                self._values.clear()
-            found = self._values[question] = self._by_value(key, requirements)
+            found = keep_bounded(self._values, question, self._by_value(key, requirements), MAX_KEPT_ANSWERS)
         return {value for value, machines in found.items() if machines & mask}
 
     def _by_value(self, key: str, requirements: Requirements) -> dict[str, int]:

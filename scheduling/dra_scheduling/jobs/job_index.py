@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
@@ -676,9 +676,7 @@ class JobIndex:
             if pod in index.get(key, ()):
                 move_member(index, pod, key, None)
         implied, counts = self._members[key].pop(pod), self._implied[key]
-        counts[implied] -= 1
-        if not counts[implied]:
-            del counts[implied]
+        if not add_count(counts, implied, -1):
             if not counts:
                 del self._members[key], self._implied[key]
                 self._tallies.pop(key, None)

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
+from dra_scheduling.basics.mappings import add_count, exchange, remove_member
 from dra_scheduling.model.crds.bindrequests import FAILED, BindPromise, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_key
@@ -62,16 +63,10 @@ class Plans:
 
     def set(self, uid: str, plan: PlannedPlacement | None) -> None:
         """Let this be the pod's plan."""
-        before = self._plans.get(uid)
-        if plan is None:
-            self._plans.pop(uid, None)
-        else:
-            self._plans[uid] = plan
+        before = exchange(self._plans, uid, plan)
         if before is not None and before.promise is not None:
             for awaited in _awaited(before.promise):
-                del self._awaiting[awaited][uid]
-                if not self._awaiting[awaited]:
-                    del self._awaiting[awaited]
+                remove_member(self._awaiting, awaited, uid)
             self.count_victims(before.assignment.promise, -1)
         if plan is not None and plan.promise is not None:
             for awaited in _awaited(plan.promise):
@@ -99,9 +94,7 @@ class Plans:
 
     def count_victim(self, uid: str, change: int) -> None:
         """Count more or fewer decisions that evict the pod."""
-        self.victims[uid] += change
-        if not self.victims[uid]:
-            del self.victims[uid]
+        add_count(self.victims, uid, change)
         self._on_victim(uid)
 
     def count_victims(self, terms: BindPromise | None, change: int) -> None:

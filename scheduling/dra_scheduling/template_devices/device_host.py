@@ -6,6 +6,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import NodePlace, PoolOnNode
 from dra_scheduling.devices.free_devices import FreeDevices
@@ -39,9 +40,7 @@ class TemplateDevices:
         """`rules` taint the devices besides what the slices say; they must not name pools, which have no name yet."""
         self._slices = tuple(slices)
         self._features = features
-        by_pool: dict[PoolKey, list[ResourceSlice]] = {}
-        for template in self._slices:
-            by_pool.setdefault(PoolKey(template.spec.driver, template.spec.pool.name), []).append(template)
+        by_pool = grouped_by(self._slices, lambda template: PoolKey(template.spec.driver, template.spec.pool.name))
         self.pools = tuple(_pool(key, by_pool[key], features, rules) for key in sorted(by_pool))
         self.drivers = frozenset(pool.key.driver for pool in self.pools)
         self.fresh: dict[PoolOnNode, FreeDevices] = {pool: pool.free_devices_with(None) for pool in self.pools}

@@ -11,6 +11,7 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import Called, NotCompiled
 from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.basics.features import DEFAULT_FEATURES, PRIORITIZED_LIST, Features
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import Refusal, framed
 from dra_scheduling.devices import INCOMPLETE, INVALID, PoolOnNode
 from dra_scheduling.model.claims import DeviceSubRequest, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
@@ -46,9 +47,7 @@ class Question:
 
     def keep(self, looks: Hashable, answer: Answer) -> None:
         """Keep the answer for all search spaces with this signature."""
-        if len(self._answers) >= MAX_KEPT_ANSWERS:
-            self._answers.clear()
-        self._answers[looks] = answer
+        keep_bounded(self._answers, looks, answer, MAX_KEPT_ANSWERS)
 
 
 class PodClaims:

@@ -6,6 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import NO_MATCH
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_short, nearest_of, wake_of
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.fit.plugins.taint_toleration import AVOIDING_EFFECT, taint_text, untolerated
@@ -107,9 +108,7 @@ def merge(said: Iterable[tuple[RefusalSource, Refusal]]) -> tuple[Refusal, ...]:
 
     Hosts that are not for the pod come last, so that those that would be are not hidden behind them.
     """
-    equivalent: dict[tuple[str, str], list[tuple[RefusalSource, Refusal]]] = {}
-    for source, refusal in said:
-        equivalent.setdefault((refusal.reason, refusal.message), []).append((source, refusal))
+    equivalent = grouped(((refusal.reason, refusal.message), (source, refusal)) for source, refusal in said)
     ordered = sorted(equivalent.items(), key=lambda one: one[0][0] in NOT_FOR_THE_POD)
     return tuple(_as_one([who for who, _ in same], [refusal for _, refusal in same]) for _, same in ordered)
 
