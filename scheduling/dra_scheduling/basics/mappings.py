@@ -98,3 +98,18 @@ def summed(parts: Iterable[Mapping[Key, int]]) -> dict[Key, int]:
         for key, amount in part.items():
             total[key] = total.get(key, 0) + amount
     return total
+
+
+def add_amounts(total: dict[Key, int], amounts: Iterable[tuple[Key, int]]) -> dict[Key, int]:
+    """Add the amounts to the total, and return it."""
+    for key, amount in amounts:
+        total[key] = total.get(key, 0) + amount
+    return total
+
+
+def largest_of(amounts: Iterable[tuple[Key, int]]) -> dict[Key, int]:
+    """Return the largest of each key's amounts, and at least zero."""
+    most: dict[Key, int] = {}
+    for key, amount in amounts:
+        most[key] = max(most.get(key, 0), amount)
+    return most

@@ -52,7 +52,6 @@ from dra_scheduling.model.slices import CELDeviceSelector, Device, DeviceClass, 
 from dra_scheduling.queues.amounts import MEMORY, DeviceResource
 from kube_cel import CompileError, EvaluationError
 from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
-from kube_cel.reads import Read
 
 NVIDIA_CLASS, MIG_CLASS = "gpu.nvidia.com", "mig.nvidia.com"
 REQUEST_NAME = "gpu"
@@ -168,11 +167,10 @@ def fraction_template(
 
 def _sizes_in(device_class: DeviceClass, devices: Iterable[tuple[str, Device]]) -> Iterator[_GpuSize]:
     try:
-        programs = selection(class_selector_texts(device_class)).programs
+        selected = selection(class_selector_texts(device_class))
     except CompileError:
         return
-    reads = [program.reads for program in programs]
-    read = None if None in reads else frozenset[Read]().union(*filter(None, reads))
+    programs, read = selected.programs, selected.reads
     last, size = None, None
     for driver, device in devices:
         # Most devices are like the one before, and comparing is much cheaper than evaluating.

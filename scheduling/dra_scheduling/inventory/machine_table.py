@@ -10,7 +10,7 @@ from operator import or_
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
-from dra_scheduling.basics.mappings import keep_bounded
+from dra_scheduling.basics.mappings import keep_bounded, largest_of
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import mask_of, members
@@ -361,11 +361,7 @@ class MachineTable(OldMachineTable):
 
     def largest(self, mask: int) -> Resources:
         """Return the most that any machine of a set has, resource by resource."""
-        most: dict[str, int] = {}
-        for machine in self.members(mask):
-            for name, amount in machine.capacity.items():
-                most[name] = max(most.get(name, 0), amount)
-        return Resources(most)
+        return Resources(largest_of(one for machine in self.members(mask) for one in machine.capacity.items()))
 
 
 def _classes_of(machines: Sequence[Machine]) -> Iterator[MachineClass]:

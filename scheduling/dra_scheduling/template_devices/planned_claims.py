@@ -13,6 +13,7 @@ from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.basics.features import DEFAULT_FEATURES, PRIORITIZED_LIST, Features
 from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import Refusal, framed
+from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.devices import INCOMPLETE, INVALID, PoolOnNode
 from dra_scheduling.model.claims import DeviceSubRequest, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.ids import ObjectKey
@@ -133,10 +134,7 @@ def _phrase(refusal: Refusal, spec: ResourceClaimSpec, classes: Mapping[str, Dev
 
 
 def _asked(spec: ResourceClaimSpec) -> Iterator[ExactDeviceRequest | DeviceSubRequest]:
-    for request in spec.devices.requests:
-        if request.exactly is not None:
-            yield request.exactly
-        yield from request.first_available
+    return (one for request in spec.devices.requests for _, one in alternatives_of(request))
 
 
 def _of_selectors(selectors: Iterable[DeviceSelector]) -> str:

@@ -187,7 +187,7 @@ class SchedulerRole:
             gpu=gpu_named(settings.gpu),
             backoff_limit=settings.backoff_limit,
             term=self._takeover.term,
-            gone=self._bind_request_gone,
+            gone=self._thread.removed,
             may_write=term.is_leading,
         )
         orders = Reports(ended=self._node_claim_written, refused=self._order_refused)
@@ -229,7 +229,7 @@ class SchedulerRole:
         if isinstance(value, BindRequest):
             self._requests.changed(value)
             if is_withdrawn(value):
-                self._bind_request_gone(value)
+                self._thread.removed(value)
                 return
         self._thread.changed(value)
         self._status.changed(value)
@@ -284,9 +284,6 @@ class SchedulerRole:
         self._leadership.may_hand_over = is_drained and self._term.has_revoked_late_writes
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
-
-    def _bind_request_gone(self, request: BindRequest) -> None:
-        self._thread.removed(request)
 
     def _bind_failed(self, request: BindRequest) -> None:
         pod = self._cache.get(Pod, request.pod_key)
