@@ -1,9 +1,10 @@
-"""Deprecated methods of `Scheduler` and its queue, which only old programs call."""
+"""Deprecated methods and classes of the loop, which only old programs use."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from dra_deprecated.old_members import OldAttribute, warn
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.model.pods import Pod
@@ -67,3 +68,15 @@ class OldPendingPods:
         """Take note of an object that the cluster has removed."""
         warn("PendingPods", "removed", "after_change")
         self.after_change(ObservedChange(value, None, is_removed=True, now=now), ClusterEvent.NOTHING)
+
+
+class ClockDeadlines:
+    """Deadlines on a clock that is called for seconds and never goes back."""
+
+    def __init__(self, clock: Callable[[], float]) -> None:
+        self._clock = clock
+
+    def start(self, seconds: float) -> IsLate:
+        """Return a function that says whether the clock has gone on by so many seconds."""
+        end = self._clock() + seconds
+        return lambda: self._clock() >= end

@@ -9,13 +9,13 @@ from operator import or_
 
 import msgspec
 
-from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.mappings import keep_bounded, largest_of
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import mask_of, members
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.inventory.machine import Machine
+from dra_scheduling.inventory.old_methods import OldMachineTable
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.template_devices import DeviceHostType
@@ -155,17 +155,6 @@ class MachineClass(msgspec.Struct, frozen=True, kw_only=True):
 
     first: Machine
     members: int
-
-
-class OldMachineTable:
-    """Deprecated attributes of `MachineTable`."""
-
-    __slots__ = ()
-    kin = OldAttribute("machine_class")
-    kin_in = OldAttribute("classes_in")
-    kin_names = OldAttribute("class_names")
-    fitting = OldAttribute("most_room.fitting")
-    most = OldAttribute("most_room.most")
 
 
 class MachineTable(OldMachineTable):
