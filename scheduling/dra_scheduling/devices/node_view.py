@@ -9,6 +9,7 @@ from typing import ClassVar, Protocol
 import msgspec
 
 from dra_deprecated.old_members import warn
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import DEFAULT_FEATURES, LIST_ATTRIBUTES, Features
 from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
@@ -418,3 +419,6 @@ def _sharers(slice_views: Sequence[SliceOnNode]) -> Iterator[tuple[int, Membersh
         for number, memberships in enumerate(slice_view.indexed_slice.memberships):
             if memberships and slice_view.visible >> number & 1:
                 yield 1 << slice_view.offset + number, memberships
+
+
+keep_old_names(__name__)

@@ -5,7 +5,8 @@ of counters and capacities the most that one of them draws is gone. What other t
 there for this one.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
+from typing import TypeVar
 
 import msgspec
 
@@ -122,6 +123,7 @@ def _without(taken: TakenDevices, freed: frozenset[Holder]) -> TakenDevices:
 
 
 Table = dict[str, dict[str, int]]
+K = TypeVar("K", bound=Hashable)
 
 
 def _amounts_of(uses: Uses) -> Table:
@@ -139,9 +141,9 @@ def _charges_of(uses: Uses) -> dict[CounterKey, int]:
     return add_amounts({}, (one for use in uses if use.consumed is None for one in use.charge))
 
 
-def _most(tables: Iterable[Table]) -> Table:
+def _most(tables: Iterable[Mapping[str, Mapping[K, int]]]) -> dict[str, dict[K, int]]:
     """Return the largest amount of each entry over all tables."""
-    most: Table = {}
+    most: dict[str, dict[K, int]] = {}
     for table in tables:
         for name, amounts in table.items():
             largest = most.setdefault(name, {})

@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -95,3 +96,6 @@ class PlacedPods:
                 if value is not None:
                     known[label].setdefault(value, set()).add(key)
         return known[label]
+
+
+keep_old_names(__name__)
