@@ -178,3 +178,14 @@ def test_holds_of_older_releases_keep_no_limit_and_no_whole_node():
     stored = '{"holds": [{"kind": "quota", "id": "a", "node": "n", "quota": {}, "reservation": {}}]}'
     (hold,) = json.decode(stored, type=HoldSetSpec).holds
     assert (hold.node_pools, hold.reservation.is_emptied) == ((), False)
+
+
+def test_launches_for_pods_that_just_end_in_time_do_not_put_the_job_off(play):
+    rows = [f"next-{number},{1_500 + 120 * number},2200,1,a,2200" for number in range(7)]
+    starts = play([BIG, STREAM[0], *rows], cluster()).starts
+    assert starts["big"] <= HOUR + TURNOVER < starts["next-0"]
+
+
+def test_a_node_that_has_to_go_is_not_lent_to_a_lower_priority(play):
+    rows = ["first,0,3600,1,a,3600,50", f"{BIG},50", "low,1800,20000,1,a,20000,10"]
+    assert play(rows, cluster(sizes=(2, 8)), more="team,time_limit_s,priority").starts["big"] <= HOUR + TURNOVER

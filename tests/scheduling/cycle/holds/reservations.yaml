@@ -742,3 +742,32 @@ it reserves at once beside a NodePool that cannot help:
   types: {t: {}}
   pods: {x: {gpus: 2, runs: a, started: 0, limit: 60}}
   steps: *at_once
+
+a job does not lend its room anew for a wrong estimate:
+  nodes: {a: {gpus: 2}}
+  pods: {x: {gpus: 1, runs: a, started: 0, takes: 60, limit: 600}, big: {gpus: 2}}
+  steps:
+    - {wait: 80, reserved: {a: big}}
+    - {add: {pods: {long: {gpus: 1, limit: 400}}}}
+    - {end: [x], started: {big: a}}
+
+a job within its quota displaces the reservation of a borrower:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 0}
+  eviction: "off"
+  pods: {x: {gpus: 1, runs: a, queue: r}, guest: {gpus: 4, queue: r}}
+  steps:
+    - {wait: 15, reserved: {a: guest}}
+    - {add: {pods: {big: {gpus: 4, queue: q}}}, wait: 16}
+    - {add: {pods: {late: {gpus: 1, queue: q}}}, reserved: {a: big}}
+    - {end: [x], started: {big: a}}
+
+a job that keeps its quota awaits the pods that have passed it:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 3}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {p: {gpus: 1, queue: r, count: 3}}}, started: {p-00: a, p-01: a, p-02: a}}
+    - {end: [x], add: {pods: {own: {gpus: 1, queue: q}}}, reserved: {a: big}}
+    - {end: [p-00, p-01, p-02], started: {big: a}}
