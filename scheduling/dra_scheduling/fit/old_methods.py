@@ -17,7 +17,7 @@ class OldReservedNodes:
         warn("ReservedNodes", "search_elsewhere", "the score of the rule Reservation")
         if not any(self.would_be_victim(pod, node) for pod, node in places):
             return None
-        self.access_of = lambda pod: _without_lending(type(self).access_of(self, pod))
+        vars(self)["access_of"] = lambda pod: _without_lending(type(self).access_of(self, pod))
         try:
             return search()
         finally:

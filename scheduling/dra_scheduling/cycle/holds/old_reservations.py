@@ -88,7 +88,7 @@ class RoomChoice(ClaimChoice):
     def with_later_place(self, found: Any, first: RefusedPod, overdue: OverduePods) -> Any:  # noqa: ANN401  likewise
         """Count on the victims and the quota by which the job gets room sooner."""
         if isinstance(found, KeptRoom):
-            quota = QuotaClaim(found.ceilings, found.awaited, found.is_in_quota, found.is_quota_first)
+            quota = QuotaClaim(found.ceilings, found.awaited, found.is_in_quota)
             nodes = found.room if found.has_nodes else NO_NODES
             found = JobClaims(quota, nodes, found.node_pools, found.room, found.may_launch)
         return _as_kept_room(super().with_later_place(found, first, overdue))
@@ -99,4 +99,4 @@ def _as_kept_room(found: JobClaims | NoRoom) -> KeptRoom | NoRoom:
         return found
     quota = found.quota
     kept = KeptRoom(found.fit, quota.ceilings, quota.awaited, found.nodes is not NO_NODES, quota.is_in_quota)
-    return kept._replace(is_quota_first=quota.is_first, may_launch=found.may_launch, node_pools=found.node_pools)
+    return kept._replace(may_launch=found.may_launch, node_pools=found.node_pools)

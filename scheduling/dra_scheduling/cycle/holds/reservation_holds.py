@@ -78,7 +78,7 @@ def _store_quota(cluster: Cluster, record: ReservationRecord, claims: JobClaims,
     awaited = tuple(sorted(end.occupant.uid for end in claim.awaited))
     old = before.quota.awaited if before and before.quota else ()
     quota = ReservedQuota(
-        terms=lent_until_end_of(terms, claim.awaited) if claim.is_first else terms,
+        terms=terms,
         # The end of a pod is not worth a write.
         awaited=old if tuple(filter(cluster.placements.takes_room, old)) == awaited else awaited,
         ceilings=claim.ceilings,

@@ -57,8 +57,6 @@ class QuotaClaim(NamedTuple):
     awaited: Sequence[PodEnd]
     is_in_quota: bool = False
     """As in `ReservationTerms`."""
-    is_first: bool = False
-    """Whether the job will start once its quota is free, which is therefore lent only until then."""
 
 
 class JobClaims(NamedTuple):

@@ -5,7 +5,6 @@ no review renews ends, so none can leak. docs/develop/reservations.md states the
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from enum import Enum, auto
 from functools import partial
 from math import inf
 
@@ -31,7 +30,7 @@ from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of, start_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import COOLDOWN, ReservationTerms, ReservedCeiling
+from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, ReservationTerms, ReservedCeiling
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
@@ -68,13 +67,6 @@ class ReserveState(Value, frozen=True, kw_only=True):
     is_starting: bool = False
 
 
-class _Review(Enum):
-    RESERVED = auto()
-    WAITS = auto()
-    """The job is about to start, or the room that it needs is reserved for an earlier one. It keeps its position."""
-    CANNOT = auto()
-
-
 class _Round(msgspec.Struct):
     """The reviews at one time, and the nodes that they have `taken`, each with the queue of its job."""
 
@@ -104,8 +96,8 @@ class Reservations(LoopPart):
         eviction: EvictionSettings = _NO_EVICTION,
         removes_nodes: bool = False,
     ) -> None:
-        """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
-        self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
+        """`outdate_plans` is not called. It is None if no nodes are made."""
+        self._is_starting = state.is_starting
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
         self._overdue, self._is_at_once = OverduePods(cluster, seconds, state.refused), seconds == 0
@@ -208,12 +200,12 @@ class Reservations(LoopPart):
 
     def _keeps_room(self, pod: Pod) -> bool:
         """Whether the pod's job has reserved room that it needs besides new nodes, for as long as these take."""
-        if (known := self._record_of(pod)) is None or not self._cluster.is_pending(pod):
+        if (record := self._record_of(pod)) is None or not self._cluster.is_pending(pod):
             return False
-        hold = self._reserved.quotas.get(known.job)
+        hold = self._reserved.quotas.get(record.job)
         has_limit = hold and hold.quota and not all(one.is_quota for one in hold.quota.ceilings)
         # Until it is bound the job is not charged, so pods on present nodes would take its queue's room.
-        return known.needs_new_nodes or bool(has_limit and nominated_nodeclaim(self._cluster, pod))
+        return record.needs_new_nodes or bool(has_limit and nominated_nodeclaim(self._cluster, pod))
 
     def before_attempt(self, pod: Pod, now: float) -> None:
         """Let the next job reserve as soon as one has started, before later jobs take the room that is free."""
@@ -295,16 +287,15 @@ class Reservations(LoopPart):
             self._jobs[key], self._due = ReservationRecord(job=key, pod="", progress=now, passers=passers), 0.0
 
     def _placed(self, placed: Assignment, now: float) -> None:
-        """Follow a pod that takes reserved room, or the quota with which a job would take lent room back."""
+        """Follow a pod that takes reserved room."""
         hold, pod, job = self._reserved.on(placed.node), placed.pod, self._cluster.jobs.job_of(placed.pod)
-        if any(one.may_reclaim and one.queue == job.queue for one in self._reserved.terms.values()):
-            self._due = 0.0
         if hold and (room := hold.reservation) and (record := self._jobs.get(JobKey(*hold.beneficiary))):
             if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
                 self._jobs[record.job] = replace(record, counted={})
             self._count_pass(record.job, pod, room.terms, now)
         for key, hold in self._reserved.quotas.items():
-            if hold.quota and hold.quota.terms.queue == job.queue and key in self._jobs:
+            is_only_claim = key in self._jobs and not self._book.has_kind_for(key, RESERVATION)
+            if is_only_claim and hold.quota and hold.quota.terms.queue == job.queue:
                 self._count_pass(JobKey(*key), pod, hold.quota.terms, now)
 
     def _count_pass(self, key: JobKey, pod: Pod, terms: ReservationTerms, now: float) -> None:
@@ -362,11 +353,11 @@ class Reservations(LoopPart):
             pods, before = (pod, *other_members(self._cluster, pod)), current.steps
             current.steps += JOB_STEPS + len(pods)
             try:
-                review = self._review(first, pods, current)
+                keeps_turn = self._review(first, pods, current)
             except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
                 self._reporter.failed(Phase.ALLOCATE, error, (pod,))
-                review = _Review.CANNOT
-            if review is _Review.CANNOT:
+                keeps_turn = False
+            if not keeps_turn:
                 failed_steps += current.steps - before
                 self._overdue.pause((one.metadata.uid for one in pods), current.now)
                 self._called.pop(first.uid, None)
@@ -374,54 +365,47 @@ class Reservations(LoopPart):
                     order.add(following)
         return True
 
-    def _review(self, first: RefusedPod, pods: Sequence[Pod], current: _Round) -> _Review:
-        cluster, now = self._cluster, current.now
-        job = cluster.jobs.job_of(pods[0])
+    def _review(self, first: RefusedPod, pods: Sequence[Pod], current: _Round) -> bool:
+        """Review a job; return whether it stays first: it has reserved, is about to start, or awaits an earlier one."""
+        job, now = self._cluster.jobs.job_of(pods[0]), current.now
         if job.key in current.kept:
-            return _Review.WAITS
-        if (preemptor := waiting_preemptor(cluster, pods)) is None:
-            return _Review.CANNOT
-        if (known := self._jobs.get(job.key)) is not None:
-            if now < (until := self._awaits_devices_until(known)):
-                return self._keep(job.key, current, until)
-            if self._give_up_on_pods(known, first, now) is _Review.CANNOT:
-                return _Review.CANNOT
+            return True
+        if (preemptor := waiting_preemptor(self._cluster, pods)) is None:
+            return False
+        if (record := self._jobs.get(job.key)) is not None:
+            if now < (until := self._awaits_devices_until(record)):
+                self._keep(job.key, current, until)
+                return True
+            if not self._give_up_on_pods(record, first, now):
+                return False
         times = RoomTimes(self._occupants(), preemptor, now, self._staying, first.since)
         times.assume_evicted(first.place.victims if first.place and is_tried(first, now) else ())
-        try:
-            if any(queue == job.queue and node in times.nodes for node, queue in current.taken.items()):
-                return _Review.WAITS
-            while (review := self._choose(self._overdue.pods[first.uid], preemptor, times, current)) is None:
-                continue
-            return review
-        finally:
-            current.steps += times.steps
+        is_behind = any(queue == job.queue and node in times.nodes for node, queue in current.taken.items())
+        lack: NoRoom | None = NoRoom.NODES_TAKEN if is_behind else NoRoom.COUNT_AGAIN
+        while lack is NoRoom.COUNT_AGAIN:
+            lack = self._choose(self._overdue.pods[first.uid], preemptor, times, current)
+        current.steps += times.steps
+        return lack not in {NoRoom.NO_NODES, NoRoom.OVER_LIMIT}
 
-    def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Review | None:
-        """Return the result of the review, or None if the room has to be counted again."""
-        known, now = self._jobs.get(key := preemptor.job.key), current.now
-        choice = ClaimChoice(self._occupants(), preemptor, times, known, self._means)
-        lack = choice.count(self._closed(first, preemptor, current), current.ceilings)
-        if lack is None:
+    def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> NoRoom | None:
+        """Reserve the job's room, or give it an attempt if that seems free; return why neither was possible."""
+        record = self._jobs.get(preemptor.job.key)
+        choice = ClaimChoice(self._occupants(), preemptor, times, record, self._means)
+        if (lack := choice.count(self._closed(first, preemptor, current), current.ceilings)) is None:
             if not choice.is_free:
                 self._called.pop(first.uid, None)
             elif not self._called.get(first.uid):
                 # Its attempt costs less than a trial, and usually ends the matter.
                 self._called[first.uid] = False
-                self._queue.retry(preemptor.pods[:1], now)
-                return self._keep(key, current, now + OVERDUE_SECONDS) if known else _Review.WAITS
-        found = choice.with_later_place(lack or choice.confirm(), first, self._overdue)
-        match found:
-            case JobClaims():
-                return self._reserve(first, preemptor, found, current)
-            case NoRoom.COUNT_AGAIN:
+                self._queue.retry(preemptor.pods[:1], current.now)
+                if record:
+                    self._keep(record.job, current, current.now + OVERDUE_SECONDS)
                 return None
-            case NoRoom.NODES_COMING:
-                return self._keep(key, current, now + OVERDUE_SECONDS)
-            case NoRoom.NODES_TAKEN | NoRoom.LIMIT_TAKEN:
-                return _Review.WAITS
-            case NoRoom.NO_NODES | NoRoom.OVER_LIMIT:
-                return _Review.CANNOT
+        found = choice.with_later_place(lack or choice.confirm(), first, self._overdue)
+        if isinstance(found, NoRoom):
+            return found
+        self._reserve(first, preemptor, found, current)
+        return None
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
         """Return the nodes of the reservations that the job does not displace."""
@@ -447,38 +431,39 @@ class Reservations(LoopPart):
         start = max(job.progress, (terms and terms.lent_until) or 0.0)
         return start + max(STALL_SECONDS, job.progress - first.since)
 
-    def _give_up_on_pods(self, job: ReservationRecord, first: RefusedPod, now: float) -> _Review | None:
-        """Count the awaited pods as staying once they have stalled for too long, or all have passed the job."""
+    def _give_up_on_pods(self, job: ReservationRecord, first: RefusedPod, now: float) -> bool:
+        """Count the awaited pods as staying if they stall or all have passed the job; False if it stalls on no pod."""
         is_stalled, placements = now >= self._lapses_at(job, first), self._cluster.placements
         if not is_stalled and len(job.passers) < MOST_PASSES:
-            return None
+            return True
         terms = self._reserved.terms.get(job.job, ReservationTerms())
         rooms = filter(None, (one.reservation or one.quota for one in self._book.held_for(job.job)))
         pods = (placements.pod_with(uid) for room in rooms for uid in room.awaited if placements.takes_room(uid))
         awaited = {pod.metadata.uid: pod for pod in pods if pod and not self._reserved.is_borrower(pod, terms)}
         # A kept quota will stop other queues, but no higher priority.
         passers = () if self._reserved.keeps_quota(job.job) else job.passers
-        is_passed = awaited and all(uid in passers or self._has_priority(pod, terms) for uid, pod in awaited.items())
-        if not is_stalled and not is_passed:
-            return None
+        later = {
+            uid for uid, pod in awaited.items() if self._has_priority(pod, terms) and start_of(pod, now) > first.since
+        }
+        if not is_stalled and not (awaited and later.union(passers).issuperset(awaited)):
+            return True
         self._staying = self._staying.union(awaited)
         self._jobs[job.job] = replace(job, progress=now)
-        return None if awaited else _Review.CANNOT
+        return bool(awaited)
 
-    def _keep(self, key: JobKey, current: _Round, until: float) -> _Review:
+    def _keep(self, key: JobKey, current: _Round, until: float) -> None:
         current.kept[key] = self._reserved.terms.get(key, ReservationTerms()).queue
         holds = self._reserved.holds_of(key)
         current.taken |= {one.node: one.reservation.terms.queue for one in holds if one.reservation}
         if (hold := self._reserved.quotas.get(key)) and hold.quota:
             current.ceilings += hold.quota.ceilings
         self._due = min(self._due, until)
-        return _Review.RESERVED
 
-    def _reserve(self, first: RefusedPod, preemptor: Preemptor, claims: JobClaims, current: _Round) -> _Review:
+    def _reserve(self, first: RefusedPod, preemptor: Preemptor, claims: JobClaims, current: _Round) -> None:
         """Store the claims and the job's next state, and give the job an attempt if that can change its outcome."""
         key, now, nodes = preemptor.job.key, current.now, claims.nodes.pods
         self._end({JobKey(*hold.beneficiary) for hold in map(self._reserved.on, nodes) if hold} - {key})
-        last, former = self._jobs.get(key), self._reserved.terms.get(key)
+        last = self._jobs.get(key)
         stays = last is not None and nodes.keys() == {hold.node for hold in self._reserved.holds_of(key)}
         is_short = 0 < sum(nodes.values()) < preemptor.count
         before = last.state if last else ReservationState.LENDING
@@ -492,13 +477,10 @@ class Reservations(LoopPart):
             passers=last.passers if last else (),
         )
         terms = store_claims(self._cluster, preemptor, record, claims, now)
-        # A plan's refusal is kept however much room comes free.
-        if (is_due := is_short and claims.nodes.time == -inf and former != terms) and self._outdate_plans:
-            self._outdate_plans(ClusterEvent.SUPPLY)
-        if not stays or is_due or (before, record.state) == (ReservationState.LENDING, ReservationState.TAKING_BACK):
+        if not stays or (before, record.state) == (ReservationState.LENDING, ReservationState.TAKING_BACK):
             self._queue.retry(preemptor.pods[:1], now)
         again = max(terms.lent_until or now, now) + OVERDUE_SECONDS + 1
-        return self._keep(key, current, min(again, self._lapses_at(record, first)))
+        self._keep(key, current, min(again, self._lapses_at(record, first)))
 
     def _end(self, keys: Iterable[JobKey]) -> None:
         for key in sorted(keys):

@@ -14,11 +14,9 @@ from typing import NamedTuple
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
 from dra_scheduling.cycle.holds.pool_room import PoolRoom, RoomAndLimits
-from dra_scheduling.cycle.holds.reservation_record import NO_NODES, JobClaims, QuotaClaim, ReservationRecord
+from dra_scheduling.cycle.holds.reservation_record import JobClaims, QuotaClaim, ReservationRecord
 from dra_scheduling.fit.backfill import BRIEF_SECONDS
-from dra_scheduling.model.crds.holds import ReservedCeiling, whole_amounts
-from dra_scheduling.provisioning import nominated_nodeclaim
-from dra_scheduling.provisioning.gangs.waiting import awaits_nodes
+from dra_scheduling.model.crds.holds import ReservedCeiling
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.quota_times import QuotaTimes
@@ -39,6 +37,7 @@ class NoRoom(Enum):
     NO_NODES = auto()
     NODES_TAKEN = auto()
     NODES_COMING = auto()
+    """Only old programs name it."""
     OVER_LIMIT = auto()
     LIMIT_TAKEN = auto()
     COUNT_AGAIN = auto()
@@ -84,8 +83,7 @@ class ClaimChoice:
         self._closed, self._earlier, self._counted = closed, earlier, self._times.counted(closed)
         if self._needed is None:
             return NoRoom.OVER_LIMIT
-        is_kept = any(one.is_quota and one.queue == self._job.queue for one in earlier)
-        if (self._quota if is_kept else self._limits).is_behind(earlier):
+        if self._limits.is_behind(earlier):
             return NoRoom.LIMIT_TAKEN
         return NoRoom.NODES_TAKEN if not self._counted and closed and self._times.counted() else None
 
@@ -101,57 +99,28 @@ class ClaimChoice:
 
     def confirm(self) -> JobClaims | NoRoom:
         """Return the room that the rules accept."""
-        limits, known = self._limits, self._known
-        if self._awaits_only_launches() and (kept := self._only_ceilings()):
-            return kept
+        limits = self._limits
         with nullcontext() if limits.is_free else self._cluster.limits.waived():
             present = self._on_present_nodes()
             found = RoomAndLimits(present) if present else self._with_new_nodes()
         if isinstance(found, NoRoom):
-            if known and known.needs_new_nodes and awaits_nodes(self._cluster, self._job):
-                return NoRoom.NODES_COMING
-            kept = self._only_ceilings() if found is NoRoom.NO_NODES else None
-            return kept if kept and self._could_launch() else found
+            return self._only_quota() if found is NoRoom.NO_NODES else found
         room, along = found.room, limits.along_with(found.room)
         may_lend = along is not None and any(room.pods.values())
         if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(room.pods):
-            return NoRoom.COUNT_AGAIN
-        if self._lacks_quota_for(room) and self._times.assume_no_reclaim():
             return NoRoom.COUNT_AGAIN
         awaited = (self._needed or ()) if along is None else along
         quota = self._with_quota(QuotaClaim(limits.reserved(self._earlier), awaited), room)
         return JobClaims(quota, fit=room) if along is None else JobClaims(quota, room, found.node_pools, fit=room)
 
-    def _lacks_quota_for(self, room: FreeRoom) -> bool:
-        """Whether the room counts on a reclaim, but no longer awaits the pods whose end gives the right to it."""
-        terms, queue = self._reserved.terms.get(self._job.key), self._job.queue
-        if terms is None or not terms.may_reclaim:
-            return False
-        ends = room.ends
-        if not any(one.time == -inf and one.occupant.job.queue != queue for one in ends):
-            return False
-        own = [one.occupant.pod for one in ends if one.occupant.job.queue == queue]
-        return not self._reserved.fits_quota(queue, whole_amounts(terms.demand), own)
-
-    def _only_ceilings(self) -> JobClaims | None:
+    def _only_quota(self) -> JobClaims | NoRoom:
         """Return the room in its queues for a job that gets new nodes, if it lacks that room or has waited for it."""
-        hold, ceilings = self._reserved.quotas.get(self._job.key), self._limits.reserved(self._earlier)
-        if not self._has_pools or not ceilings or (self._limits.is_free and hold is None):
-            return None
-        return JobClaims(QuotaClaim(ceilings, self._needed or ()), may_launch=True)
-
-    def _awaits_only_launches(self) -> bool:
-        """Whether new nodes are coming, and the job needs nothing else of what it has reserved."""
-        key = self._job.key
-        if not self._has_pools or key not in self._reserved.quotas:
-            return False
-        coming = sum(nominated_nodeclaim(self._cluster, pod) is not None for pod in self._preemptor.pods)
-        has_more = self._reserved.holds_of(key) or self._reserved.keeps_quota(key)
-        return coming >= (self._preemptor.count if has_more else 1)
-
-    def _could_launch(self) -> bool:
-        with self._cluster.limits.waived():
-            return PoolRoom(self._cluster, self._preemptor, self._times, self._now).is_free(self._closed)
+        is_short = not self._limits.is_free or self._job.key in self._reserved.quotas
+        if self._has_pools and is_short and (ceilings := self._limits.reserved(self._earlier)):
+            with self._cluster.limits.waived():
+                if PoolRoom(self._cluster, self._preemptor, self._times, self._now).is_free(self._closed):
+                    return JobClaims(QuotaClaim(ceilings, self._needed or ()), may_launch=True)
+        return NoRoom.NO_NODES
 
     def with_later_place(
         self, found: JobClaims | NoRoom, first: RefusedPod, overdue: OverduePods
@@ -160,18 +129,13 @@ class ClaimChoice:
         if isinstance(found, NoRoom) and found not in {NoRoom.NO_NODES, NoRoom.NODES_TAKEN}:
             return found
         place = first.place
-        is_old = place is not None and first.tried_at != self._now
-        # Counting takes tainted and shared devices for free, so only confirmed room shows a failure.
-        is_free = isinstance(found, JobClaims) and found.nodes is not NO_NODES and found.nodes.time == -inf
-        has_failed = is_old and is_free and (self._quota if place and place.needs_quota else self._limits).is_free
-        if has_failed or (is_old and found is NoRoom.NO_NODES) or not is_tried(first, self._now):
-            ending = [] if has_failed else self._in_the_way(found, first)
-            if ending is None:
+        if not is_tried(first, self._now):
+            if (ending := self._in_the_way(found, first)) is None:
                 return found
             overdue.note_place(first.uid, place := self._tried(ending), self._now)
             if self._times.assume_evicted(place.victims if place else ()):
                 return NoRoom.COUNT_AGAIN
-        return self._with_quota_first(found, place) if place and place.needs_quota else found
+        return self._with_quota_first(found) if place and place.nodes and place.needs_quota else found
 
     def _in_the_way(self, found: JobClaims | NoRoom, first: RefusedPod) -> list[PodEnd] | None:
         """Return the pods to try the job without: those that have passed it and end soon, and those in its quota."""
@@ -205,18 +169,20 @@ class ClaimChoice:
             return None
         return place if place.victims or any(node in self._closed for node in place.nodes) else None
 
-    def _with_quota_first(self, found: JobClaims | NoRoom, place: LaterPlace) -> JobClaims | NoRoom:
-        quota, ceilings = self._quota, self._quota.reserved(self._earlier)
-        is_short = not quota.is_free or self._reserved.keeps_quota(self._job.key)
-        awaited = quota.soonest() if is_short and any(one.is_quota for one in ceilings) else None
-        if awaited is None or not place.nodes:
+    def _with_quota_first(self, found: JobClaims | NoRoom) -> JobClaims | NoRoom:
+        """Return the claims with the quota that gives the job the right to its later place."""
+        if (quota := self._quota_claim()) is None:
             return found
-        claims = found if isinstance(found, JobClaims) else JobClaims(QuotaClaim((), ()))
-        if place.victims:
-            known = {one.occupant.uid for one in awaited}
-            awaited += (one for one in claims.fit.ends if one.occupant.uid not in known)
-        claim = claims.quota._replace(ceilings=ceilings, awaited=awaited, is_first=True)
-        return claims._replace(quota=claim, may_launch=claims.may_launch or (self._has_pools and self._job.is_gang))
+        claims = found if isinstance(found, JobClaims) else JobClaims(quota)
+        quota = quota._replace(is_in_quota=claims.quota.is_in_quota)
+        return claims._replace(quota=quota, may_launch=claims.may_launch or (self._has_pools and self._job.is_gang))
+
+    def _quota_claim(self) -> QuotaClaim | None:
+        """Return the claim on the queue's quota, if the job lacks or keeps that quota and will get it."""
+        ceilings = self._quota.reserved(self._earlier)
+        is_short = not self._quota.is_free or self._reserved.keeps_quota(self._job.key)
+        awaited = self._quota.soonest() if is_short and any(one.is_quota for one in ceilings) else None
+        return None if awaited is None else QuotaClaim(ceilings, awaited)
 
     def _on_present_nodes(self) -> FreeRoom | None:
         """Return the room that is free first. The rules are not asked again about the same room."""
@@ -244,17 +210,11 @@ class ClaimChoice:
         """Keep the queue's quota too once other queues pass the job. Within its quota, none can."""
         is_kept = self._reserved.keeps_quota(self._job.key)
         passers = filter(None, map(self._occupants.by_uid.get, self._known.passers if self._known else ()))
-        if not is_kept and all(one.job.queue == self._job.queue for one in passers):
+        is_passed = is_kept or any(one.job.queue != self._job.queue for one in passers)
+        if not is_passed or (quota := self._quota_claim()) is None:
             return kept
-        quota, ceilings = self._quota, self._quota.reserved(self._earlier)
-        if (quota.is_free and not is_kept) or not any(one.is_quota for one in ceilings):
-            return kept
-        if (awaited := quota.soonest()) is None:
-            return kept
-        ends = [one.time for one in room.ends if one.time < inf]
-        until = max([self._now + BRIEF_SECONDS, *ends])
-        awaited += quota.ending_by(max(ends, default=-inf), awaited)
-        return QuotaClaim(ceilings, awaited, is_in_quota=all(one.time <= until for one in awaited))
+        until = max([self._now + BRIEF_SECONDS, *(end.time for end in room.ends if end.time < inf)])
+        return quota._replace(is_in_quota=all(end.time <= until for end in quota.awaited))
 
 
 keep_old_names(__name__)

@@ -771,3 +771,13 @@ a job that keeps its quota awaits the pods that have passed it:
     - {add: {pods: {p: {gpus: 1, queue: r, count: 3}}}, started: {p-00: a, p-01: a, p-02: a}}
     - {end: [x], add: {pods: {own: {gpus: 1, queue: q}}}, reserved: {a: big}}
     - {end: [p-00, p-01, p-02], started: {big: a}}
+
+a job that is passed still awaits an older pod of a higher priority:
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 1, runs: a, priority: 5, started: 60}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1}, p1: *vip}}, started: {p1: a}}
+    - {end: [p1], add: {pods: {p2: *vip}}, started: {p2: a}}
+    - {end: [p2], add: {pods: {p3: *vip}}, started: {p3: a}, reserved: {a: big}}
+    - {end: [x, p3], started: {big: a}}

@@ -54,6 +54,7 @@ class Waiting(VictimWorld):
         start = with_times({"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, **world}, NOW)
         settings = SchedulerSettings(
             staleness_seconds=-1,
+            cooldown_seconds=world.get("cooldown", 0.0),
             profile=world.get("profile", "pack"),
             reservation_seconds=world.get("seconds", 900),
             eviction=EvictionSettings(mode=EvictionMode(world.get("eviction", "on"))),
@@ -438,7 +439,7 @@ def test_explain_names_the_nodes_that_a_job_gets_instead_of_borrowing():
 def test_a_reservation_outlasts_the_cooldown_of_a_pod_that_was_deleted_by_force():
     status = {"containerStatuses": [{"state": {"running": {"startedAt": time_of(NOW)}}}]}
     pods = {"x": {"gpus": 1, "runs": "a", "status": status}, "big": {"gpus": 2}}
-    world = Waiting({"nodes": {"a": {"gpus": 2}}, "pods": pods})
+    world = Waiting({"nodes": {"a": {"gpus": 2}}, "pods": pods, "cooldown": 45.0})
     world.wait(900)
     (claim,) = (one for one in world.objects if isinstance(one, ResourceClaim) and one.status.allocation)
     world.drop(Pod, "x")
