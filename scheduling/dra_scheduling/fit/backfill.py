@@ -118,6 +118,8 @@ class ReservedNodes(OldReservedNodes):
         """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
         self.may_evict = False
         """Whether eviction is on."""
+        self.wait_seconds = -1.0
+        """After so long a refused job is overdue. It is negative if no job reserves."""
         self._is_waived = False
         self._ranks: dict[Hashable, ShareRank] = {}
         self._revisions: object = None

@@ -26,7 +26,7 @@ from dra_scheduling.victims.search.victim_search import Victims
 from dra_scheduling.victims.settings import EvictionSettings
 
 WAIT_SECONDS = 900.0
-"""Before it has waited for so long, a job holds up no later ones."""
+"""Only an overdue job holds up later ones. With reservations off, it is overdue after so long."""
 MOST_RIVALS = 3
 """So many jobs of each sort are tried."""
 TRIAL_STEPS = 10_000
@@ -64,7 +64,8 @@ class OutrankedReclaims:
         firsts = self._firsts(now).get(job.queue, ()) if cluster.eviction_records else ()
         pods = [pod for pod in firsts if was_victim(cluster, pod, now)]
         if cluster.reservations.rank_of(job, preemptor.pods[0]) is not ShareRank.WITHIN_QUOTA:
-            pods += self._firsts(now - WAIT_SECONDS).get(job.queue, ())[:1]
+            seconds = cluster.reservations.wait_seconds
+            pods += self._firsts(now - (WAIT_SECONDS if seconds < 0 else seconds)).get(job.queue, ())[:1]
         for other in self._preemptors((pod for pod in pods if cluster.jobs.job_of(pod).priority > job.priority), now):
             if self._fits(other, found, is_beside=False) and not self._fits(other, found, is_beside=True):
                 return other.job.key

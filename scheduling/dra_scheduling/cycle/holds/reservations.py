@@ -100,7 +100,7 @@ class Reservations(LoopPart):
         self._is_starting = state.is_starting
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
-        self._overdue, self._is_at_once = OverduePods(cluster, seconds, state.refused), seconds == 0
+        self._overdue, self._reserved.wait_seconds = OverduePods(cluster, seconds, state.refused), seconds
         self._jobs = {one.job: one for one in state.jobs}
         self._staying = frozenset(state.staying)
         """The UIDs of the pods that a reservation has awaited for too long."""
@@ -221,7 +221,7 @@ class Reservations(LoopPart):
 
     def reserves_at_once(self, outcome: Outcome | None, now: float) -> bool:
         """Whether the pod has just been refused and need not wait to reserve. The attempts then stop for a review."""
-        if not (self._is_at_once and isinstance(outcome, Unschedulable)) or is_yielding(outcome):
+        if self._reserved.wait_seconds or not isinstance(outcome, Unschedulable) or is_yielding(outcome):
             return False
         if self._has_no_place(outcome.pod):
             self._overdue.refused(outcome.pod, now)

@@ -781,3 +781,13 @@ a job that is passed still awaits an older pod of a higher priority:
     - {end: [p1], add: {pods: {p2: *vip}}, started: {p2: a}}
     - {end: [p2], add: {pods: {p3: *vip}}, started: {p3: a}, reserved: {a: big}}
     - {end: [x, p3], started: {big: a}}
+
+the setting says when a job is overdue and holds up a reclaim of its queue:
+  seconds: 60
+  restarts: [never]
+  nodes: {a: {gpus: 4}}
+  quotas: {p: 0, q: 0}
+  pods: {guest: {gpus: 4, queue: q, runs: a, moves: true}, large: {gpus: 4, queue: p, priority: 1}}
+  steps:
+    - {wait: 2}
+    - {add: {pods: {small: {gpus: 2, queue: p}}}, says: {small: large has a higher priority}}
