@@ -7,7 +7,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import add_count, exchange, move_member
+from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
@@ -610,10 +610,8 @@ class JobIndex:
         if known is not None and known[0] is pod and known[1] is lineage:
             job = known[2]
         else:
-            if len(self._lone_jobs) >= KEPT_LONE_JOBS:
-                self._lone_jobs.clear()
             job = lone_job(pod, lineage, self.priority_classes if self._has_queues else {})
-            self._lone_jobs[pod.metadata.name] = pod, lineage, job
+            keep_bounded(self._lone_jobs, pod.metadata.name, (pod, lineage, job), KEPT_LONE_JOBS)
         kept = pod.spec.node_name and self.kept_queues.of(pod)
         return replace(job, queue=kept) if kept and kept != job.queue else job
 
