@@ -6,6 +6,7 @@ from typing import Any
 from dra_deprecated.old_members import OldAttribute, warn
 from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
@@ -80,3 +81,21 @@ class ClockDeadlines:
         """Return a function that says whether the clock has gone on by so many seconds."""
         end = self._clock() + seconds
         return lambda: self._clock() >= end
+
+
+class OldPromisedJobs:
+    """What `PromisedJobs` had before the book of holds."""
+
+    _cluster: Cluster
+
+    @property
+    def has_released(self) -> bool:
+        """Whether a promise or a hold has ended, so that other pods may fit. The book of holds keeps this."""
+        return self._cluster.holds.has_freed
+
+    @has_released.setter
+    def has_released(self, is_released: bool) -> None:
+        if is_released:
+            self._cluster.holds.wake()
+        else:
+            self._cluster.holds.take_freed()
