@@ -174,14 +174,12 @@ class NextStep:
 
     def _resolve_claims(self) -> list[Pod]:
         """Fill `resolved` and `unready`, and return the pods that cannot be tried."""
-        unready = []
         for pod in self.pods:
-            if isinstance(resolved := usable_claims(self._cluster, pod), Refusal):
+            if isinstance(resolved := usable_claims(self._cluster, pod, self.job), Refusal):
                 self.unready[pod.key] = resolved
-                unready.append(pod)
             else:
                 self.resolved[pod.key] = resolved
-        return unready
+        return [pod for pod in self.pods if pod.key in self.unready]
 
     def _sort_into_kinds(self, pods: Sequence[Pod]) -> None:
         claimed = ((pod, self.resolved[pod.key]) for pod in pods)

@@ -60,7 +60,7 @@ class FailedStarts:
 
     def refusal(self, job: Job) -> Refusal | None:
         """Return why the job waits, if it backs off."""
-        if job.key not in self._by_job or (found := self.of(job)) is None or not found.retry_at:
+        if (found := self.of(job)) is None or not found.retry_at:
             return None
         message = f"{found.message}; it backs off until {found.retry_at}"
         return Refusal(reason=READY_BACKOFF, message=message, wake=ClusterEvent.NODE)
