@@ -9,10 +9,10 @@ from dra_scheduling.allocation.refusals import (
     NOT_ENOUGH,
     stored_counts,
     stored_device_reason,
-    without_subject,
+    stored_problem,
 )
 from dra_scheduling.basics.old_wording import stored_text_of_equal
-from dra_scheduling.basics.refusals import ClusterEvent, fold, one_line, read_line
+from dra_scheduling.basics.refusals import ClusterEvent, Wording, fold, in_words, one_line, read_line
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.nodes import nomination_messages as messages
@@ -76,7 +76,7 @@ def test_a_refusal_of_devices_gives_back_its_reason(gpus, reason, short):
 
     assert stored_device_reason(refused.message) == refused.reason == reason
     assert stored_counts(refused.message) == ((2, 1) if gpus else None)
-    assert without_subject(refused.message, has_one_request=True) == short
+    assert stored_problem(refused.message) == in_words(refused, Wording.NO_REQUEST) == short
 
 
 def test_a_sentence_about_a_job_gives_back_its_predicate():

@@ -111,12 +111,8 @@ def asked_devices(cluster: Cluster, pod: Pod, count: int) -> str:
     return texts[0] if len(texts) == 1 else ""
 
 
-def _unknown_devices(_count: int) -> str:
-    return ""
-
-
 def cause_of(
-    reason: str, message: str, has_devices: Callable[[], bool], asked: Callable[[int], str] = _unknown_devices
+    reason: str, message: str, has_devices: Callable[[], bool], asked: Callable[[int], str] = lambda _: ""
 ) -> tuple[PendingCause, str]:
     """Return the cause that a condition names, and a short text about it. `asked` is `asked_devices` for its pod.
 
@@ -149,17 +145,14 @@ def cause_of(
         text = message.partition("; ")[0] if is_brief else message
         return _NO_NODE if unmatched and cause in _LACKING else cause, text
     first, nodes, text = found[0]
-    text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {_bare(first, text)}"
+    bare = text if first is _NO_MATCH else refusals.stored_problem(text)
+    text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {bare}"
     return cause if cause is _NEW_NODE else first, text
 
 
 def reason_title(reason: str) -> str:
     """Return the reason of a condition in words."""
     return _TITLES.get(reason) or _WORD_START.sub(lambda one: f" {one[0].lower()}", reason)
-
-
-def _bare(cause: PendingCause, text: str) -> str:
-    return text if cause is _NO_MATCH else refusals.without_subject(text, has_one_request=True)
 
 
 def _shortage(text: str, every: Sequence[str], asked: Callable[[int], str]) -> str:

@@ -47,7 +47,7 @@ from dra_scheduling.allocation.solver.device_masks import candidates_of, wanted_
 from dra_scheduling.allocation.solver.relaxation import Candidates, Relaxation
 from dra_scheduling.allocation.solver.reporter import NamedSteps, Reporter
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.refusals import Refusal, with_asides_once
+from dra_scheduling.basics.refusals import Refusal, Wording, in_words, with_asides_once
 
 Clash = dict[int, frozenset[int]]
 """Alternatives by request: no one of each can go together. A request with all of its alternatives is left out."""
@@ -98,10 +98,11 @@ class AlternativesTried:
         refusals = list(dict.fromkeys(self._refusals))
         first, *others = [refusal for refusal in refusals if refusal.reason != TOO_MANY_DEVICES] or refusals
         distinct = {other.message: other for other in (*others, *self._unnamed()) if other.message != first.message}
-        more = tuple(other.message for other in with_asides_once(distinct.values(), [first]))
-        if len(more) > SHOWN:
-            more = (*more[:SHOWN], f"and {len(more) - SHOWN} more")
-        return msgspec.structs.replace(first, details=(*first.details, *more)) if more else first
+        shown = list(with_asides_once(distinct.values(), [first]))[:SHOWN]
+        short = {other.message: in_words(other, Wording.NO_CLASS) for other in shown}
+        rest = [f"and {len(distinct) - SHOWN} more"] if len(distinct) > SHOWN else []
+        facts = msgspec.structs.replace(first.facts, short_details=tuple(short.items()))
+        return msgspec.structs.replace(first, details=(*first.details, *short, *rest), facts=facts) if short else first
 
     def _unnamed(self) -> Iterator[Refusal]:
         """Yield what stood against alternatives that no refusal names, request after request."""

@@ -169,10 +169,9 @@ def _of_claims(asks: Sequence[FlatRequest], reason: str, text: str, steps: str =
     return Refusal(reason=reason, message=message, wake=ANY_DEVICE_CHANGE, facts=ReasonFacts(steps=steps))
 
 
-def without_subject(message: str, *, has_one_request: bool = False) -> str:
-    """Return a message without the classes and selectors of `subject_of`, for a page that shows them once."""
-    text = SELECTION.sub("", message)
-    return REQUEST.sub("", text) if has_one_request else text
+def stored_problem(message: str) -> str:
+    """Return what a stored message says about its request, without the request's name, class and selectors."""
+    return REQUEST.sub("", SELECTION.sub("", message))
 
 
 def stored_device_reason(message: str) -> str:
@@ -244,8 +243,10 @@ def _refusal(
     """Return a refusal that begins with the requests. `found` is the figure that differs by node, with its wording."""
     asides, facts = asides_of(asks), NO_FACTS
     if len(asks) == 1:
-        name = asks[0].claim.title.resources.get(asks[0].alternative.name, asks[0].alternative.class_name)
-        facts = ReasonFacts(brief=f"{name}: {text}", plain=f"{subject_of(asks, ())}: {text}" if asides else "")
+        title, request = asks[0].claim.title, asks[0].alternative
+        names = title.resources.get(request.name, request.class_name), subject_of(asks, ()), title.of(request.name)
+        wordings = [f"{name}: {text}" for name in names]
+        facts = ReasonFacts(wordings=(*wordings, wordings[-1] if title.words else text))
     message = f"{subject_of(asks, asides)}: {text}"
     refusal = Refusal(
         reason=reason, message=message, asides=asides, wake=wake, found=found[0], found_text=found[1], facts=facts

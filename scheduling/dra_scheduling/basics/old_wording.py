@@ -1,7 +1,7 @@
 """What rewrote finished messages up to release 0.14. Only old programs use it."""
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from dra_deprecated.old_members import warn
@@ -52,6 +52,18 @@ def without_steps(text: str, reasons: Iterable[Any]) -> str:
     for steps in filter(None, (one.facts.steps for one in reasons)):
         text = text.replace(steps, "within the search limit")
     return text
+
+
+def without_subject(message: str, *, has_one_request: bool = False) -> str:
+    """Return a message without classes and selectors, for a page that shows them once."""
+    text = re.sub(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )", "", message)
+    return re.sub(r'^claim "[^"]*" request "[^"]*": ', "", text) if has_one_request else text
+
+
+def without_requests(message: str, counts: Sequence[Any]) -> str:
+    """Return a message without what is said once above it: classes, selectors, and the name of an only request."""
+    text = without_subject(message) if counts else message
+    return text.replace(f'claim "{counts[0].claim}" request "{counts[0].request}": ', "") if len(counts) == 1 else text
 
 
 def shorter_texts(message: str, asides: Iterable[str]) -> tuple[str, str]:

@@ -2,15 +2,16 @@
 
 import re
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from enum import IntFlag, auto
-from functools import cache, partial, reduce
+from collections.abc import Iterable, Iterator, Sequence
+from enum import IntEnum, IntFlag, auto
+from functools import cache, reduce
 from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.old_wording import OldFacts
 from dra_scheduling.model.ids import ObjectKey
 
@@ -82,13 +83,23 @@ _BY_OTHER_PODS = frozenset(
 """These pass too, although neither room nor devices end them."""
 
 
+class Wording(IntEnum):
+    """How much a message says about the request for devices that it begins with."""
+
+    BRIEF = 0  # Only the class. Messages about other things can have this wording too.
+    NO_SELECTOR = 1
+    NO_CLASS = 2
+    NO_REQUEST = 3
+    WHOLE = 4
+
+
 class ReasonFacts(OldFacts, frozen=True, kw_only=True):
     """What the writer of a message knows, so that no reader has to parse or edit it."""
 
-    brief: str = ""
-    """The message in fewer words, if it has such a wording."""
-    plain: str = ""
-    """The message without its `asides`, if it has any."""
+    wordings: tuple[str, ...] = ()
+    """The message in each shorter `Wording` that it has."""
+    short_details: tuple[tuple[str, str], ...] = ()
+    """The details that those wordings have in fewer words: each whole, and short."""
     cause: str = ""
     """The detail that says what to mend. It makes sense alone, and a short text keeps it rather than the message."""
     answer: str = ""
@@ -149,16 +160,16 @@ class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
 _Reason = TypeVar("_Reason", Refusal, FoldedReason)
 
 
-def in_each_wording(reason: _Reason, render: Callable[[str], str]) -> _Reason:
-    """Return the reason with a function applied to its message and to the shorter wordings of that."""
-    if (facts := reason.facts).brief:
-        facts = replace(facts, brief=render(facts.brief), plain=facts.plain and render(facts.plain))
-    return replace(reason, message=render(reason.message), facts=facts)
+def in_words(reason: Refusal | FoldedReason, wording: Wording) -> str:
+    """Return the message in a wording, or the whole message if it has no such wording."""
+    wordings = reason.facts.wordings
+    return " ".join(wordings[wording].split()) if wording < len(wordings) else reason.message
 
 
 def framed(refusal: Refusal, before: str = "", after: str = "") -> Refusal:
     """Return the refusal with text around its message."""
-    return in_each_wording(refusal, lambda text: before + text + after)
+    facts = replace(refusal.facts, wordings=tuple([before + text + after for text in refusal.facts.wordings]))
+    return replace(refusal, message=before + refusal.message + after, facts=facts)
 
 
 def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = ()) -> tuple[FoldedReason, ...]:
@@ -169,31 +180,28 @@ def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = 
     every = tuple(refusals)
     # Nodes that look the same share one object, so that thousands of them are few.
     distinct = {id(refusal): refusal for refusal in every}
-    counts: Counter[tuple[str, str]] = Counter()
-    nearest: dict[tuple[str, str], Refusal] = {}
-    counted = [(distinct[identity], nodes) for identity, nodes in Counter(map(id, every)).items()]
-    counted += repeated
-    passing = {(refusal.reason, refusal.message) for refusal, _ in counted if not refusal.is_lasting}
-    for refusal, nodes in (one for one in counted if one[1]):
-        key = (refusal.reason, refusal.message)
-        counts[key] += nodes
-        best = nearest.get(key)
-        if best is None or _nearness(refusal) > _nearness(best):
-            nearest[key] = refusal
-    ordered = sorted(counts, key=lambda key: (-counts[key], key))
-    return tuple(replace(as_reason(nearest[key]), nodes=counts[key], is_lasting=key not in passing) for key in ordered)
+    counted = [*((distinct[identity], nodes) for identity, nodes in Counter(map(id, every)).items()), *repeated]
+    folded = []
+    for _, equal in sorted(grouped_by(counted, lambda pair: (pair[0].reason, pair[0].message)).items()):
+        if total := sum([nodes for _, nodes in equal]):
+            nearest = as_reason(nearest_of([refusal for refusal, nodes in equal if nodes]))
+            folded.append(replace(nearest, nodes=total, is_lasting=all(refusal.is_lasting for refusal, _ in equal)))
+    return tuple(sorted(folded, key=lambda reason: -reason.nodes))
 
 
 def as_reason(refusal: Refusal) -> FoldedReason:
     """Return a refusal that holds whatever the node, with its figure and details in the message."""
-    worded = in_each_wording(refusal, partial(_sentence, refusal))
+    if (facts := refusal.facts).wordings:
+        end = _in_brackets(refusal, dict(facts.short_details))
+        facts = replace(facts, wordings=tuple([text + end for text in facts.wordings]))
     return FoldedReason(
         reason=refusal.reason,
-        message=worded.message,
+        # Selectors and names may hold line breaks, and a condition or a table row is one line.
+        message=" ".join((refusal.message + _in_brackets(refusal, {})).split()),
         nodes=0,
         asides=refusal.asides,
         queue=refusal.queue,
-        facts=worded.facts,
+        facts=facts,
         is_lasting=refusal.is_lasting,
     )
 
@@ -231,11 +239,11 @@ def read_line(stored: str) -> list[tuple[int, str]]:
 
 
 def with_asides_once(reasons: Iterable[_Reason], earlier: Iterable[_Reason] = ()) -> Iterator[_Reason]:
-    """Yield the reasons, each in its plain wording if those before it have quoted its selectors."""
+    """Yield the reasons, each without its selectors if those before it have quoted them."""
     quoted = {aside for reason in earlier for aside in reason.asides}
     for reason in reasons:
-        is_repeated = reason.facts.plain and quoted.issuperset(reason.asides)
-        yield replace(reason, message=reason.facts.plain) if is_repeated else reason
+        is_repeated = reason.asides and quoted.issuperset(reason.asides)
+        yield replace(reason, message=in_words(reason, Wording.NO_SELECTOR)) if is_repeated else reason
         quoted.update(reason.asides)
 
 
@@ -251,12 +259,10 @@ def _nearness(refusal: Refusal) -> tuple[int, int, tuple[str, ...]]:
     return refusal.found or 0, len(refusal.details), refusal.details
 
 
-def _sentence(refusal: Refusal, message: str) -> str:
+def _in_brackets(refusal: Refusal, short: dict[str, str]) -> str:
     found = () if refusal.found is None else (refusal.found_text.format(found=refusal.found),)
-    remarks = "; ".join((*found, *refusal.details))
-    text = f"{message} ({remarks})" if remarks else message
-    # Selectors and names may hold line breaks, and a condition or a table row is one line.
-    return " ".join(text.split())
+    remarks = "; ".join((*found, *map(short.get, refusal.details, refusal.details)))
+    return remarks and f" ({remarks})"
 
 
 keep_old_names(__name__)

@@ -11,13 +11,14 @@ from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.refusals import ANY_DEVICE_CHANGE, OUT_OF_BUDGET, claims_of
 from dra_scheduling.basics.refusals import (
     AT_THE_LIMIT,
-    NO_FACTS,
     SHOWN_REASONS,
     ClusterEvent,
     ReasonFacts,
     Refusal,
+    Wording,
     fold,
     framed,
+    in_words,
     joined,
     wake_of,
 )
@@ -89,10 +90,10 @@ def denied(pruned: Sequence[Pruned], question: Question, published: Sequence[Poo
     if len(refusals) == 1:
         return first
     folded, wake = fold(refusals), wake_of(refusals)
-    brief = joined([replace(one, message=one.facts.brief or one.message, facts=NO_FACTS) for one in folded])
+    short = ([replace(one, message=in_words(one, wording), asides=()) for one in folded] for wording in Wording)
     # Types with too few devices are nearer than those on which none matches.
     cause = min(folded, key=lambda one: (one.is_lasting, not one.facts.cause)).facts.cause
-    facts = ReasonFacts(brief=brief, plain=joined(folded, earlier=folded), cause=cause)
+    facts = ReasonFacts(wordings=tuple(map(joined, short))[: Wording.WHOLE], cause=cause)
     asides = tuple(dict.fromkeys(aside for one in folded for aside in one.asides))
     refusal = Refusal(reason=folded[0].reason, message=joined(folded), wake=wake, asides=asides, facts=facts)
     return framed(refusal, f"no instance type can satisfy the allocation, 0/{len(refusals)} fit: ")

@@ -57,7 +57,7 @@ def test_a_message_is_one_line_whatever_it_quotes() -> None:
 
 
 def with_aside(aside, text="no"):
-    facts = ReasonFacts(brief=f"g: {text}", plain=f"claim c (class g): {text}")
+    facts = ReasonFacts(wordings=(f"g: {text}", f"claim c (class g): {text}"))
     message = f"claim c (class g{aside}): {text}"
     return Refusal(reason="R", message=message, wake=ClusterEvent.NODE, asides=(aside,), facts=facts)
 

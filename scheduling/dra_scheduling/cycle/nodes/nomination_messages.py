@@ -18,6 +18,7 @@ from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Uns
 NOMINATED = "Nominated"
 R = TypeVar("R", bound=Refused)
 TIED_TO_PLAN = "WaitingForPlannedPods"
+_OF_OTHER_PODS = ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
 
 
 class WaitFor(Enum):
@@ -38,32 +39,25 @@ def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
     lead, answer = f"{WaitFor.NODE_CLAIM.value} {claim.name}", launch_answer(claim)
     pool, end = f" ({_pool_and_types(claim)})", answer and f", which is not launched yet: {answer}"
-    message, facts = lead + pool + end, ReasonFacts(brief=lead + end, optional=pool)
-    wake, place = _events_for(pod), place_in(claim, pod)
-    reasons = (_reason(message, facts=facts),)
-    return Nominated(pod=pod, message=message, reasons=reasons, wake=wake, node_claim=claim.name, place=place)
+    message, facts = lead + pool + end, ReasonFacts(wordings=(lead + end,), optional=pool)
+    return replace(_nominated(pod, message, facts=facts), node_claim=claim.name, place=place_in(claim, pod))
 
 
 def nominated_to_node(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that waits until terminating pods have left a node."""
     message = f"{WaitFor.TERMINATING_PODS.value} {node}"
-    wake = _events_for(pod) | ClusterEvent.NODE
-    reason = _reason(message, facts=ReasonFacts(awaits_deletions=True))
-    return Nominated(pod=pod, message=message, reasons=(reason,), wake=wake, node=node)
+    return _nominated(pod, message, node, ClusterEvent.NODE, ReasonFacts(awaits_deletions=True))
 
 
 def nominated_behind_others(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that a node takes once other pods have come or gone."""
     when = "once planned pods are bound and terminating pods are gone"
-    message = f"{WaitFor.OTHER_PODS.value} {node}, which takes it {when}"
-    wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
-    return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
+    return _nominated(pod, f"{WaitFor.OTHER_PODS.value} {node}, which takes it {when}", node, _OF_OTHER_PODS)
 
 
 def nominated_with_gang(pod: Pod, node: str, gang: JobKey) -> Nominated:
     """Return the message for a member that has room on a node, while others of its gang wait for theirs."""
-    message = f"{WaitFor.NODES_OF_GANG.value} {gang} are ready"
-    return replace(nominated_behind_others(pod, node), message=message, reasons=(_reason(message),))
+    return _nominated(pod, f"{WaitFor.NODES_OF_GANG.value} {gang} are ready", node, _OF_OTHER_PODS)
 
 
 def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:
@@ -105,12 +99,15 @@ def combine(outcome: R, refused: Refused) -> R:
     return replace(remarked(outcome, RemarkKind.NEW_NODE, text, refused.reasons), wake=outcome.wake | refused.wake)
 
 
-def _reason(message: str, reason: str = NOMINATED, facts: ReasonFacts = NO_FACTS) -> FoldedReason:
-    return FoldedReason(reason=reason, message=message, nodes=0, facts=facts)
+def _nominated(
+    pod: Pod, message: str, node: str = "", wake: ClusterEvent = ClusterEvent.NOTHING, facts: ReasonFacts = NO_FACTS
+) -> Nominated:
+    reasons = (FoldedReason(reason=NOMINATED, message=message, nodes=0, facts=facts),)
+    return Nominated(pod=pod, message=message, reasons=reasons, wake=_events_for(pod) | wake, node=node)
 
 
 def _without_node(pod: Pod, reason: str, message: str, facts: ReasonFacts = NO_FACTS) -> Unschedulable:
-    reasons = (_reason(message, reason, facts),)
+    reasons = (FoldedReason(reason=reason, message=message, nodes=0, facts=facts),)
     return Unschedulable(pod=pod, message=message, reasons=reasons, wake=ClusterEvent.SUPPLY)
 
 

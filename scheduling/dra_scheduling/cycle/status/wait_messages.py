@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, in_each_wording, one_line, with_asides_once
+from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, Wording, in_words, one_line, with_asides_once
 from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, SHORTEST_PART, Clause, Form, beginnings, fitted, shortened
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
@@ -136,8 +136,8 @@ def wait_message(
         until = _awaited_until(cluster, outcome)
         text, start = named(_of_template(cluster, outcome)), until and f"; {_EXPECTED} {until}"
         room = LONGEST_MESSAGE - len(start)
-        if len(text) > room and outcome.reasons:
-            text = outcome.reasons[0].facts.brief or text
+        if len(text) > room and outcome.reasons and outcome.reasons[0].facts.wordings:
+            text = in_words(outcome.reasons[0], Wording.BRIEF)
         return shortened(text, room) + start
     clauses = list(_clauses(cluster, _with_names(outcome, named), counted))
     return fitted(_with_room_for_the_end(clauses), LONGEST_MESSAGE)
@@ -184,7 +184,7 @@ def _with_names(outcome: Refused, named: Callable[[str], str]) -> Refused:
         parts = (replace(part, forms=tuple(map(named, part.forms))) for part in parts_of(remark.text, remark.parts))
         return replace(remark, parts=tuple(parts))
 
-    reasons = tuple(in_each_wording(reason, named) for reason in with_asides_once(outcome.reasons))
+    reasons = tuple(replace(reason, message=named(reason.message)) for reason in with_asides_once(outcome.reasons))
     return replace(outcome, reasons=reasons, remarks=tuple(map(of_remark, outcome.remarks)))
 
 
@@ -318,7 +318,7 @@ def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     """Return the wordings of a reason, the shortest first. If it has a cause, all of them keep that."""
     whole, facts = reason.message, reason.facts
     cause = f"{facts.lead}a launch failed: {facts.answer}" if facts.answer else facts.cause
-    brief, next_rank = facts.brief or whole, max(rank, Keep.FIGURES)
+    brief, next_rank = in_words(reason, Wording.BRIEF), max(rank, Keep.FIGURES)
     if reason.reason in NOT_WANTED and not cause:
         # The pod's own terms matter less than why it gets no new node.
         return [Form(rank, brief), Form(next_rank, whole, may_cut=rank is Keep.ESSENTIAL)]
@@ -327,7 +327,7 @@ def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
         least = shortened(cause, _LONGEST_CAUSE)
         forms = [Form(rank, least), Form(next_rank if rank is Keep.ESSENTIAL else rank, cause, may_cut=True)]
         forms += (Form(next_rank, text) for text in beginnings(brief) if least in text or text == brief)
-    return [*forms, Form(max(rank, Keep.WORDING), facts.plain or whole), Form(Keep.REST, whole)]
+    return [*forms, Form(max(rank, Keep.WORDING), in_words(reason, Wording.NO_SELECTOR)), Form(Keep.REST, whole)]
 
 
 def _in_part(text: str, rank: Keep) -> list[Form]:

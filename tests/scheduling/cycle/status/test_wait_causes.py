@@ -317,3 +317,20 @@ def test_alternatives_with_one_selector_are_both_named(tmp_path):
     condition = condition_of(stuck, tmp_path)
 
     assert condition.index("needs 8 matching") < condition.index("needs 6 matching")
+
+
+@pytest.mark.parametrize("counts", [(8,), (8, 6)])
+def test_dra_explain_quotes_a_selector_only_where_it_lists_the_requests(counts, tmp_path):
+    stuck = sound_job(1, 1, 1, is_gang=False)
+    selectors = [[{"cel": {"expression": f'{count} > 0 ? (true): device.driver == "unusual"'}}] for count in counts]
+    alternatives = [
+        stuck.request | {"name": f"x{count}", "count": count, "selectors": own}
+        for count, own in zip(counts, selectors, strict=True)
+    ]
+    stuck.claim["requests"] = [{"name": "gpu", "firstAvailable": alternatives}]
+
+    out = dra("explain", "job", "job", "-o", "wide", *in_a_file(stuck, tmp_path)).out
+
+    verdicts = " ".join(next(block for block in out.split("\n\n") if "REASON" in block).split())
+    assert all(f"needs {count} matching" in verdicts for count in counts)
+    assert "unusual" not in verdicts
