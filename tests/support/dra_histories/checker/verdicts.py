@@ -120,11 +120,18 @@ class Verdicts:
         victims = Victims(books, ask, staying, closed | dict.fromkeys(ahead, inf))
         is_behind = any(takes_queue_room(books, ask, one, staying) for one in ahead.values())
         if not is_behind and (verdict := self._right_to(ask, victims)):
-            is_contested = any(self._would_take(one, ask, staying) for one in self.waiting.values() if one)
-            return Verdict(UNJUDGED, "another job might take its victims' place") if is_contested else verdict
+            return self._on_contest(ask, staying) or verdict
         return Verdict(UNJUDGED, "its victims may be in reserved room" if ahead else "its right to victims is in doubt")
 
-    def _would_take(self, other: Ask, ask: Ask, staying: list[Member]) -> bool:
+    def _on_contest(self, ask: Ask, staying: list[Member]) -> Verdict | None:
+        others = list(filter(None, self.waiting.values()))
+        if any(self._would_take(one, ask, staying, self._shares) for one in others):
+            return Verdict(UNJUDGED, "another job might take its victims' place")
+        if any(self._would_take(one, ask, staying, self._shares_of_all) for one in others):
+            return _phantom(ask)
+        return None
+
+    def _would_take(self, other: Ask, ask: Ask, staying: list[Member], shares: dict[str, float]) -> bool:
         """Whether the other job fits in the place of this one's victims, and would have a right to evict it there."""
         books, job, rival = self._books, ask.job, other.job
         if ask.gang.running or not books.is_preemptible(job) or not {job.queue, rival.queue} <= books.queues.keys():
@@ -136,7 +143,7 @@ class Verdicts:
             return books.outranks(rival, job) and was_evicted and can_start(books, other, own)
         left = [one for one in left if not books.outranks(rival, one.gang.workload)]
         ours, theirs = (gpus(books.below(books.queues[one.job.queue], left)) + sum(one.sizes) for one in (ask, other))
-        is_unfair = ours > self._shares[job.queue] and theirs <= ceil(self._shares[rival.queue])
+        is_unfair = ours > shares[job.queue] and theirs <= ceil(shares[rival.queue])
         return rival.queue != job.queue and is_unfair and can_start(books, other, left)
 
     def _right_to(self, ask: Ask, victims: Victims) -> Verdict | None:
@@ -145,12 +152,21 @@ class Verdicts:
             return Verdict("invert", f"{name} waits, though it may evict pods that would make room")
         if not victims.has_room_in_other_queues or not victims.by_share(self._shares):
             return None
-        if victims.by_share(fair_shares(self._books, self._books.pods.values())):
+        if victims.by_share(self._shares_of_all):
             return Verdict("share", f"{name} waits within its fair share, for GPUs that others hold above theirs")
-        return Verdict("phantom", f"{name} waits for a share that goes to pods which can never start")
+        return _phantom(ask)
+
+    @cached_property
+    def _shares_of_all(self) -> dict[str, float]:
+        return fair_shares(self._books, self._books.pods.values())
 
     @cached_property
     def _shares(self) -> dict[str, float]:
+        """The fair shares without the pods that can never start."""
         books = self._books
         hopeless = {gang for gang, ask in self.waiting.items() if ask and not may_start(books, ask, gang.running)}
         return fair_shares(books, [one for one in books.pods.values() if one.node or one.gang not in hopeless])
+
+
+def _phantom(ask: Ask) -> Verdict:
+    return Verdict("phantom", f"{ask.gang.name} waits for a share that goes to pods which can never start")
