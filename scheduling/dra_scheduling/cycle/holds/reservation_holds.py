@@ -7,6 +7,7 @@ from math import inf
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
@@ -104,9 +105,7 @@ def holds_for(
     key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold], passers: tuple[str, ...] = ()
 ) -> Iterator[Hold]:
     """Yield a hold for each node. Without assignments, the job takes what it took `before`."""
-    placed: dict[str, list[Assignment]] = {}
-    for one in room.assignments:
-        placed.setdefault(one.node, []).append(one)
+    placed = grouped_by(room.assignments, lambda one: one.node)
     job, first = Beneficiary(*key), min(room.awaited, default="")
     for node, ends in room.awaited.items():
         awaited = tuple(sorted(one.occupant.uid for one in ends))
