@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, TypeVar
 if TYPE_CHECKING:
     from _typeshed import SupportsItems
 
-Key = TypeVar("Key", bound=Hashable)
+Key = TypeVar("Key")
 Member = TypeVar("Member", bound=Hashable)
 Item = TypeVar("Item")
 

@@ -282,7 +282,7 @@ class Reservations(LoopPart):
             for pod in pods:
                 self._overdue.drop(pod.metadata.uid)
                 self._overdue.refused(pod, now, is_due=True)
-            rooms = filter(None, (one.reservation or one.quota for one in self._book.held_for(key)))
+            rooms = (room for one in self._book.held_for(key) if (room := one.reservation or one.quota))
             passers = tuple(dict.fromkeys(uid for room in rooms for uid in room.passers))
             self._jobs[key], self._due = ReservationRecord(job=key, pod="", progress=now, passers=passers), 0.0
 
@@ -437,7 +437,7 @@ class Reservations(LoopPart):
         if not is_stalled and len(job.passers) < MOST_PASSES:
             return True
         terms = self._reserved.terms.get(job.job, ReservationTerms())
-        rooms = filter(None, (one.reservation or one.quota for one in self._book.held_for(job.job)))
+        rooms = (room for one in self._book.held_for(job.job) if (room := one.reservation or one.quota))
         pods = (placements.pod_with(uid) for room in rooms for uid in room.awaited if placements.takes_room(uid))
         awaited = {pod.metadata.uid: pod for pod in pods if pod and not self._reserved.is_borrower(pod, terms)}
         # A kept quota will stop other queues, but no higher priority.
