@@ -187,7 +187,7 @@ class SchedulerRole:
             gpu=gpu_named(settings.gpu),
             backoff_limit=settings.backoff_limit,
             term=self._takeover.term,
-            gone=self._thread.removed,
+            gone=self._bind_request_gone,
             may_write=term.is_leading,
         )
         orders = Reports(ended=self._node_claim_written, refused=self._order_refused)
@@ -284,6 +284,9 @@ class SchedulerRole:
         self._leadership.may_hand_over = is_drained and self._term.has_revoked_late_writes
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
+
+    def _bind_request_gone(self, request: BindRequest) -> None:
+        self._thread.removed(request)
 
     def _bind_failed(self, request: BindRequest) -> None:
         pod = self._cache.get(Pod, request.pod_key)
