@@ -62,6 +62,5 @@ nav:
       - develop/architecture.md
       - develop/decisions.md
       - develop/binding.md
-      - develop/reservations.md
       - develop/testing.md
       - develop/releasing.md

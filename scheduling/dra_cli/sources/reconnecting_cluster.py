@@ -17,7 +17,6 @@ from dra_cli.sources.live_cluster import (
     may_be_missing,
 )
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
-from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import ApiKind
 from dra_scheduling.wire import KubernetesObject
@@ -56,7 +55,9 @@ class ReconnectingCluster(LiveCluster):
 
     def note(self, kind: ApiKind | None, error: UnusableInputError | None) -> None:
         """Set the trouble of a kind, or with None of the whole server."""
-        before = exchange(self.troubles, kind, error)
+        before = self.troubles.pop(kind, None) if error is None else self.troubles.get(kind)
+        if error is not None:
+            self.troubles[kind] = error
         if str(before) != str(error):
             self.noticed()
 
@@ -79,7 +80,10 @@ class ReconnectingCluster(LiveCluster):
 
     def _read(self, kind: ApiKind, raw: Mapping[str, Any]) -> KubernetesObject | None:
         value, key = super()._read(kind, raw), identity_of(raw)[0]
-        exchange(self.unreadable, (kind, key), self.skipped.pop() if value is None else None)
+        if value is None:
+            self.unreadable[kind, key] = self.skipped.pop()
+        else:
+            self.unreadable.pop((kind, key), None)
         return value
 
     def _watching(self, listed: ListedCollection) -> None:

@@ -13,7 +13,6 @@ from typing import NamedTuple
 
 from msgspec import field
 
-from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.inbound.demands import InboundDemand
 from dra_scheduling.model.base import Value
 
@@ -93,9 +92,10 @@ class WaitingPods:
         equal = self.by_key[key]
         self._uncount(key, equal.ways.pop(name))
         if not equal.ways:
-            del self.by_key[key], self._times[key]
+            del self.by_key[key], self._times[key], self._by_node[equal.demand.node][key]
             self.served.pop(key, None)
-            remove_member(self._by_node, equal.demand.node, key)
+            if not self._by_node[equal.demand.node]:
+                del self._by_node[equal.demand.node]
         if not self.by_key:
             self.progress.clear()
 

@@ -4,7 +4,6 @@ from collections.abc import Iterable
 
 import msgspec
 
-from dra_scheduling.basics.mappings import largest_of
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import base_units
 from dra_scheduling.inventory.delegation import node_class_label
@@ -41,7 +40,10 @@ def template_of(pool: NodePool, *, is_delegated: bool = False) -> PoolTemplate:
     if is_delegated:
         labels |= node_class_label(spec.node_class_ref)
     written = [Requirement(key=key, values=frozenset((value,))) for key, value in labels.items()]
-    least = largest_of((one.key, one.min_values) for one in spec.requirements if one.min_values is not None)
+    least: dict[str, int] = {}
+    for requirement in spec.requirements:
+        if requirement.min_values is not None:
+            least[requirement.key] = max(least.get(requirement.key, 0), requirement.min_values)
     return PoolTemplate(
         pool=pool,
         requirements=Requirements.of_new_node(*written, *required(spec.requirements)),

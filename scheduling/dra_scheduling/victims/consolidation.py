@@ -10,7 +10,6 @@ from functools import cached_property
 from math import inf
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
-from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
@@ -74,7 +73,9 @@ class SpareDevices:
     def _part(self, ask: FlatRequest) -> int:
         known, criteria = self._occupants.cluster.pools.parts_asked, ask.alternative.criteria
         if criteria not in known:
-            keep_bounded(known, criteria, self._first_part(ask), KEPT_PARTS)
+            if len(known) >= KEPT_PARTS:
+                known.clear()
+            known[criteria] = self._first_part(ask)
         return known[criteria]
 
     def _first_part(self, ask: FlatRequest) -> int:

@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Mapping
 
 from dra_scheduling.basics import requirements
-from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.model.node_selectors import LabelSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import StorageClass
@@ -127,7 +126,9 @@ class AccessingNodes:
             self.labels[name] = labels
         for key, names in self._by_key.items():
             if key in before:
-                discard_member(names, before[key], name)
+                names[before[key]].remove(name)
+                if not names[before[key]]:
+                    del names[before[key]]
             if labels is not None and key in labels:
                 names.setdefault(labels[key], set()).add(name)
 

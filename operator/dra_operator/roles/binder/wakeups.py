@@ -6,7 +6,6 @@ from collections.abc import Set as AbstractSet
 from contextlib import AbstractContextManager, contextmanager
 
 from dra_operator.concurrency import Slot, wait_at_most
-from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.model.ids import ObjectKey
 
 
@@ -69,7 +68,9 @@ class ChangeHub:
             yield SlotChange(happened, self._waiting, slot)
         finally:
             for key in names:
-                remove_member(self._happened, key, happened)
+                del self._happened[key][happened]
+                if not self._happened[key]:
+                    del self._happened[key]
 
 
 class SlotChanges:

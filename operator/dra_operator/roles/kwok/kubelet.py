@@ -34,7 +34,8 @@ class NodeBoot:
 
     async def reconcile(self, claim: NodeClaim, behaviour: Behaviour) -> float:
         """Take the next step for the node of a NodeClaim. Raises `ApiError`."""
-        if claim.metadata.is_deleting or not claim.holds(LAUNCHED):
+        launched = claim.condition(LAUNCHED)
+        if claim.metadata.is_deleting or launched is None or not launched.is_true:
             return 0.0
         node = self.index.node(claim.name)
         return await (self._come_up(claim, behaviour) if node is None else self._show_ready(claim, node, behaviour))
@@ -45,7 +46,8 @@ class NodeBoot:
             self.pauses.end((claim.metadata.uid, phase))
 
     async def _come_up(self, claim: NodeClaim, behaviour: Behaviour) -> float:
-        if "register" in behaviour.never or claim.holds(REGISTERED):
+        registered = claim.condition(REGISTERED)
+        if "register" in behaviour.never or (registered is not None and registered.is_true):
             # A node that was there and is gone was taken away: no kubelet brings it back.
             return 0.0
         left = self.pauses.left((claim.metadata.uid, "register"), behaviour.registration_delay)

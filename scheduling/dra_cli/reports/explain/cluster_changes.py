@@ -172,9 +172,12 @@ def refusal_when_idle(cluster: Cluster, pod: Pod, effort: int) -> Unschedulable 
     # No eviction frees room that is promised.
     if needs_others or placements.promised():
         return None
-    with cluster.statement():
-        cluster.holds.lift(list(cluster.holds))
+    holds = list(cluster.holds)
+    cluster.holds.lift(holds)
+    try:
         refusal = trial.placement(Room("", _jobs_on(trial, list(cluster.nodes))).change).refusal
+    finally:
+        cluster.holds.put(*holds)
     return refusal if isinstance(refusal, Unschedulable) else None
 
 

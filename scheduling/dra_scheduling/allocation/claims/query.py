@@ -11,7 +11,6 @@ from dra_scheduling.allocation.claims.requests import Alternative, ParsedClaim
 from dra_scheduling.allocation.node_answers import NodeAnswers
 from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.allocation.search_budget import IsLate
-from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeKey
 from dra_scheduling.devices.device_criteria import DeviceCriteria, EvaluationBudget
@@ -92,8 +91,10 @@ class ClaimQuery:
         """Return the frame of one alternative a request, given by position."""
         found = self._frames.get(choice)
         if found is None:
+            if len(self._frames) >= MAX_KEPT_FRAMES:
+                self._frames.clear()
             chosen = [alternatives[number] for alternatives, number in zip(self.asks, choice, strict=True)]
-            found = keep_bounded(self._frames, choice, frame_of(chosen, self.rules), MAX_KEPT_FRAMES)
+            found = self._frames[choice] = frame_of(chosen, self.rules)
         return found
 
     def alternatives(self, choice: tuple[int, ...]) -> list[Alternative]:
@@ -145,7 +146,9 @@ class ClaimQuery:
 
     def keep(self, node_devices: NodeDevices, answer: Answer) -> None:
         """Keep the answer of a node for all that look the same."""
-        keep_bounded(self._answers, node_devices.content, answer, MAX_KEPT_ANSWERS)
+        if len(self._answers) >= MAX_KEPT_ANSWERS:
+            self._answers.clear()
+        self._answers[node_devices.content] = answer
 
 
 def _equalities(signatures: Iterable[PoolSignature]) -> tuple[int, ...]:

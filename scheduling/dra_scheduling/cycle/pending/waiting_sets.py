@@ -4,12 +4,11 @@ Only the first has attempts, and a release wakes it only if counting finds room 
 waiting job would make the cost grow with the square of the backlog.
 """
 
+import heapq
 from collections.abc import Iterator, Sequence
 from math import inf
 
 from dra_deprecated.old_members import OldAttribute
-from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.queue_state import EquivalenceKey, QueueEntry, SetSeat, SetTerms
@@ -18,6 +17,7 @@ from dra_scheduling.jobs.members.membership import member_rank
 
 MOST_SETS = 256
 """Every release costs a look at each set. Jobs of further kinds wait by themselves."""
+SPARE_PLACES = 16
 _HELPS_ANY_JOB = ~(ClusterEvent.POD | ClusterEvent.MEMBERS | ClusterEvent.CLAIMS | ClusterEvent.VOLUMES)
 _NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES | ClusterEvent.SUPPLY
 
@@ -25,22 +25,30 @@ _NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | Cl
 class WaitingSet:
     """Equal jobs that wait as one. `jobs` has the entries of each by the UID of its first pod."""
 
-    __slots__ = ("jobs", "likeness", "order", "terms")
+    __slots__ = ("_heap", "jobs", "likeness", "terms")
 
     def __init__(self, likeness: EquivalenceKey, terms: SetTerms) -> None:
         self.likeness, self.terms = likeness, terms
         self.jobs: dict[str, list[QueueEntry]] = {}
-        self.order: KeyedHeap[str, JobSortKey] = KeyedHeap()
+        self._heap: list[tuple[JobSortKey, str]] = []
 
     @property
     def first(self) -> list[QueueEntry]:
         """The entries of the job that is first in the order of the loop."""
-        return self.jobs[self.order.peek()[1]]
+        while not self._is_current(*self._heap[0]):
+            heapq.heappop(self._heap)
+        return self.jobs[self._heap[0][1]]
 
     def add(self, seat: SetSeat, entries: list[QueueEntry]) -> None:
         """Take in a job."""
         self.jobs[seat.first] = entries
-        self.order.push(seat.first, seat.turn)
+        heapq.heappush(self._heap, (seat.turn, seat.first))
+        if len(self._heap) > SPARE_PLACES + 2 * len(self.jobs):
+            self._heap = sorted({one for one in self._heap if self._is_current(*one)})
+
+    def _is_current(self, sort_key: JobSortKey, uid: str) -> bool:
+        entries = self.jobs.get(uid)
+        return entries is not None and entries[0].seat is not None and entries[0].seat.turn == sort_key
 
 
 class WaitingSets:
@@ -121,7 +129,6 @@ class WaitingSets:
         """Take a job out of its set, and return its entries."""
         found = self._sets[seat.likeness]
         entries = found.jobs.pop(seat.first)
-        found.order.discard(seat.first)
         for entry in entries:
             entry.seat = None
         for owner in seat.owners:
@@ -129,6 +136,3 @@ class WaitingSets:
         if not found.jobs:
             del self._sets[seat.likeness]
         return entries
-
-
-keep_old_names(__name__)

@@ -80,7 +80,7 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
     searched: int = 0
     is_cut: bool = False
     forms: tuple[str, ...] = ()
-    """The wordings of the message, the shortest first."""
+    """The message for people, as in `RemarkPart`."""
 
 
 class VictimSearch:
@@ -413,8 +413,10 @@ class VictimSearch:
             folded = fold(refusal for _, refusal in refused)
             texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
             lacking = in_short(texts, SHOWN, "; ") or "there is no eligible node"
-            forms = [ALL_GONE, f"{ALL_GONE}: {lacking}"]
+            message = f"{ALL_GONE}: {lacking}"
+            forms = [ALL_GONE, message]
         else:
+            message = f"no victims found in {trials.limit} steps"
             forms = [f"no victims found {AT_THE_LIMIT}"]
         helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]
         if helpful:
@@ -426,8 +428,8 @@ class VictimSearch:
             if staying := self._protections.staying(nodes):
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
                 stay = f"{STAYING} {place}: {in_short(staying, SHOWN)}"
-                forms = [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
-        return NoVictims(message=forms[-1], retry_at=self._protections.retry_at, searched=searched, forms=tuple(forms))
+                message, forms = f"{message}; {stay}", [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
+        return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched, forms=tuple(forms))
 
 
 def _with_surplus_for(gang: Unit, chosen: Iterable[Unit], units: Sequence[Unit]) -> list[Unit]:

@@ -54,8 +54,7 @@ def can_mount(stored: Stored, storage: StoragePlan | None, gang: Gang, count: in
     if storage is None or gang.workload.workload not in storage.workloads:
         return True
     waiting = [one.made for one in gang.members if not one.node]
-    pods = filter(None, (stored.get("Pod", NAMESPACE, one.pod) for one in waiting))
-    keys = [key for one in pods for key in volume_claim_keys(one)]
+    keys = [key for one in waiting for key in volume_claim_keys(stored.get("Pod", NAMESPACE, one.pod))]
     claims = [
         one for key in keys if (one := stored.get(CLAIM, *key)) and not (_is_exclusive(one) and _users(stored, key))
     ]
