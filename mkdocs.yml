@@ -62,5 +62,6 @@ nav:
       - develop/architecture.md
       - develop/decisions.md
       - develop/binding.md
+      - develop/reservations.md
       - develop/testing.md
       - develop/releasing.md

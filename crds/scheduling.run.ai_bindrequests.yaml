@@ -823,6 +823,9 @@ spec:
                       type: array
                       items:
                         type: string
+                    spareFor:
+                      description: The gang member for whose replacement the victims go. podName then names no pod.
+                      type: string
                     expires:
                       description: When the scheduler stops waiting for the victims.
                       type: string

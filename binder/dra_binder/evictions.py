@@ -50,8 +50,7 @@ class EvictionAttempt:
         if self._progress.request.phase == PENDING:
             return Evicted()
         stop = (
-            await self._revoked()
-            or await self._dry_run_bind()
+            (None if self._promise.spare_for else await self._revoked() or await self._dry_run_bind())
             or await self._for_each_victim(self._dry_run)
             or await self._progress.wait_while(self._seconds_at_barrier)
             or await self._for_each_victim(self._evict)

@@ -14,8 +14,8 @@ A `Scheduler` observes events and returns `Decisions`. It does no I/O, and the t
 >>> bind_request(assignment).spec.selected_node
 'n1'
 
-The caller writes the BindRequest and reports the result with a `BindRequestWrite`. To try something out without
-deciding it, `scheduler.cluster.statement()` opens a `Statement`.
+The caller writes the BindRequest and reports the result with a `BindRequestWrite`, which names the `number` of the
+decisions. To try something out without deciding it, `scheduler.cluster.statement()` opens a `Statement`.
 """
 
 from importlib import import_module
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from dra_scheduling.state.assignments import Assignment
     from dra_scheduling.wire import read
 
-__version__ = "0.14.0"
+__version__ = "0.15.0"
 """The release. The wheel, the chart, the image tag, the log and the metrics take it from here."""
 
 __all__ = [

@@ -34,3 +34,5 @@ table-queue-is-a-wait.csv: {says: "(queue) has numbers, which are taken for wait
 unlent-to-five-minute-jobs.yaml: {starts: {filler-0: 1, big: 10.23}}
 unlent-to-lower-priority.yaml: {starts: {filler-0: 1, big: 10.23}}
 ../sharing/stale-within-preemption-delay.yaml: {evicted: low, bound: g1, nodes: n2}
+../reservations/overdue-lone-pod-at-once.yaml: {}
+../reservations/passed-by-higher-priority.yaml: {starts: {own-*: 4}}

@@ -89,8 +89,8 @@ def test_every_input_of_features_in_combination_has_an_answer():
 @pytest.mark.parametrize("restarts", RESTARTS)
 @pytest.mark.parametrize("name", COMBINED)
 def test_features_in_combination_get_the_right_answer(name, restarts, monkeypatch, capsys):
-    monkeypatch.chdir(FAULTS / "combined")
-    case, (encoding, words) = COMBINED[name], command_of(name)
+    monkeypatch.chdir((FAULTS / "combined" / name).parent)
+    case, (encoding, words) = COMBINED[name], command_of(Path(name).name)
     # `explain` is always a new scheduler. Only a simulation in time binds pods, and so leaves something to a successor.
     is_simulation = words[0] == "simulate"
     if is_simulation and RESTARTS[restarts] and {"--jobs", "--for"}.isdisjoint(words):

@@ -1,4 +1,4 @@
-"""Runs with faults, recorded by a scheduler, replay to the byte.
+"""Runs with faults, recorded by a scheduler, replay with the same decisions.
 
 Recordings of these runs at a real control plane (`DRA_ON_SERVER=1`) are in `tests/recordings`.
 """

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from collections import Counter
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 import dra_histories
 from dra_histories.checker import events as ev
 from dra_histories.checker.invariants import INVARIANTS, violations
+from dra_histories.checker.waits import account
 
 NODE = ev.NodeSet("n", 4)
 OTHER_RACK = ev.NodeSet("m", 4, rack=1)
@@ -135,6 +137,39 @@ def awaiting(seconds=1000, queue="a", priority=0, node="n"):
     return [*queues, ev.NodeSet("m", 1, is_cordoned=True), *gang, *young, *rest, ev.Created("v2", "v", "v", 1)]
 
 
+def beside_stream(*events):
+    """A starving job has reserved n. In the middle of its wait, these things happen, also on the small node m."""
+    queues = A._replace(quota=4), B, ev.QueueSet("c", 1)
+    found = stream(3000, *queues, SMALL_NODE, queue="a")
+    at = found.index(1500) + 1
+    return [*found[:at], reserved("w0"), *events, *found[at:]]
+
+
+def on_m(name, **terms):
+    return [*pending(name, **terms), ev.Bound(f"{name}0", "m")]
+
+
+def idle_beside(*events):
+    """A job waits for all of n."""
+    return [SMALL_NODE, *pending("p", gpus=4), *events, 400, LATER]
+
+
+def sharing(*others, gpus=2, weight=1):
+    """Two queues have no quota. `a` runs four pods, and a job of `b` waits."""
+    queues = ev.QueueSet("a", 0, weight=weight), ev.QueueSet("b", 0), ev.QueueSet("c", 0)
+    pods = (event for name in "vwxy" for event in running(name, queue="a"))
+    return [*queues, *pods, *pending("p", gpus=gpus, queue="b"), *others, 400, LATER]
+
+
+def reserving_beside_service(**terms):
+    """A service has a GPU of n, and four pods that need one each reserve it."""
+    service = [*pending("v", is_service=True), ev.Bound("v0", "n", ("gpu-0",))]
+    node = NODE._replace(has_dra=True, rack=1)
+    return [node, *service, *pending("w", 4, **terms), *pending("p"), reserved("w0"), 400, LATER]
+
+
+SMALL_NODE = ev.NodeSet("m", 1)
+IN_VAIN = [*running("w"), *preempted("w0"), ev.Gone("w0"), ev.Gone("p0")]
 LATER = ev.Acted("restart")
 FULL = [*running("v", gpus=4), *pending("p", priority=1)]
 LOOPED = [*running("v", gpus=4), *preempted("v0"), ev.Gone("v0"), ev.Gone("p0"), ev.Braked(900, "pg-v")]
@@ -195,13 +230,13 @@ CASES = {
     "it goes while its owner backs off": ("right", [*BROKEN, ev.BacksOff("v", 90), 70, *stale("v0")]),
     "it stays": ("part", [*BROKEN, 1000, ev.Stopped()]),
     "it awaits the min-runtime of a victim": ("", [*awaiting(), 1000, LATER]),
-    "it stays after that": ("part", [*awaiting(), 1400, LATER]),
+    "it stays after that": ("invert part", [*awaiting(), 1400, LATER]),
     "it awaits one of two hours": ("part", [*awaiting(7200), 1000, LATER]),
     "it awaits a job of its own priority": ("part", [*awaiting(priority=1), 1000, LATER]),
     "it awaits a job within its quota": ("part", [*awaiting(queue="b"), 1000, LATER]),
     "it awaits a victim on a node of no use": ("part", [*awaiting(node="m"), 1000, LATER]),
-    "it awaits a victim that has gone": ("part", [*awaiting(), 20, ev.Gone("w0"), 1000, LATER]),
-    "it awaits the back-off of a victim": ("", [*awaiting(0), ev.Braked(900, "pg-w"), 1000, LATER]),
+    "it awaits a victim that has gone": ("waste part", [*awaiting(), 20, ev.Gone("w0"), 1000, LATER]),
+    "it awaits the back-off of a victim": ("", [*IN_VAIN, *awaiting(0), ev.Braked(900, "pg-w"), 1000, LATER]),
     "it stays during its own back-off": ("", [*BROKEN, ev.Braked(900, "pg-v"), 1000, LATER]),
     "it stays during that of another job": ("part", [*BROKEN, *running("w"), ev.Braked(900, "pg-w"), 1000, LATER]),
     "it stays while its owner backs off": ("", [*BROKEN, ev.BacksOff("v", 610), 670, *stale("v0")]),
@@ -261,6 +296,10 @@ CASES = {
     "a stranger takes the place of a failed pod": (
         "place",
         [A, B, *CRASHED, *running("p", queue="b"), 70, *stale("v0")],
+    ),
+    "it does so after another node was cordoned": (
+        "place",
+        [A, B, *CRASHED, ev.Acted("cordon", "m"), *running("p", queue="b"), 70, *stale("v0")],
     ),
     "it does so after a restart": (
         "place",
@@ -345,6 +384,53 @@ CASES = {
     "the small job ends before the awaited pod": ("waste", kept_out({"declared": 3000}, declared=600)),
     "it ends after it": ("", kept_out({"declared": 3000}, declared=3600)),
     "room is kept for nobody": ("waste", [*pending("p"), 400, LATER]),
+    "a pod terminates in that room": ("", idle_beside(*running("v"), ev.Deleted("v0"))),
+    "it terminates on another node": ("waste", idle_beside(*on_m("v"), ev.Deleted("v0"))),
+    "a place is held in that room": ("", idle_beside(ev.Held(places=(ev.Place("n"),)))),
+    "it is held for a moment": ("waste", idle_beside(200, ev.Held(places=(ev.Place("n"),)), 210, ev.Held())),
+    "it is held on another node": ("waste", idle_beside(ev.Held(places=(ev.Place("m"),)))),
+    "another node is promised": (
+        "waste",
+        idle_beside(*on_m("v"), *pending("q", priority=1), ev.Nominated("q0", "m"), *evicted("v0", by="q0")),
+    ),
+    "another node is reserved for an incomplete job": (
+        "waste",
+        idle_beside(*pending("w", minimum=2), ev.Held((("m", ("w0",)),))),
+    ),
+    "another node rejects pods": ("waste", idle_beside(*on_m("v"), *[ev.Acted(ev.REJECT, "v0")] * 3)),
+    "another job crashes meanwhile": ("waste", idle_beside(*on_m("v"), 200, ev.Acted("crash", "v0"), ev.Gone("v0"))),
+    "a surplus pod waits beside room": ("waste", [*pending("v", 2, minimum=1), *bound("v", 0), 400, LATER]),
+    "a reservation keeps a higher priority out": ("waste", kept_out(priority=1)),
+    "a borrower's keeps out a job within its quota": (
+        "waste",
+        beside_borrower({"queue": "a"}, {"queue": "a"}, queue="b"),
+    ),
+    "fractions reserve in vain": ("waste", reserving_beside_service(gpus=0.75)),
+    "an LWS does": ("waste", reserving_beside_service(is_lws=True)),
+    "a large job starts elsewhere while one starves": ("starve", beside_stream(*on_m("x", queue="b"))),
+    "another node is cordoned": (
+        "starve",
+        beside_stream(ev.Acted("cordon", "m"), SMALL_NODE._replace(is_cordoned=True)),
+    ),
+    "another queue is edited": ("starve", beside_stream(ev.Acted("quota", "b"), B._replace(quota=1))),
+    "its own queue is": ("", beside_stream(ev.Acted("quota", "a"), A._replace(quota=5))),
+    "a job above its quota starves behind a queue above its share": (
+        "starve",
+        stream(3000, A._replace(weight=9), B._replace(quota=0), queue="b"),
+    ),
+    "a job waits within its fair share": ("share", sharing()),
+    "it is larger than that": ("", sharing(gpus=3)),
+    "the other queue weighs more": ("", sharing(weight=3)),
+    "a third queue asks for its share": ("", sharing(*pending("q", gpus=4, queue="c"))),
+    "its pod fits no node": ("phantom", sharing(*pending("q", gpus=5, queue="c"))),
+    "the only victim would take its queue below the quota": (
+        "invert",
+        [A, B, *running("v", gpus=4, queue="a"), *pending("p", queue="b"), 200, LATER],
+    ),
+    "a promise awaits a pod that is not in its way": (
+        "invert",
+        idle_beside(*on_m("v"), ev.Deleted("v0"), ev.Nominated("p0", "n")),
+    ),
     "a job waits, though it may preempt": ("invert", [*FULL, 200, LATER]),
     "it waits, though it may reclaim": (
         "invert",
@@ -377,6 +463,7 @@ CASES = {
         "moved failure",
         [*BORROWS_TAINTED, *evicted("v1", reason=ev.GANG_MOVED), FAILS],
     ),
+    "it fails after another node was cordoned": ("failure", [*TAINTED, ev.Acted("cordon", "m"), FAILS]),
     "it fails of a crash": ("", [*TAINTED, ev.Acted("crash", "v1"), FAILS]),
     "a job fails as stale without a place for its replacement": (
         "",
@@ -390,21 +477,37 @@ CASES = {
     "a pod follows three rejected ones": ("reject", [*REJECTED, 200, *bound("v", 3)]),
     "it does so after five minutes": ("", [*REJECTED, 301, *bound("v", 3)]),
     "a pod gives way in a collision": ("", [*COLLIDED, YIELDED]),
+    "so does its replacement of the same name": ("", [*COLLIDED, YIELDED, ev.Gone("v0"), *COLLIDED[2:-1], 4, YIELDED]),
     "the collision is over": ("right", [*COLLIDED, ev.Acted(ev.PART, "v0"), YIELDED]),
     "there is a place": ("failure", [*BROKEN, ev.Created("v2", "v", "v", 1), 70, *stale("v0"), FAILS]),
 }
 
 
-@pytest.mark.parametrize(("broken", "events"), CASES.values(), ids=list(CASES))
-def test_the_checker_finds_the_planted_fault_and_no_other(broken, events):
+def timed(events):
     history, time = [(0, NODE)], 0
     for one in events:
         if isinstance(one, int):
             time = one
         else:
             history.append((time, one))
+    return history
 
-    assert [one.invariant for one in violations(history)] == broken.split()
+
+@pytest.mark.parametrize(("broken", "events"), CASES.values(), ids=list(CASES))
+def test_the_checker_finds_the_planted_fault_and_no_other(broken, events):
+    assert [one.invariant for one in violations(timed(events))] == broken.split()
+
+
+def test_the_account_leaves_out_faults_and_names_what_was_not_judged():
+    waited = Counter()
+    events = [*running("v"), *pending("p", gpus=4), ev.Down(1800), 4500, ev.Deleted("v0"), 5400, ev.Gone("v0")]
+
+    assert violations(timed(events), waited) == []
+    assert account(waited).splitlines() == [
+        "judged 75.0% of the 1.0 hours that jobs waited outside faults (0.5 more in faults)",
+        "  75.0% judged: it has neither room nor victims",
+        "  25.0% not judged: a pod terminates in its room",
+    ]
 
 
 def test_each_invariant_has_a_planted_fault():

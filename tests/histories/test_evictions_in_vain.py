@@ -1,4 +1,4 @@
-"""Two rights in a row cost the first job its place. To spare the victim, one of the jobs would have to wait."""
+"""A second job has a right to the place that the first could get by evicting."""
 
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
@@ -19,15 +19,16 @@ def story(gpus, queues, *jobs):
     ]
 
 
-def test_a_job_that_preempts_beyond_its_fair_share_loses_the_place_to_a_waiting_queue():
+def test_a_job_does_not_preempt_beyond_its_fair_share_for_a_place_that_a_waiting_queue_would_take():
     """Each queue's fair share is three GPUs, and only one node has so many."""
     queues = [ev.QueueSet("a", 0), ev.QueueSet("b", 0)]
     found = story([4, 2], queues, ("low", "a", "low", 3), ("other", "b", "low", 3), ("high", "a", "high", 4))
 
-    assert found == ["low-0 starts", "low-0 is evicted for high-0", "other-0 starts"]
+    assert found == ["low-0 starts"]
 
 
 def test_a_higher_priority_takes_the_place_that_a_job_has_reclaimed_for_its_quota():
+    """If the small job yielded, its queue would never get its quota."""
     queues = [ev.QueueSet("a", 2), ev.QueueSet("b", 0)]
     found = story([4], queues, ("guest", "b", "low", 3), ("large", "a", "high", 4), ("small", "a", "low", 2))
 

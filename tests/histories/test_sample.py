@@ -7,6 +7,7 @@ import pytest
 from dra_cases.call_counts import calls_to
 from dra_cases.sampling import sample_size
 from dra_histories.checker import events as ev
+from dra_histories.checker.waits import account, judged_part
 from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
@@ -21,16 +22,17 @@ SEEDS = range(sample_size(120))
 
 
 def test_the_invariants_hold_in_histories_of_every_kind_of_workload_step_and_eviction():
-    failures, seen = [], Counter()
+    failures, seen, waited = [], Counter(), Counter()
     for seed in SEEDS:
         plan = random_plan(seed)
-        history, found = judged(plan)
+        history, found = judged(plan, waited)
         failures += (f"make histories SEED={seed}: {one.invariant}: {one.text}" for one in found)
         seen.update(one.kind for one in plan.wishes)
         seen.update(one.verb for _, one in history if isinstance(one, ev.Acted))
         seen.update(one.reason for _, one in history if isinstance(one, ev.Evicted))
 
     assert failures == []
+    assert judged_part(waited) >= 0.9, account(waited)
     assert seen.keys() >= {*KINDS, *VERBS, "Preempt", "Reclaim", ev.MOVED, ev.STALE, ev.FAULTY}
 
 

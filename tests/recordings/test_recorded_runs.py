@@ -37,11 +37,29 @@ def results(name: str) -> list[str]:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_recorded_run_is_decided_again_to_the_byte(name: str) -> None:
+def test_a_recorded_run_is_decided_alike(name: str) -> None:
     found = replay(lines_of(name))
 
     assert found.divergence is None
     assert found.decisions == sum("decide" in line for line in parsed(name)) > 0
+
+
+def altered(old: bytes, new: bytes) -> list[bytes]:
+    """Return a recording with waits and a replaced node, in whose decisions a text has changed."""
+    lines = lines_of("../releases/2f20ccf3/evictions/recording.jsonl.gz")
+    changed = [line.replace(old, new) if b'"decide"' in line else line for line in lines]
+    assert changed != lines
+    return changed
+
+
+@pytest.mark.parametrize("words", [b"nodes fit", b"free device", b"is to go", b"its pods have room"])
+def test_other_words_are_the_same_decision(words: bytes) -> None:
+    assert replay(altered(words, b"other words")).divergence is None
+
+
+@pytest.mark.parametrize("start", [b'"reason":"NotEnough', b'"wake":', b'"outcome":"', rb"\"reason\":\"Drifted"])
+def test_another_code_is_another_decision(start: bytes) -> None:
+    assert replay(altered(start, start + b"1")).divergence is not None
 
 
 def test_the_demo_makes_a_node_binds_pods_and_removes_the_node() -> None:

@@ -9,9 +9,10 @@ from dra_scheduling.allocation.refusals import (
     NOT_ENOUGH,
     stored_counts,
     stored_device_reason,
-    without_subject,
+    stored_problem,
 )
-from dra_scheduling.basics.refusals import ClusterEvent, fold, one_line, read_line
+from dra_scheduling.basics.old_wording import stored_text_of_equal
+from dra_scheduling.basics.refusals import ClusterEvent, Wording, fold, in_words, one_line, read_line
 from dra_scheduling.cycle.allocate import allocate, by_steps
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
 from dra_scheduling.cycle.nodes import nomination_messages as messages
@@ -42,7 +43,7 @@ from dra_scheduling.model.events import KubernetesEvent
 from dra_scheduling.model.eviction_events import PREEMPTED, preempted_by, preempted_for_spare, read_preemption
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain, stored_text_of_equal
+from dra_scheduling.state.gang_refusals import GangRefusal, Obstacle, ObstacleKind, TriedDomain
 from dra_scheduling.victims.mass_fault_guard import CALMING, MassFault, stored_guard
 from dra_scheduling.volumes.pod_volumes import missing_claim
 from dra_scheduling.wire import read, read_as
@@ -75,7 +76,7 @@ def test_a_refusal_of_devices_gives_back_its_reason(gpus, reason, short):
 
     assert stored_device_reason(refused.message) == refused.reason == reason
     assert stored_counts(refused.message) == ((2, 1) if gpus else None)
-    assert without_subject(refused.message, has_one_request=True) == short
+    assert stored_problem(refused.message) == in_words(refused, Wording.NO_REQUEST) == short
 
 
 def test_a_sentence_about_a_job_gives_back_its_predicate():

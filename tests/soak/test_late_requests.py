@@ -11,11 +11,12 @@ from dra_histories.manifests import manifest, node_objects
 from dra_kube.api import MERGE_PATCH, Json
 from dra_operator.roles.scheduler.writers.bindrequests import WORKERS
 from dra_scheduling.cluster.cluster import Cluster
-from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import TERMS, BindRequest
 from dra_scheduling.model.metadata.revocations import POD_VERSION, TERM, is_withdrawn
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.wire import read_as
+from dra_soak.checker.eviction_rights import announces_terms
 from dra_soak.network import Link
 from dra_soak.replica import Replica
 from dra_soak.small_site import SmallSite
@@ -273,6 +274,33 @@ def test_that_for_a_pod_without_the_condition_fails_by_its_term(why: str, binder
 
     site = plugin_site("scheduler", **settings)
     del site.replicas[1]
+    site.run(story)
+
+
+def test_the_binder_marks_the_announcement_of_terms_as_succeeded() -> None:
+    """Users wait for all requests to end before they stop the binder. Earlier releases left it without a status."""
+
+    def announced(site: SmallSite) -> tuple[int, str | None]:
+        (request,) = filter(
+            announces_terms, site.server.call("GET", "/apis/scheduling.run.ai/v1alpha2/bindrequests")["items"]
+        )
+        return len(request["metadata"]["annotations"][TERMS].split(",")), request.get("status", {}).get("phase")
+
+    async def story(site: SmallSite) -> None:
+        await asyncio.sleep(5)
+        assert announced(site) == (1, None)
+        start_binder(site)
+        await asyncio.sleep(5)
+        assert announced(site) == (1, "Succeeded")
+        site.replicas[0].kill()
+        site.add_pod("q")
+        site.replicas[0].start()
+        await asyncio.sleep(30)
+        assert announced(site) == (2, "Succeeded")
+
+    site = plugin_site("scheduler", DRA_LEADER_ELECT="false")
+    del site.replicas[1]
+    site.add_pod("p")
     site.run(story)
 
 

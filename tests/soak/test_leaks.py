@@ -33,7 +33,6 @@ BOUNDED = {
     "PoolOnNode._verdicts",
     "PoolShares._matches",
     "Recorder._counts",
-    "SchedulingQueue._ready",
     # The last table, as far as it was read.
     "ShareTable.shares",
     # A series for each verb, kind and outcome that has occurred.

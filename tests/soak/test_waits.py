@@ -2,11 +2,13 @@
 
 import pytest
 
-from dra_histories.checker.events import NodeSet
+from dra_builders.manifests import HOSTNAME
+from dra_histories.checker.events import NodeSet, QueueSet
 from dra_histories.plans import Step, Wish
 from dra_soak.plans import FIRST_MIXED, SoakPlan, Storm, soak_plan
 from dra_soak.planted import PLANTED
 from dra_soak.play import play
+from dra_soak.storage.storage_plans import OWN, PREMADE, Mount, StoragePlan
 
 NODES = (NodeSet("n0", 4, has_dra=True), NodeSet("n1", 4, has_dra=True))
 SETTINGS = (("DRA_LEASE_SECONDS", "90"), ("DRA_RESERVATION_SECONDS", "30"))
@@ -35,6 +37,12 @@ CASES = {
         ),
     ),
     "invert": ("no-victims", plan(Wish("low", "Deployment", priority="low", gpus=4, size=2), LARGE)),
+    "share": (
+        "quota-only",
+        plan(Wish("first", "Deployment", "a", gpus=4, size=2), Wish("second", "Pod", "b", gpus=4))._replace(
+            queues=(QueueSet("a", 0), QueueSet("b", 0))
+        ),
+    ),
     "failure": ("last-retry", plan(Wish("job", "Job", retries=0), steps=(Step(60, "taint", "job"),))),
 }
 
@@ -57,7 +65,17 @@ def test_a_wait_counts_from_the_end_of_a_fault_and_its_aftermath() -> None:
         violation = play(case._replace(storms=(Storm(25, 100, ("late",), 0.05),))).violation
 
     assert violation.invariant == "invert"
-    assert violation.text.endswith("since 370s")
+    assert violation.text.endswith("since 365s")
+
+
+@pytest.mark.parametrize(("second_disk", "broken"), [("n1", "invert"), ("n0", None)])
+def test_a_job_with_volumes_is_owed_victims_where_it_can_mount_them(second_disk: str, broken: str | None) -> None:
+    plant, case = CASES["invert"]
+    storage = StoragePlan((Mount("large", OWN, PREMADE),), ((HOSTNAME, "n0"), (HOSTNAME, second_disk)))
+    with PLANTED[plant].patched():
+        violation = play(case._replace(storage=storage)).violation
+
+    assert (violation and violation.invariant) == broken
 
 
 def test_the_mixed_seeds_have_all_that_the_mixed_histories_have() -> None:

@@ -13,6 +13,7 @@ import kopf
 from dra_access.connection import Connection, connect
 from dra_access.entries import ClusterEntry, Context, UserEntry
 from dra_access.errors import NoAccessError as NoAccessError  # noqa: PLC0414  exported
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.retry import Backoff
 from dra_operator.logs import log
 from dra_operator.rate_limiting import Clock
@@ -49,22 +50,6 @@ def open_connection(kubeconfig: Path | None = None, context: str = "") -> Connec
     This is the order of controller-runtime. Raises `NoAccessError`.
     """
     return connect(str(kubeconfig or ""), context, prefer_pod=True)
-
-
-def read_credentials() -> kopf.ConnectionInfo:
-    """Return the present credentials for one of Kopf's own logins, which knows no server name and renews nothing.
-
-    Raises `NoAccessError`.
-    """
-    connection = open_connection()
-    credentials = connection.credentials()
-
-    class Info(kopf.ConnectionInfo):
-        def as_ssl_context(self) -> ssl.SSLContext:
-            return credentials.tls
-
-    scheme, _, token = dict(credentials.headers).get("Authorization", "").partition(" ")
-    return Info(server=connection.server, scheme=scheme or None, token=token or None)
 
 
 class Access:
@@ -200,3 +185,6 @@ def _context_of(info: Connection | kopf.ConnectionInfo) -> Context:
         client_key_data=encoded(info.private_key_data),
     )
     return Context(cluster=cluster, user=user, namespace=info.default_namespace or "")
+
+
+keep_old_names(__name__)

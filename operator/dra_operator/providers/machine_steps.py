@@ -49,8 +49,7 @@ _log = log("launcher")
 
 def may_be_removed(claim: NodeClaim) -> bool:
     """Whether the NodeClaim has no need of its machine any more."""
-    drained = claim.condition(DRAINED)
-    return claim.metadata.is_deleting and drained is not None and drained.is_true
+    return claim.metadata.is_deleting and claim.holds(DRAINED)
 
 
 @dataclass(eq=False)

@@ -94,11 +94,6 @@ def _counted(claims: Iterable[NodeClaim]) -> Iterator[NodeClaim]:
         if (record := record_of(one, REPLACES)) is not None
         for name in record.node_claims
         # A replacement is created before its nodes say that they go. If they stay in the end, it may stay, too.
-        if name in by_name and (is_to_go(by_name[name]) or not _is_initialized(one))
+        if name in by_name and (is_to_go(by_name[name]) or not one.holds(INITIALIZED))
     }
     return (one for name, one in by_name.items() if name not in replaced)
-
-
-def _is_initialized(claim: NodeClaim) -> bool:
-    said = claim.condition(INITIALIZED)
-    return said is not None and said.is_true

@@ -9,6 +9,7 @@ from math import inf
 
 from dra_binder.ports import RoomObstacle
 from dra_operator.watch.cache import Cache
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.inbound.contests import Contest, amount_contest, device_contest, left_with, these
@@ -77,9 +78,7 @@ class SharedRoom:
     def forget(self, uid: str) -> None:
         """Count a decision no longer."""
         if (node := self._node_of.pop(uid, None)) is not None:
-            del self._decided[node][uid]
-            if not self._decided[node]:
-                del self._decided[node]
+            remove_member(self._decided, node, uid)
 
     def for_room(self, pod: Pod, node: str) -> RoomObstacle | None:
         """Return why the pod must not take its amounts of the node now."""

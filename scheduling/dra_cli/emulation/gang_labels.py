@@ -5,7 +5,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from dra_cli.manifests.names_and_uids import mapping_of, metadata_of, uid_of
+from dra_cli.manifests.names_and_uids import annotations_of, uid_of
 from dra_cli.manifests.pod_templates import WorkloadPodTemplate, count_in, scaling_group
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.families import jobset, leader_worker_set
@@ -61,9 +61,9 @@ class GangController:
 
     def _kept_apart(self, pod: Pod, template: WorkloadPodTemplate) -> Pod:
         """Return the pod with the label and the affinity of an exclusive topology, if its workload has one."""
-        notes, labels = _annotations(self._raw), pod.metadata.labels
+        notes, labels = annotations_of(self._raw), pod.metadata.labels
         if JOB_INDEX in labels:
-            notes = {**notes, **_annotations(template.holders[1].get("template"))}
+            notes = {**notes, **annotations_of(template.holders[1].get("template"))}
             level = None if jobset.NODE_SELECTOR_STRATEGY in notes else notes.get(jobset.EXCLUSIVE_TOPOLOGY)
             key, group = JOB_KEY, f"{template.role}-{labels[JOB_INDEX]}"
         else:
@@ -119,10 +119,6 @@ class GangController:
         owners = [write_value(self._owner)]
         metadata = {"name": name, "namespace": self._raw["metadata"]["namespace"], "ownerReferences": owners}
         return self.created.setdefault(name, {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec})
-
-
-def _annotations(holder: object) -> Raw:
-    return mapping_of(metadata_of(mapping_of(holder)).get("annotations"))
 
 
 def _at_least_one(holder: Raw, field: str) -> int:

@@ -1,15 +1,15 @@
 """The objects of an input as a cluster would hold them, with their files and problems. `complete` makes them."""
 
 from collections.abc import Mapping
-from typing import Any, NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar
 
-import msgspec
 from msgspec.structs import replace
 
+from dra_cli.emulation.old_members import OldLoadedManifests
 from dra_cli.emulation.simulated_settings import simulated_settings
 from dra_cli.emulation.workload_pods import Workload
 from dra_cli.terminal.problems import InputProblem, each_once
-from dra_deprecated.old_members import OldAttribute, old_arguments, warn
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
@@ -37,17 +37,7 @@ class UnknownField(NamedTuple):
     problem: str
 
 
-class _SettingKeywords(msgspec.StructMeta):
-    """The metaclass of a struct that takes single settings as keywords, as earlier releases did."""
-
-    def __call__(cls, **keywords: Any) -> Any:  # noqa: ANN401, N805  makes the struct
-        for name in keywords.keys() & SchedulerSettings.__struct_fields__:
-            warn(cls.__name__, name, f"settings.{name}")
-            keywords["settings"] = replace(keywords.get("settings", FILE_SETTINGS), **{name: keywords.pop(name)})
-        return super().__call__(**keywords)
-
-
-class LoadedManifests(msgspec.Struct, metaclass=_SettingKeywords, frozen=True, kw_only=True):
+class LoadedManifests(OldLoadedManifests, frozen=True, kw_only=True):
     """The completed input: all that a cluster would hold, the file of each object, and what cannot be used.
 
     `ignored` counts objects of unknown kinds by `apiVersion Kind`, `unknown` are fields that nothing reads. `now`
@@ -67,14 +57,6 @@ class LoadedManifests(msgspec.Struct, metaclass=_SettingKeywords, frozen=True, k
     now: str
     left_out: tuple[InputProblem, ...] = ()
     settings: SchedulerSettings = FILE_SETTINGS
-    scheduler_names = OldAttribute("settings.scheduler_names")
-    gpu = OldAttribute("settings.gpu")
-    topology_args = OldAttribute("settings.topology_args")
-    eviction = OldAttribute("settings.eviction")
-    close_attributes = OldAttribute("settings.close_attributes")
-    reservation_seconds = OldAttribute("settings.reservation_seconds")
-    ready_seconds = OldAttribute("settings.ready_seconds")
-    replacement_seconds = OldAttribute("settings.replacement_seconds")
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""

@@ -69,6 +69,11 @@ def metadata_of(raw: Mapping[str, object]) -> Mapping[str, object]:
     return mapping_of(raw.get("metadata"))
 
 
+def annotations_of(raw: object) -> Mapping[str, object]:
+    """Return the annotations of a manifest or a template; none if it has another shape."""
+    return mapping_of(metadata_of(mapping_of(raw)).get("annotations"))
+
+
 def uid_of(*of: object) -> str:
     """Return the uid that stands for these words."""
     return str(uuid.uuid5(NAME_SPACE, "/".join(map(str, of))))

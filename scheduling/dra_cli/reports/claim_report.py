@@ -1,10 +1,10 @@
 """A ResourceClaim as a value: what it asks for, what it has and who uses it."""
 
-from collections.abc import Iterator
 from typing import NamedTuple
 
 from dra_cli.reports.device_census import results_of
-from dra_scheduling.model.claims import ALL_DEVICES, DeviceSubRequest, ExactDeviceRequest, ResourceClaim
+from dra_scheduling.charges.device_measure import alternatives_of
+from dra_scheduling.model.claims import ALL_DEVICES, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 
 
@@ -42,7 +42,8 @@ def claim_report(claim: ResourceClaim) -> ClaimReport:
             tuple(one.cel.expression for one in wanted.selectors if one.cel is not None),
             tuple(result.device_id for result in results if result.request == name),
         )
-        for name, wanted in _requests(claim)
+        for request in claim.spec.devices.requests
+        for name, wanted in alternatives_of(request)
     )
     return ClaimReport(
         key=claim.key,
@@ -61,11 +62,3 @@ def _state(claim: ResourceClaim) -> str:
     if claim.status.allocation is None:
         return "pending"
     return "reserved" if claim.status.reserved_for else "allocated"
-
-
-def _requests(claim: ResourceClaim) -> Iterator[tuple[str, ExactDeviceRequest | DeviceSubRequest]]:
-    """Yield each request, or each of its alternatives, by the name that an allocation gives it."""
-    for request in claim.spec.devices.requests:
-        if request.exactly is not None:
-            yield request.name, request.exactly
-        yield from ((f"{request.name}/{one.name}", one) for one in request.first_available)

@@ -299,9 +299,7 @@ def _stranded(need: UsualNeed, node: NodeState, amount: int) -> int:
 def node_devices(name: str, entries: Iterable[DeviceEntry]) -> DevicesOfNode:
     """Return these devices with their sums."""
     own, users = tuple(entries), defaultdict[DeviceUser, int](int)
-    by_model = defaultdict[tuple[str, str], list[DeviceEntry]](list)
-    for one in device_census.whole_cards(own):
-        by_model[one.model, one.driver].append(one)
+    by_model = grouped_by(device_census.whole_cards(own), lambda one: (one.model, one.driver))
     for model, members in zip(map(DeviceModel._make, by_model), by_model.values(), strict=True):
         for one in members:
             counts = [(each.namespace, each.queue, each.amount) for each in one.holders if each.amount]

@@ -145,7 +145,7 @@ class EvictionHistory:
                     time=request.status.last_attempt_time or self._snapshot.now,
                     reason=promise.reason,
                     message=MEANINGS.get(promise.reason, ""),
-                    preemptor=request.pod_key,
+                    preemptor=request.spare_for or request.pod_key,
                     source=BY_PROMISE,
                     **_places(victim_annotations(pod) if pod else {}),
                 )

@@ -10,6 +10,7 @@ from dra_cli.emulation.ignored_input import left_to_others
 from dra_cli.reports.fault_rows import FaultRecord, fault_records
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason, written_state
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
@@ -150,9 +151,7 @@ def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodConditi
         state = replace(state, reason=MOVING, message=move)
     if foreign := _foreign_text(cluster, job, is_undecided=state.reason == PENDING):
         state = replace(state, reason=OTHER_SCHEDULER, message=foreign)
-    nodes: dict[str, list[str]] = {}
-    for pod in jobs.placed(job):
-        nodes.setdefault(jobs.leaf_of(job, pod), []).append(cluster.placements.node_of(pod.key))
+    nodes = grouped((jobs.leaf_of(job, pod), cluster.placements.node_of(pod.key)) for pod in jobs.placed(job))
     active = (pod for pod in jobs.members(job) if not (pod.is_finished or pod.metadata.is_deleting))
     pods = Counter(jobs.leaf_of(job, pod) for pod in active if not is_stand_in(pod))
     return replace(

@@ -8,7 +8,7 @@ from dra_cli.reports.explain.request_counts import COUNT_HEADERS, count_cells, r
 from dra_cli.reports.instance_type_views import ProvisioningExplanation, TypeGroup
 from dra_cli.terminal.output import Block, Table, paragraph
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.refusals import FoldedReason, fold
+from dra_scheduling.basics.refusals import FoldedReason, Wording, fold, in_words
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of, requested_drivers
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -37,16 +37,16 @@ def types_of(claim: NodeClaim) -> tuple[str, ...]:
     return next((one.values for one in claim.spec.requirements if one.key == INSTANCE_TYPE_LABEL), ())
 
 
-def supply_blocks(explanation: ProvisioningExplanation) -> list[Block]:
+def supply_blocks(explanation: ProvisioningExplanation, wording: Wording = Wording.WHOLE) -> list[Block]:
     """Return what NodeClaims on their way say, what every kind of instance type says, and which comes closest."""
     own = [group for group in explanation.groups if not group.view.is_foreign]
     shown = own[:MOST_SHOWN]
     hosts = tuple(
-        (host.name, "takes the pod" if host.refusal is None else reasons_text(fold([host.refusal])))
+        (host.name, "takes the pod" if host.refusal is None else reasons_text(fold([host.refusal]), wording))
         for host in explanation.hosts
     )
     said = tuple(
-        (one.view.node_pool, called(one), price_text(one.view.price), reasons_text(one.reasons) or SERVES)
+        (one.view.node_pool, called(one), price_text(one.view.price), reasons_text(one.reasons, wording) or SERVES)
         for one in shown
     )
     counts = ((one.view.node_pool, called(one), *count_cells(count)) for one in shown for count in one.view.requests)
@@ -58,7 +58,7 @@ def supply_blocks(explanation: ProvisioningExplanation) -> list[Block]:
     if hidden := own[MOST_SHOWN:]:
         types = sum(len(group.names) for group in hidden)
         blocks.append(f"{types} more instance types in {len(hidden)} groups not shown (use -o json)")
-    lines = paragraph(_ending_lines(explanation))
+    lines = paragraph(_ending_lines(explanation, wording))
     return [*blocks, lines] if lines else blocks
 
 
@@ -72,9 +72,9 @@ def price_text(price: float | None) -> str:
     return "-" if price is None else f"{price:g}"
 
 
-def _ending_lines(explanation: ProvisioningExplanation) -> Iterator[str]:
+def _ending_lines(explanation: ProvisioningExplanation, wording: Wording) -> Iterator[str]:
     if explanation.refusals:
-        yield f"No new node: {reasons_text(fold(explanation.refusals))}"
+        yield f"No new node: {reasons_text(fold(explanation.refusals), wording)}"
     foreign = {(one.view.node_pool, name) for one in explanation.groups if one.view.is_foreign for name in one.names}
     for pool in sorted({pool for pool, _ in foreign}):
         names = sorted(name for other, name in foreign if other == pool)
@@ -104,9 +104,9 @@ def _claim_row(claim: NodeClaim, catalogue: Catalogue) -> tuple[str, ...]:
     )
 
 
-def reasons_text(reasons: Sequence[FoldedReason]) -> str:
+def reasons_text(reasons: Sequence[FoldedReason], wording: Wording = Wording.WHOLE) -> str:
     """Return reasons in one line."""
-    return "; ".join(reason.message for reason in reasons)
+    return "; ".join(in_words(reason, wording) for reason in reasons)
 
 
 def supply_in_plain_values(explanation: ProvisioningExplanation) -> dict[str, object]:

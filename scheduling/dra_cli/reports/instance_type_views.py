@@ -6,7 +6,8 @@ from typing import ClassVar
 import msgspec
 
 from dra_cli.reports.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold, framed
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
@@ -125,7 +126,7 @@ def _lasting_first(refusals: tuple[Refusal, ...], groups: Sequence[TypeGroup]) -
     nearest = {one.view.node_pool: one.view.refusals for one in reversed(groups) if not one.view.is_foreign}
     at_limit = {pool: some for pool, some in sorted(nearest.items()) if some[0].reason == LIMIT_REACHED.reason}
     lasting = ((pool, next(one for one in some if one.reason not in PASSING)) for pool, some in at_limit.items())
-    named = tuple(msgspec.structs.replace(one, message=f"NodePool {pool}: {one.message}") for pool, one in lasting)
+    named = tuple(framed(one, f"NodePool {pool}: ") for pool, one in lasting)
     return (*named, *(one for one in refusals if one.reason != LIMIT_REACHED.reason)) if named else refusals
 
 
@@ -264,9 +265,7 @@ class Surveyor:
 
 def grouped(views: Iterable[TypeView]) -> tuple[TypeGroup, ...]:
     """Return the views with those that look the same as one, the nearest first."""
-    equivalent: dict[Hashable, list[TypeView]] = {}
-    for view in views:
-        equivalent.setdefault(view.signature, []).append(view)
+    equivalent = grouped_by(views, lambda view: view.signature)
     groups = [
         TypeGroup(names=tuple(sorted(view.name for view in same)), view=min(same, key=_price))
         for same in equivalent.values()

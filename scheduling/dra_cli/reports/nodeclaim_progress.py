@@ -81,7 +81,7 @@ def nodeclaim_progress(claim: NodeClaim, expanded: Expanded | None, around: Node
     labels = claim.metadata.labels
     state = around.cluster.node_of(claim)
     node = None if state is None else state.node
-    is_gated = not (claim.metadata.is_deleting or _holds(claim, INITIALIZED))
+    is_gated = not (claim.metadata.is_deleting or claim.holds(INITIALIZED))
     drivers = gate_drivers(claim, expanded) if is_gated else ()
     missing = (one for one in drivers if node is None or gate_reason((one,), node.name, around.slices) is not None)
     return NodeClaimProgress(
@@ -116,18 +116,18 @@ def phase_of(claim: NodeClaim) -> str:
         return DELETING
     if has_failed(claim):
         return FAILED
-    return [PLANNED, *takewhile(lambda kind: _holds(claim, kind), PHASES)][-1]
+    return [PLANNED, *takewhile(claim.holds, PHASES)][-1]
 
 
 def _waits(
     claim: NodeClaim, node: Node | None, expanded: Expanded | None, slices: NodeSlices
 ) -> Iterator[NodeClaimWait]:
     if claim.metadata.is_deleting:
-        drained = _holds(claim, life_cycle.DRAINED) or node is None
+        drained = claim.holds(life_cycle.DRAINED) or node is None
         awaited = "its machine to be taken away" if drained else f"pods to leave node {claim.status.node_name}"
         yield NodeClaimWait("", "", awaited)
         return
-    phase = next((kind for kind in PHASES if not _holds(claim, kind)), None)
+    phase = next((kind for kind in PHASES if not claim.holds(kind)), None)
     promised = claim.condition(life_cycle.DEVICES_AS_PROMISED)
     if phase is None:
         if promised is not None and promised.status == "False":
@@ -167,11 +167,6 @@ def _usual(phase: str, claim: NodeClaim) -> str:
     if phase == LAUNCHED:
         return f"no provider of {claim.spec.node_class_ref.group} has launched it"
     return f"no node with its provider id is there{' any more' if phase == INITIALIZED else ''}"
-
-
-def _holds(claim: NodeClaim, kind: str) -> bool:
-    condition = claim.condition(kind)
-    return condition is not None and condition.is_true
 
 
 def concerns(claim: NodeClaim, namespace: str | None) -> bool:

@@ -1,6 +1,5 @@
 """The result of a simulation, and the devices that it gives a pod in words."""
 
-from collections import defaultdict
 from collections.abc import Iterator
 
 import msgspec
@@ -9,6 +8,7 @@ from dra_cli.reports.eviction_rows import PodEviction, VictimChoice
 from dra_cli.reports.gang_states import GangState, gang_states
 from dra_cli.reports.gang_tables import GangRecord, gang_record
 from dra_cli.reports.volume_claims import VolumeRow, volume_rows
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
@@ -81,7 +81,5 @@ def _allocation_text(allocation: AllocationResult) -> str:
 
     Every request takes at least one device, so that an allocation without any is of a claim without requests.
     """
-    pools: defaultdict[str, list[str]] = defaultdict(list)
-    for result in allocation.devices.results:
-        pools[str(result.device_id.pool_key)].append(result.device)
+    pools = grouped((str(result.device_id.pool_key), result.device) for result in allocation.devices.results)
     return " ".join(f"{pool}/{','.join(devices)}" for pool, devices in pools.items()) or "(no requests)"

@@ -111,12 +111,8 @@ def asked_devices(cluster: Cluster, pod: Pod, count: int) -> str:
     return texts[0] if len(texts) == 1 else ""
 
 
-def _unknown_devices(_count: int) -> str:
-    return ""
-
-
 def cause_of(
-    reason: str, message: str, has_devices: Callable[[], bool], asked: Callable[[int], str] = _unknown_devices
+    reason: str, message: str, has_devices: Callable[[], bool], asked: Callable[[int], str] = lambda _: ""
 ) -> tuple[PendingCause, str]:
     """Return the cause that a condition names, and a short text about it. `asked` is `asked_devices` for its pod.
 
@@ -135,9 +131,11 @@ def cause_of(
     found, unmatched = [one for one in known if one[0] not in _LACKING], [one for one in known if one[0] in _LACKING]
     if unmatched and all(one[0] is not _DEVICES for one in found) and not has_devices():
         text = shortage_text(need, NO_SUCH_DEVICE) if (need := asked(0)) else ""
-        if text and cause is not _NEW_NODE and unmatched[0][0] is _NO_MATCH:
+        # Brackets say why devices are left out, so the nodes may well have them.
+        explained = [one for one in unmatched if one[2].endswith(")")]
+        if text and not explained and cause is not _NEW_NODE and unmatched[0][0] is _NO_MATCH:
             return _NO_MATCH, text
-        found = unmatched
+        found = explained or unmatched
     elif unmatched and not found:
         # What keeps it from the nodes that have its devices, such as a taint.
         found = [(_NO_NODE, nodes, text) for nodes, text in clauses if _cause_on_nodes(text) is None]
@@ -147,17 +145,14 @@ def cause_of(
         text = message.partition("; ")[0] if is_brief else message
         return _NO_NODE if unmatched and cause in _LACKING else cause, text
     first, nodes, text = found[0]
-    text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {_bare(first, text)}"
+    bare = text if first is _NO_MATCH else refusals.stored_problem(text)
+    text = _shortage(text, [one[2] for one in found], asked) or f"on {counted(nodes, 'node')}: {bare}"
     return cause if cause is _NEW_NODE else first, text
 
 
 def reason_title(reason: str) -> str:
     """Return the reason of a condition in words."""
     return _TITLES.get(reason) or _WORD_START.sub(lambda one: f" {one[0].lower()}", reason)
-
-
-def _bare(cause: PendingCause, text: str) -> str:
-    return text if cause is _NO_MATCH else refusals.without_subject(text, has_one_request=True)
 
 
 def _shortage(text: str, every: Sequence[str], asked: Callable[[int], str]) -> str:

@@ -314,7 +314,7 @@ class SimulatedCluster:
             if (request := self.api.get(BindRequest, one.pod.key)) is not None:
                 self.api.remove(request)
         for one in (member for group in (*decisions.promises, *decisions.bind_groups) for member in group.members):
-            written = BindRequestWrite(one.pod.key, one.pod.metadata.uid, WriteResult.DONE)
+            written = BindRequestWrite(one.pod.key, one.pod.metadata.uid, WriteResult.DONE, decisions.number)
             self._scheduler.observe(written, self.api.time)
             if one.promise is not None:
                 self.api.write_request(one)

@@ -12,7 +12,7 @@ from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
+from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, takes_disruption
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, BindRequest
@@ -57,7 +57,7 @@ class SimulatedEvictions:
         self.done: list[PodEviction] = []
         self.stale: dict[ObjectKey, Pod] = {}
         """The pods of stale gangs that are to be evicted."""
-        self._causes: dict[ObjectKey, EvictionRequest] = {}
+        self._causes: dict[ObjectKey, str] = {}
         self._replacements = Counter[ObjectKey]()
         self._to_replace: set[str] = set()
         self._evicted: set[str] = set()
@@ -115,7 +115,7 @@ class SimulatedEvictions:
     def record(self, decisions: Decisions) -> None:
         """Store the EvictionRecords of some decisions, and note the gangs that they evict."""
         self.stale |= {pod.key: pod for gang in decisions.stale for pod in gang.pods}
-        self._causes |= {pod.key: gang for gang in decisions.stale for pod in gang.pods}
+        self._causes |= {pod.key: str(gang.cause) for gang in decisions.stale for pod in gang.pods}
         for record in decisions.eviction_records:
             self._api.put(record)
         for key in decisions.expired_records:
@@ -143,17 +143,17 @@ class SimulatedEvictions:
         return list(found.values())
 
     def _stale(self) -> list[PodEviction]:
-        found = []
-        for key, pod in self.stale.items():
-            if self._api.get(Pod, key) == pod:
-                request = self._causes.get(key)
-                reason, preemptor = (str(request.cause), request.preemptor) if request else (STALE, None)
-                found.append(PodEviction(pod=pod, reason=reason, time=self._api.time, preemptor=preemptor))
-        return found
+        return [
+            PodEviction(pod=pod, reason=self._causes.get(key, STALE), time=self._api.time)
+            for key, pod in self.stale.items()
+            if self._api.get(Pod, key) == pod
+        ]
 
     def _victims(self, requests: Sequence[BindRequest]) -> list[PodEviction]:
         return [
-            PodEviction(pod=pod, reason=promise.reason, time=self._api.time, preemptor=request.pod_key)
+            PodEviction(
+                pod=pod, reason=promise.reason, time=self._api.time, preemptor=request.spare_for or request.pod_key
+            )
             for request in requests
             if (promise := request.spec.promise)
             for victim in promise.victims

@@ -20,7 +20,7 @@ from dra_cli.simulation.provider import Provider
 from dra_cli.sources.scheduler_flags import given_settings
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.mappings import grouped_by, largest_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.scheduler import Scheduler
@@ -153,10 +153,8 @@ def _number_of(objects: Iterable[KubernetesObject]) -> int:
 
 def _published(specs: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
     """Return the devices in the newest generation of every pool, usable or not."""
-    newest: dict[PoolKey, int] = {}
     slices = [(PoolKey(value.spec.driver, value.spec.pool.name), value.spec) for value in specs]
-    for key, spec in slices:
-        newest[key] = max(newest.get(key, 0), spec.pool.generation)
+    newest = largest_of((key, spec.pool.generation) for key, spec in slices)
     current = ((key, spec) for key, spec in slices if spec.pool.generation == newest[key])
     return frozenset(DeviceID(*key, device.name) for key, spec in current for device in spec.devices)
 

@@ -11,7 +11,7 @@ from typing import TextIO
 
 from dra_cli.reports.explain.explain_pod import class_of
 from dra_scheduling.allocation.outcomes import Exhausted, Impossible
-from dra_scheduling.basics.refusals import Refusal, fold
+from dra_scheduling.basics.refusals import Refusal, as_reason
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.fit.node_host import ClaimDevices
@@ -146,4 +146,4 @@ def _verdict(found: NodePlacement | Refusal | Impossible | Exhausted) -> dict[st
 
 def _sentence(refusal: Refusal) -> str:
     """Return the refusal with its figures and remarks."""
-    return fold([refusal])[0].message
+    return as_reason(refusal).message

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 from dra_cli.sources.live_cluster import PAGE, LiveCluster
 from dra_kube.api import JSON, Json
-from dra_kube.errors import MissingError, error_of
+from dra_kube.errors import error_of, or_none
 from dra_scheduling.wire import KubernetesObject
 
 T = TypeVar("T")
@@ -56,10 +56,7 @@ class ExaminedCluster:
 
     async def find(self, path: str) -> Json | None:
         """Return the object, None if there is none."""
-        try:
-            return await self.request("GET", path)
-        except MissingError:
-            return None
+        return await or_none(self.request("GET", path))
 
     async def items(self, path: str, **selectors: str) -> list[Json]:
         """Return the objects of a collection."""

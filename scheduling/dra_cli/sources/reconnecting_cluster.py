@@ -17,6 +17,7 @@ from dra_cli.sources.live_cluster import (
     may_be_missing,
 )
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import ApiKind
 from dra_scheduling.wire import KubernetesObject
@@ -55,9 +56,7 @@ class ReconnectingCluster(LiveCluster):
 
     def note(self, kind: ApiKind | None, error: UnusableInputError | None) -> None:
         """Set the trouble of a kind, or with None of the whole server."""
-        before = self.troubles.pop(kind, None) if error is None else self.troubles.get(kind)
-        if error is not None:
-            self.troubles[kind] = error
+        before = exchange(self.troubles, kind, error)
         if str(before) != str(error):
             self.noticed()
 
@@ -80,10 +79,7 @@ class ReconnectingCluster(LiveCluster):
 
     def _read(self, kind: ApiKind, raw: Mapping[str, Any]) -> KubernetesObject | None:
         value, key = super()._read(kind, raw), identity_of(raw)[0]
-        if value is None:
-            self.unreadable[kind, key] = self.skipped.pop()
-        else:
-            self.unreadable.pop((kind, key), None)
+        exchange(self.unreadable, (kind, key), self.skipped.pop() if value is None else None)
         return value
 
     def _watching(self, listed: ListedCollection) -> None:

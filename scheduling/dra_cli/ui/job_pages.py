@@ -10,8 +10,8 @@ from dra_cli.reports.explain.held_devices import HeldDevice, held_by
 from dra_cli.reports.explain.hold_rows import HoldRow
 from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
 from dra_cli.reports.explain.recorded_evictions import recorded_evictions
-from dra_cli.reports.explain.request_counts import count_cells, without_requests
-from dra_cli.reports.instance_type_tables import SERVES, price_text
+from dra_cli.reports.explain.request_counts import count_cells, wording_below
+from dra_cli.reports.instance_type_tables import SERVES, price_text, reasons_text
 from dra_cli.reports.job_summaries import FAULTY_DEVICE, job_summaries
 from dra_cli.reports.volume_claims import volume_rows
 from dra_cli.reports.wait_causes import reason_title
@@ -19,7 +19,6 @@ from dra_cli.sources.snapshots import Snapshot
 from dra_cli.ui.page_contract import PageError, PageRequest, Rendering, SortKeys
 from dra_cli.ui.queue_pages import queue_test
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.refusals import without_steps
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.claims import ResourceClaim
@@ -128,15 +127,10 @@ def _verdicts(snapshot: Snapshot, request: PageRequest, report: JobReport) -> di
     groups.sort(key=lambda one: not one.fits and nearest not in one.names)
     types = [one for one in found.supply.groups if not one.view.is_foreign] if found.supply else []
     requests = next((one.view.requests for one in found.nodes if one.view.requests), ())
-    unfinished = found.unfinished
-
-    def short(message: str) -> str:
-        """Leave out what the page says once, above all verdicts."""
-        return without_steps(snapshot.cluster.jobs.named(without_requests(message, requests)), unfinished)
-
     return {
         "requests": requests,
-        "short": short,
+        "briefly": lambda reasons: snapshot.cluster.jobs.named(reasons_text(reasons, wording_below(requests))),
+        "named": snapshot.cluster.jobs.named,
         "asked": node,
         "groups": request.paged(groups, GROUPS, "groups"),
         "names": request.paged(groups[0].names, NAMES, "names") if node and groups else None,

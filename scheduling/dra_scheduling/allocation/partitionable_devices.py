@@ -7,6 +7,7 @@ import msgspec
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.solver.backtracking import Demand
 from dra_scheduling.allocation.solver.search_space import SearchSpace
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.devices.ledger import CounterKey
 
 
@@ -218,9 +219,7 @@ def _room_proof(demands: Sequence[Demand], sheet: CounterSheet, shareable: int) 
 
 def _room(candidates: int, sheet: CounterSheet) -> int:
     """Return how many of the devices the counters have room for at most, set by set."""
-    sets: dict[tuple[int, str], list[int]] = {}
-    for index, (pool, (name, _)) in enumerate(sheet.keys):
-        sets.setdefault((pool, name), []).append(index)
+    sets = grouped(((pool, name), index) for index, (pool, (name, _)) in enumerate(sheet.keys))
     room, rest = 0, candidates
     for indexes in sets.values():
         inside = 0

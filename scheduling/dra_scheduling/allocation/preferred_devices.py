@@ -21,6 +21,7 @@ from dra_scheduling.allocation.solver.attempt import AttemptState, attempt
 from dra_scheduling.allocation.solver.backtracking import NO_TWIN, Found
 from dra_scheduling.allocation.solver.constraints import equivalent
 from dra_scheduling.allocation.solver.search_space import SearchSpace
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.bits import members, smallest, union
 from dra_scheduling.devices.consumable_capacity import shared_by_default
 from dra_scheduling.devices.layout import DeviceLayout
@@ -70,9 +71,7 @@ def preferred(
     if found is None:
         found = _Preference(query, choice, board, use).best(picks)
         if seen is not None:
-            if len(query.preferred) >= MAX_KEPT_CHOICES:
-                query.preferred.clear()
-            query.preferred[key] = found
+            keep_bounded(query.preferred, key, found, MAX_KEPT_CHOICES)
     return found
 
 

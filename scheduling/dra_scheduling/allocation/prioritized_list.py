@@ -39,7 +39,7 @@ from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.match_attribute import AttributeConflict, Need
 from dra_scheduling.allocation.outcomes import Answer, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.partitionable_devices import sheet_of
-from dra_scheduling.allocation.refusals import gave_up, not_in_time, subject_of, too_few
+from dra_scheduling.allocation.refusals import gave_up, not_in_time, same_reason, too_few
 from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.allocation.solver.attempt import AttemptState, BudgetSpent, FailedAttempt, attempt
 from dra_scheduling.allocation.solver.backtracking import Found
@@ -47,7 +47,7 @@ from dra_scheduling.allocation.solver.device_masks import candidates_of, wanted_
 from dra_scheduling.allocation.solver.relaxation import Candidates, Relaxation
 from dra_scheduling.allocation.solver.reporter import NamedSteps, Reporter
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import Refusal, Wording, in_words, with_asides_once
 
 Clash = dict[int, frozenset[int]]
 """Alternatives by request: no one of each can go together. A request with all of its alternatives is left out."""
@@ -97,22 +97,21 @@ class AlternativesTried:
         """
         refusals = list(dict.fromkeys(self._refusals))
         first, *others = [refusal for refusal in refusals if refusal.reason != TOO_MANY_DEVICES] or refusals
-        messages = dict.fromkeys((*(other.message for other in others), *self._unnamed()))
-        messages.pop(first.message, None)
-        more = tuple(messages)
-        if len(more) > SHOWN:
-            more = (*more[:SHOWN], f"and {len(more) - SHOWN} more")
-        return msgspec.structs.replace(first, details=(*first.details, *more)) if more else first
+        distinct = {other.message: other for other in (*others, *self._unnamed()) if other.message != first.message}
+        shown = list(with_asides_once(distinct.values(), [first]))[:SHOWN]
+        short = {other.message: in_words(other, Wording.NO_CLASS) for other in shown}
+        rest = [f"and {len(distinct) - SHOWN} more"] if len(distinct) > SHOWN else []
+        facts = msgspec.structs.replace(first.facts, short_details=tuple(short.items()))
+        return msgspec.structs.replace(first, details=(*first.details, *short, *rest), facts=facts) if short else first
 
-    def _unnamed(self) -> Iterator[str]:
+    def _unnamed(self) -> Iterator[Refusal]:
         """Yield what stood against alternatives that no refusal names, request after request."""
         for place in sorted({place for place, _ in self._ruled_out}):
             for position, ask in enumerate(self.asks[place]):
                 names = {(place, ask.alternative.name), (place, ask.request.name)}
                 if (place, position) in self._ruled_out and not names & self._named:
-                    alone = self._alone(place, position)
-                    yield f"{subject_of([ask])}: fails for the same reason" if alone is None else alone.message
-            yield from (refusal.message for refusal in self.asks[place][0].request.left_out)
+                    yield self._alone(place, position) or same_reason(ask)
+            yield from self.asks[place][0].request.left_out
 
     def _alone(self, place: int, position: int) -> Refusal | None:
         """Return what keeps the node from serving the alternative even if nothing else was asked for."""

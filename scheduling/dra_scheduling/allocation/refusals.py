@@ -13,7 +13,7 @@ from dra_scheduling.allocation.claims.validation import subject
 from dra_scheduling.allocation.partitionable_devices import Overdraft
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.features import LIST_ATTRIBUTES
-from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal, in_short
+from dra_scheduling.basics.refusals import AT_THE_LIMIT, NO_FACTS, ClusterEvent, ReasonFacts, Refusal, framed, in_short
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection
 from dra_scheduling.devices.node_view import PoolOnNode
@@ -34,13 +34,11 @@ SLICES_OR_CLASSES = ClusterEvent.SLICES | ClusterEvent.CLASSES
 SHOWN = 2
 SHOWN_SELECTOR = 120
 NOTHING_PUBLISHED = "the node has published no ResourceSlices"
+_framed_once = lru_cache(maxsize=1024)(framed)
 _SHORTAGE = re.compile(r": needs? \d+ (matching )?free |: wants all matching|shared counter")
 _TOO_FEW = re.compile(r"(?:^|: )needs (\d{1,9}) matching free devices?(?: \(at most (\d{1,9}) free)?")
 SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
 REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
-_NAMED_REQUEST = re.compile(
-    r'(?:claim "[^"]*" request|extended resource (\S+) of [a-z ]*container) "[^"]*" \(class ([^ ,)]+)\): '
-)
 
 
 def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
@@ -51,7 +49,6 @@ def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
 
 def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchSpace) -> Refusal:
     """The requests together want more devices than there are free ones for them."""
-    verb, tail = ("needs", "") if len(asks) == 1 else ("need", " together")
     criteria = asks[0].alternative.criteria
     if not board.verdict(criteria).matching:
         return no_match(asks[0], board)
@@ -59,10 +56,13 @@ def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchS
     lacking = [f"{devices(exhausted, 'matching')} out of shared counters"] if exhausted else []
     if full:
         lacking.append(f"{devices(full, 'matching')} without room for another share")
-    text = f"{verb} {devices(wanted, 'matching', 'free')}{tail}"
+    text = f"{_need(asks)} {devices(wanted, 'matching', 'free')}{' together' if len(asks) > 1 else ''}"
     reason = COUNTERS if exhausted and found + exhausted >= wanted else NOT_ENOUGH
     details = (*lacking, *details_of(criteria, board))
-    return _refusal(asks, reason, text, found=(found, "at most {found} free"), details=details)
+    refusal = _refusal(asks, reason, text, found=(found, "at most {found} free"))
+    # If the usable devices would suffice once they are free, those that are left out are not the cause.
+    is_busy = lacking or board.verdict(criteria).usable.bit_count() >= wanted
+    return replace(refusal, details=details) if is_busy else _because(refusal, *details)
 
 
 def not_all_free(ask: FlatRequest, matching: int, free: int) -> Refusal:
@@ -86,26 +86,23 @@ def pool_not_usable(ask: FlatRequest, pools: Sequence[PoolOnNode]) -> Refusal:
 
 def constraint_not_met(asks: Sequence[FlatRequest], attribute: str, wanted: int, largest: int) -> Refusal:
     """No value of the attribute is shared by enough free devices."""
-    verb = "needs" if len(asks) == 1 else "need"
-    text = f"{verb} {devices(wanted, 'free')} with one {attribute}"
+    text = f"{_need(asks)} {devices(wanted, 'free')} with one {attribute}"
     return _refusal(asks, CONSTRAINT, text, found=(largest, "the largest free group has {found}"))
 
 
 def too_few_values(asks: Sequence[FlatRequest], attribute: str, wanted: int, found: int) -> Refusal:
     """The devices have fewer values of the attribute than the requests want devices with different ones."""
-    verb = "needs" if len(asks) == 1 else "need"
-    text = f"{verb} {devices(wanted, 'free')} with different {attribute}"
+    text = f"{_need(asks)} {devices(wanted, 'free')} with different {attribute}"
     return _refusal(asks, CONSTRAINT, text, found=(found, "the number of values is {found}"))
 
 
 def counters_short(asks: Sequence[FlatRequest], proof: Overdraft) -> Refusal:
     """The devices would draw more from shared counters than is left."""
-    verb = "needs" if len(asks) == 1 else "need"
     if not proof.counter:
-        text = f"{verb} {devices(proof.wanted, 'free')}, more than shared counters allow"
+        text = f"{_need(asks)} {devices(proof.wanted, 'free')}, more than shared counters allow"
         return _refusal(asks, COUNTERS, text, found=(proof.left, "there is room for {found}"))
     wanted = Quantity(proof.wanted, Family.BINARY)
-    text = f"{verb} {wanted} of the shared counter {proof.counter} at least"
+    text = f"{_need(asks)} {wanted} of the shared counter {proof.counter} at least"
     return _refusal(asks, COUNTERS, text, found=(proof.left, f"{Quantity(proof.left, Family.BINARY)} is left"))
 
 
@@ -135,48 +132,46 @@ def with_unread_lists(refusal: Refusal, count: int) -> Refusal:
     if not count:
         return refusal
     detail = f"of {devices(count, 'matching', 'free')} a list of values is not read, feature {LIST_ATTRIBUTES} is off"
-    return replace(refusal, details=(*refusal.details, detail))
+    return _because(refusal, detail)
+
+
+def same_reason(ask: FlatRequest) -> Refusal:
+    """An alternative was ruled out together with another one."""
+    return _refusal([ask], NO_CHOICE, "fails for the same reason")
 
 
 def no_choice(asks: Sequence[FlatRequest]) -> Refusal:
     """Everything was tried."""
-    message = f"{claims_of(asks)}: no choice of free devices meets all requests and constraints at once"
-    return Refusal(reason=NO_CHOICE, message=message, wake=ANY_DEVICE_CHANGE)
+    return _of_claims(asks, NO_CHOICE, "no choice of free devices meets all requests and constraints at once")
 
 
 def gave_up(asks: Sequence[FlatRequest], budget: int) -> Refusal:
     """The budget ended."""
-    facts = ReasonFacts(steps=f"after {budget} search steps")
-    message = f"{claims_of(asks)}: no answer {facts.steps}"
-    return Refusal(reason=OUT_OF_BUDGET, message=message, wake=ANY_DEVICE_CHANGE, facts=facts)
+    return _of_claims(asks, OUT_OF_BUDGET, f"no answer {AT_THE_LIMIT}", f"after {budget} search steps")
 
 
 def out_of_time(asks: Sequence[FlatRequest]) -> Refusal:
     """Time was up before anything was tried."""
-    return Refusal(reason=OUT_OF_BUDGET, message=f"{claims_of(asks)}: not looked at in time", wake=ANY_DEVICE_CHANGE)
+    return _of_claims(asks, OUT_OF_BUDGET, "not looked at in time")
 
 
 def not_in_time(asks: Sequence[FlatRequest]) -> Refusal:
-    """Time was up before the search knew. No steps: their number would depend on the machine."""
-    return Refusal(reason=OUT_OF_BUDGET, message=f"{claims_of(asks)}: no answer in time", wake=ANY_DEVICE_CHANGE)
+    """Time was up before the search knew."""
+    return _of_claims(asks, OUT_OF_BUDGET, "no answer in time")
 
 
-def subject_of(asks: Sequence[FlatRequest]) -> str:
-    """Return how messages call requests of one claim, or of several."""
-    return _subject(asks, asides_of(asks))
+def _need(asks: Sequence[FlatRequest]) -> str:
+    return "needs" if len(asks) == 1 else "need"
 
 
-def without_subject(message: str, *, has_one_request: bool = False) -> str:
-    """Return a message without the classes and selectors of `subject_of`, for a page that shows them once."""
-    text = SELECTION.sub("", message)
-    return REQUEST.sub("", text) if has_one_request else text
+def _of_claims(asks: Sequence[FlatRequest], reason: str, text: str, steps: str = "") -> Refusal:
+    message = f"{claims_of(asks)}: {text}"
+    return Refusal(reason=reason, message=message, wake=ANY_DEVICE_CHANGE, facts=ReasonFacts(steps=steps))
 
 
-def shorter_texts(message: str, asides: Iterable[str]) -> tuple[str, str]:
-    """Return a message with only the class or resource of its request, and one that only lacks the selector."""
-    for aside in asides:
-        message = message.replace(f"{aside})", ")")
-    return _NAMED_REQUEST.sub(lambda one: f"{one[1] or one[2]}: ", message), message
+def stored_problem(message: str) -> str:
+    """Return what a stored message says about its request, without the request's name, class and selectors."""
+    return REQUEST.sub("", SELECTION.sub("", message))
 
 
 def stored_device_reason(message: str) -> str:
@@ -246,15 +241,30 @@ def _refusal(
     details: tuple[str, ...] = (),
 ) -> Refusal:
     """Return a refusal that begins with the requests. `found` is the figure that differs by node, with its wording."""
-    asides = asides_of(asks)
-    message = f"{_subject(asks, asides)}: {text}"
-    return Refusal(
-        reason=reason, message=message, asides=asides, wake=wake, found=found[0], found_text=found[1], details=details
+    asides, facts = asides_of(asks), NO_FACTS
+    if len(asks) == 1:
+        title, request = asks[0].claim.title, asks[0].alternative
+        names = title.resources.get(request.name, request.class_name), subject_of(asks, ()), title.of(request.name)
+        wordings = [f"{name}: {text}" for name in names]
+        facts = ReasonFacts(wordings=(*wordings, wordings[-1] if title.words else text))
+    message = f"{subject_of(asks, asides)}: {text}"
+    refusal = Refusal(
+        reason=reason, message=message, asides=asides, wake=wake, found=found[0], found_text=found[1], facts=facts
     )
+    return _because(refusal, *details)
 
 
-def _subject(asks: Sequence[FlatRequest], asides: tuple[str, ...]) -> str:
-    first = asks[0]
+def _because(refusal: Refusal, *details: str) -> Refusal:
+    """Return the refusal with more details. The first one is its cause, unless it has one."""
+    if not details:
+        return refusal
+    facts = replace(refusal.facts, cause=refusal.facts.cause or " ".join(details[0].split()))
+    return replace(refusal, details=(*refusal.details, *details), facts=facts)
+
+
+def subject_of(asks: Sequence[FlatRequest], asides: tuple[str, ...] | None = None) -> str:
+    """Return how messages call requests of one claim or of several, by default with their selectors."""
+    first, asides = asks[0], asides_of(asks) if asides is None else asides
     title = first.claim.title
     if len(asks) == 1:
         return subject(title, first.alternative.name, f"{first.alternative.class_name}{''.join(asides)}")
@@ -277,11 +287,10 @@ def _exhausted(criteria: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
 
 
 def _left_out(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
-    counts: dict[str, int] = {}
+    counts: Counter[str] = Counter()
     verdict = board.verdict(criteria)
     for pool, part in board.parts(verdict.matching & ~verdict.usable):
-        for name, count in pool.needing(part).items():
-            counts[name] = counts.get(name, 0) + count
+        counts.update(pool.needing(part))
     lines = [f"{devices(count, 'matching')} left out, feature {name} is off" for name, count in counts.items()]
     if verdict.tainted:
         tainted = devices(verdict.tainted.bit_count(), "matching")
@@ -292,13 +301,9 @@ def _left_out(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
 
 
 def _failures(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
-    counts: dict[tuple[str, str], int] = {}
-    for pool, part in board.parts(board.verdict(criteria).failed):
-        for index, error in pool.failures(criteria.selection, part):
-            key = (criteria.selection.origins[index], error)
-            counts[key] = counts.get(key, 0) + 1
-    shown = list(counts.items())[:SHOWN]
-    return [f"{origin} failed on {devices(count)}: {error}" for (origin, error), count in shown]
+    parts, origins = board.parts(board.verdict(criteria).failed), criteria.selection.origins
+    counts = Counter(failure for pool, part in parts for failure in pool.failures(criteria.selection, part))
+    return [f"{origins[index]} failed on {devices(count)}: {error}" for (index, error), count in counts.items()][:SHOWN]
 
 
 def _incompatible(criteria: DeviceCriteria, board: SearchSpace) -> list[str]:
@@ -327,23 +332,18 @@ def with_missing_slices(
         if names:
             why = "a nodeSelector must have exactly one term"
             detail = f"devices of ResourceSlice {listed(names)} are ignored: {why}"
-            return replace(refusal, details=(*refusal.details, detail))
+            return _because(refusal, detail)
     if refusal.reason != NO_MATCH:
         return refusal
     drivers = pools.drivers_on(node)
     if all(_may_select(one.selection, drivers) for one in criteria):
         return refusal
-    return _followed_by(refusal, f"{NOTHING_PUBLISHED} of a requested driver" if drivers else NOTHING_PUBLISHED)
+    return _framed_once(refusal, "", f", {NOTHING_PUBLISHED}{' of a requested driver' if drivers else ''}")
 
 
 @lru_cache(maxsize=1024)
 def _may_select(selection: Selection, drivers: frozenset[str]) -> bool:
     return any(map(selection.may_select, drivers))
-
-
-@lru_cache(maxsize=1024)
-def _followed_by(refusal: Refusal, clause: str) -> Refusal:
-    return replace(refusal, message=f"{refusal.message}, {clause}")
 
 
 keep_old_names(__name__)

@@ -2,6 +2,8 @@
 
 from typing import Generic, TypeVar
 
+from dra_scheduling.basics.mappings import keep_bounded
+
 T = TypeVar("T")
 KEPT_PARTS = 256
 
@@ -22,9 +24,7 @@ class IdentityCache(Generic[T]):
 
     def keep(self, part: object, value: T) -> T:
         """Keep the value, and return it."""
-        if len(self._known) >= KEPT_PARTS:
-            self._known.clear()
-        self._known[id(part)] = part, value
+        keep_bounded(self._known, id(part), (part, value), KEPT_PARTS)
         return value
 
     def clear(self) -> None:

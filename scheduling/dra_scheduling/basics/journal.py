@@ -36,7 +36,7 @@ class Journal:
         return len(self._inverses)
 
     def open(self) -> None:
-        """Keep inverses from now on. There is one statement at a time: a second one is a `ValueError`."""
+        """Keep inverses from now on. Only the outermost statement calls this: a second call is a `ValueError`."""
         if self.is_open:
             raise ValueError("another statement of this cluster is open")
         self.is_open = self.is_kept = True

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, TypeVar
 if TYPE_CHECKING:
     from _typeshed import SupportsItems
 
-Key = TypeVar("Key", bound=Hashable)
+Key = TypeVar("Key")
 Member = TypeVar("Member", bound=Hashable)
 Item = TypeVar("Item")
 
@@ -17,6 +17,22 @@ def grouped_by(items: Iterable[Item], key: Callable[[Item], Key]) -> dict[Key, l
     for item in items:
         groups.setdefault(key(item), []).append(item)
     return groups
+
+
+def grouped(pairs: Iterable[tuple[Key, Item]]) -> dict[Key, list[Item]]:
+    """Do `grouped_by` for items that come with their keys."""
+    groups: dict[Key, list[Item]] = {}
+    for key, item in pairs:
+        groups.setdefault(key, []).append(item)
+    return groups
+
+
+def keep_bounded(cache: dict[Key, Item], key: Key, item: Item, most: int) -> Item:
+    """Store the item and return it. A full cache is emptied first: keys from users have no bound of their own."""
+    if len(cache) >= most:
+        cache.clear()
+    cache[key] = item
+    return item
 
 
 def exchange(items: dict[Key, Item], key: Key, item: Item | None) -> Item | None:
@@ -51,7 +67,15 @@ def move_member(groups: dict[Key, set[Member]], member: Member, before: Key | No
 
 def remove_member(groups: dict[Key, dict[Member, Item]], key: Key, member: Member) -> None:
     """Remove a member from its group, and the group with the last one."""
-    groups[key].pop(member, None)
+    if (group := groups.get(key)) is not None:
+        group.pop(member, None)
+        if not group:
+            del groups[key]
+
+
+def discard_member(groups: dict[Key, set[Member]], key: Key, member: Member) -> None:
+    """Do `remove_member` for groups that are sets."""
+    groups[key].discard(member)
     if not groups[key]:
         del groups[key]
 
@@ -74,3 +98,18 @@ def summed(parts: Iterable[Mapping[Key, int]]) -> dict[Key, int]:
         for key, amount in part.items():
             total[key] = total.get(key, 0) + amount
     return total
+
+
+def add_amounts(total: dict[Key, int], amounts: Iterable[tuple[Key, int]]) -> dict[Key, int]:
+    """Add the amounts to the total, and return it."""
+    for key, amount in amounts:
+        total[key] = total.get(key, 0) + amount
+    return total
+
+
+def largest_of(amounts: Iterable[tuple[Key, int]]) -> dict[Key, int]:
+    """Return the largest of each key's amounts, and at least zero."""
+    most: dict[Key, int] = {}
+    for key, amount in amounts:
+        most[key] = max(most.get(key, 0), amount)
+    return most

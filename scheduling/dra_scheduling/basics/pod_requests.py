@@ -6,6 +6,7 @@ KEP-5517 (what devices take of the node).
 
 from collections.abc import Callable, Iterable, Mapping
 
+from dra_scheduling.basics.mappings import add_amounts
 from dra_scheduling.basics.resources import CPU, HUGEPAGES_PREFIX, PODS, Resources, base_units
 from dra_scheduling.model.pods import Container, NodeAllocatableResourceClaimStatus, Pod
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
@@ -26,9 +27,7 @@ def pod_requests(pod: Pod, of_claims: Iterable[NodeAllocatableResourceClaimStatu
 
 def with_claims(total: dict[str, int], of_claims: Iterable[NodeAllocatableResourceClaimStatus]) -> dict[str, int]:
     """Add what devices take of the node to a total in nano units, and return it."""
-    for name, nano in taken_by_claims(of_claims).items():
-        total[name] = total.get(name, 0) + nano
-    return total
+    return add_amounts(total, taken_by_claims(of_claims).items())
 
 
 def with_overhead(total: dict[str, int], pod: Pod) -> Resources:

@@ -2,13 +2,17 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Sequence
-from enum import IntFlag, auto
-from functools import cache
+from collections.abc import Iterable, Iterator, Sequence
+from enum import IntEnum, IntFlag, auto
+from functools import cache, reduce
+from typing import TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
-from dra_scheduling.model.base import Value
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.old_wording import OldFacts
 from dra_scheduling.model.ids import ObjectKey
 
 SHOWN_REASONS = 6
@@ -79,19 +83,33 @@ _BY_OTHER_PODS = frozenset(
 """These pass too, although neither room nor devices end them."""
 
 
-class ReasonFacts(Value, frozen=True, kw_only=True):
-    """What the writer of a message knows, so that no reader parses it. It stays true when text is put around that."""
+class Wording(IntEnum):
+    """How much a message says about the request for devices that it begins with."""
 
-    optional: str = ""
-    """A part of the message that a short text may leave out or replace."""
-    steps: str = ""
-    """The part that counts search steps, for which people read `AT_THE_LIMIT`."""
+    BRIEF = 0  # Only the class. Messages about other things can have this wording too.
+    NO_SELECTOR = 1
+    NO_CLASS = 2
+    NO_REQUEST = 3
+    WHOLE = 4
+
+
+class ReasonFacts(OldFacts, frozen=True, kw_only=True):
+    """What the writer of a message knows, so that no reader has to parse or edit it."""
+
+    wordings: tuple[str, ...] = ()
+    """The message in each shorter `Wording` that it has."""
+    short_details: tuple[tuple[str, str], ...] = ()
+    """The details that those wordings have in fewer words: each whole, and short."""
+    cause: str = ""
+    """The detail that says what to mend. It makes sense alone, and a short text keeps it rather than the message."""
+    answer: str = ""
+    """What a provider has said about a failed launch. It takes the place of `cause`."""
     resource: str = ""
     """The resource of which a node has too little."""
-    answer: str = ""
-    """What a provider has said about a failed launch."""
     templates: tuple[ObjectKey, ...] = ()
     """The ResourceClaimTemplates from which claims are still to be made."""
+    lead: str = ""
+    """The beginning of the message, which a text made of `templates` or `answer` keeps."""
     awaits_deletions: bool = False
     """Whether the pod only waits for the terminating pods of the node that it is nominated to."""
 
@@ -104,8 +122,8 @@ class Refusal(msgspec.Struct, frozen=True, kw_only=True):
 
     `message` holds nothing that differs from node to node, so that equal refusals fold into one; `found` is the
     one figure that may differ (for example the number of free devices), shown for the nearest miss. `details` say
-    what else is true of that node, for example why matching devices were left out. `asides` are parts of the message,
-    each at the end of brackets, that a line has once, however many of its reasons hold them.
+    what else is true of that node, for example why matching devices were left out. `asides` are the selectors in the
+    message, which a line quotes only once. Change a message by `framed`, which keeps its other wordings in step.
     """
 
     reason: str
@@ -139,6 +157,21 @@ class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
     is_lasting: bool = msgspec.field(default=False, name=FOR_THEIR_ORDER)
 
 
+_Reason = TypeVar("_Reason", Refusal, FoldedReason)
+
+
+def in_words(reason: Refusal | FoldedReason, wording: Wording) -> str:
+    """Return the message in a wording, or the whole message if it has no such wording."""
+    wordings = reason.facts.wordings
+    return " ".join(wordings[wording].split()) if wording < len(wordings) else reason.message
+
+
+def framed(refusal: Refusal, before: str = "", after: str = "") -> Refusal:
+    """Return the refusal with text around its message."""
+    facts = replace(refusal.facts, wordings=tuple([before + text + after for text in refusal.facts.wordings]))
+    return replace(refusal, message=before + refusal.message + after, facts=facts)
+
+
 def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = ()) -> tuple[FoldedReason, ...]:
     """Return one entry per distinct refusal, the one that holds on most nodes first, with the nearest miss's figure.
 
@@ -147,32 +180,35 @@ def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = 
     every = tuple(refusals)
     # Nodes that look the same share one object, so that thousands of them are few.
     distinct = {id(refusal): refusal for refusal in every}
-    counts: Counter[tuple[str, str]] = Counter()
-    nearest: dict[tuple[str, str], Refusal] = {}
-    counted = [(distinct[identity], nodes) for identity, nodes in Counter(map(id, every)).items()]
-    counted += repeated
-    passing = {(refusal.reason, refusal.message) for refusal, _ in counted if not refusal.is_lasting}
-    for refusal, nodes in (one for one in counted if one[1]):
-        key = (refusal.reason, refusal.message)
-        counts[key] += nodes
-        best = nearest.get(key)
-        if best is None or _nearness(refusal) > _nearness(best):
-            nearest[key] = refusal
-    ordered = [
-        (nearest[key], counts[key], key not in passing) for key in sorted(counts, key=lambda key: (-counts[key], key))
-    ]
-    return tuple(
-        FoldedReason(
-            reason=one.reason,
-            message=_sentence(one),
-            nodes=nodes,
-            asides=one.asides,
-            queue=one.queue,
-            facts=one.facts,
-            is_lasting=is_lasting,
-        )
-        for one, nodes, is_lasting in ordered
+    counted = [*((distinct[identity], nodes) for identity, nodes in Counter(map(id, every)).items()), *repeated]
+    folded = []
+    for _, equal in sorted(grouped_by(counted, lambda pair: (pair[0].reason, pair[0].message)).items()):
+        if total := sum([nodes for _, nodes in equal]):
+            nearest = as_reason(nearest_of([refusal for refusal, nodes in equal if nodes]))
+            folded.append(replace(nearest, nodes=total, is_lasting=all(refusal.is_lasting for refusal, _ in equal)))
+    return tuple(sorted(folded, key=lambda reason: -reason.nodes))
+
+
+def as_reason(refusal: Refusal) -> FoldedReason:
+    """Return a refusal that holds whatever the node, with its figure and details in the message."""
+    if (facts := refusal.facts).wordings:
+        end = _in_brackets(refusal, dict(facts.short_details))
+        facts = replace(facts, wordings=tuple([text + end for text in facts.wordings]))
+    return FoldedReason(
+        reason=refusal.reason,
+        # Selectors and names may hold line breaks, and a condition or a table row is one line.
+        message=" ".join((refusal.message + _in_brackets(refusal, {})).split()),
+        nodes=0,
+        asides=refusal.asides,
+        queue=refusal.queue,
+        facts=facts,
+        is_lasting=refusal.is_lasting,
     )
+
+
+def wake_of(refusals: Iterable[Refusal]) -> ClusterEvent:
+    """Return the changes that could lift any of the refusals."""
+    return reduce(ClusterEvent.__or__, {refusal.wake for refusal in refusals}, ClusterEvent.NOTHING)
 
 
 def nearest_of(refusals: Iterable[Refusal]) -> Refusal:
@@ -182,16 +218,19 @@ def nearest_of(refusals: Iterable[Refusal]) -> Refusal:
 
 def one_line(folded: tuple[FoldedReason, ...], nodes: int) -> str:
     """Return the sentence that a person reads on a pending pod: `0/5 nodes fit: on 3: Insufficient cpu; ...`."""
-    whole_pod = [reason.message for reason in folded if reason.nodes == 0]
-    if whole_pod:
-        return without_repeated_hints("; ".join(whole_pod), folded)
+    if whole_pod := [reason for reason in folded if reason.nodes == 0]:
+        return joined(whole_pod)
     if not nodes:
         return "0/0 nodes fit: the cluster has no nodes"
-    shown = [f"on {reason.nodes}: {reason.message}" for reason in folded[:SHOWN_REASONS]]
-    rest = sum(reason.nodes for reason in folded[SHOWN_REASONS:])
-    if rest:
-        shown.append(f"on {rest}: {len(folded) - SHOWN_REASONS} other reasons")
-    return without_repeated_hints(f"0/{nodes} nodes fit: {'; '.join(shown)}", folded)
+    return f"0/{nodes} nodes fit: {joined(folded)}"
+
+
+def joined(reasons: Sequence[FoldedReason], earlier: Iterable[FoldedReason] = ()) -> str:
+    """Return the first reasons with their numbers of nodes, for a line that already has the `earlier` ones."""
+    shown = [(reason.nodes, reason.message) for reason in with_asides_once(reasons[:SHOWN_REASONS], earlier)]
+    if rest := reasons[SHOWN_REASONS:]:
+        shown.append((sum(reason.nodes for reason in rest), f"{len(rest)} other reasons"))
+    return "; ".join(f"on {nodes}: {text}" if nodes else text for nodes, text in shown)
 
 
 def read_line(stored: str) -> list[tuple[int, str]]:
@@ -199,20 +238,13 @@ def read_line(stored: str) -> list[tuple[int, str]]:
     return [(int(nodes), message) for nodes, message in _CLAUSE.findall(stored[:LONGEST_READ])]
 
 
-def without_repeated_hints(text: str, reasons: Iterable[FoldedReason]) -> str:
-    """Return a line that was made of these reasons without the repetitions of their asides."""
-    for aside in dict.fromkeys(aside for reason in reasons for aside in reason.asides):
-        # With the bracket, since a selector may go on where another one ends.
-        head, found, tail = text.partition(f"{aside})")
-        text = head + found + tail.replace(f"{aside})", ")")
-    return text
-
-
-def without_steps(text: str, reasons: Iterable[Refusal | FoldedReason]) -> str:
-    """Return a text that was made of these reasons without their counts of search steps."""
-    for steps in filter(None, (one.facts.steps for one in reasons)):
-        text = text.replace(steps, AT_THE_LIMIT)
-    return text
+def with_asides_once(reasons: Iterable[_Reason], earlier: Iterable[_Reason] = ()) -> Iterator[_Reason]:
+    """Yield the reasons, each without its selectors if those before it have quoted them."""
+    quoted = {aside for reason in earlier for aside in reason.asides}
+    for reason in reasons:
+        is_repeated = reason.asides and quoted.issuperset(reason.asides)
+        yield replace(reason, message=in_words(reason, Wording.NO_SELECTOR)) if is_repeated else reason
+        quoted.update(reason.asides)
 
 
 def in_short(texts: Sequence[str], most: int, separator: str = ", ") -> str:
@@ -227,9 +259,10 @@ def _nearness(refusal: Refusal) -> tuple[int, int, tuple[str, ...]]:
     return refusal.found or 0, len(refusal.details), refusal.details
 
 
-def _sentence(refusal: Refusal) -> str:
+def _in_brackets(refusal: Refusal, short: dict[str, str]) -> str:
     found = () if refusal.found is None else (refusal.found_text.format(found=refusal.found),)
-    remarks = "; ".join((*found, *refusal.details))
-    text = f"{refusal.message} ({remarks})" if remarks else refusal.message
-    # Selectors and names may hold line breaks, and a condition or a table row is one line.
-    return " ".join(text.split())
+    remarks = "; ".join((*found, *map(short.get, refusal.details, refusal.details)))
+    return remarks and f" ({remarks})"
+
+
+keep_old_names(__name__)

@@ -7,7 +7,7 @@ are immutable, so no later change of a DeviceClass alters a charge, with or with
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from dra_deprecated.old_members import OldTuple
-from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.basics.mappings import add_count, keep_bounded
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_allocatable_resources import DeviceLookup
@@ -56,9 +56,8 @@ class DeviceMeasure:
     def _listing(self, name: str) -> list[DeviceResource]:
         found = self._by_name.get(name)
         if found is None:
-            if len(self._by_name) >= MOST_NAMES:
-                self._by_name.clear()
-            found = self._by_name[name] = [one for one in self.resources if counts_for(one, name)]
+            found = [one for one in self.resources if counts_for(one, name)]
+            keep_bounded(self._by_name, name, found, MOST_NAMES)
         return found
 
     def of_requests(self, requests: Iterable[tuple[str, int]]) -> dict[str, int]:

@@ -5,7 +5,7 @@ what is decided but not yet visible is counted through `assume`.
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from functools import cache, partial
 from types import UnionType
 from typing import Any, NamedTuple
@@ -328,20 +328,15 @@ class Cluster:
 
     @property
     def open_statement(self) -> Statement | None:
-        """The statement whose block is running, if any."""
+        """The outermost statement whose block is running, if any."""
         return self._statement if self.journal.is_open else None
 
     @contextmanager
     def without_nomination(self, pod: Pod) -> Iterator[None]:
         """Let what is held for a nominated pod be free within the block, so that it is not in the pod's own way."""
-        plan = self.placements.plan_of(pod.metadata.uid)
-        # By trial, so that its devices start no cool-down.
-        with nullcontext() if self.journal.is_open else self.statement():
+        with self.statement():
             self.placements.set_plan(pod, None)
-            try:
-                yield
-            finally:
-                self.placements.set_plan(pod, plan)
+            yield
 
     def forget_answers(self) -> None:
         """Forget what nodes said to pods so far, as after a start: the next answers are the same, and cost more."""

@@ -15,6 +15,7 @@ from contextlib import suppress
 from fractions import Fraction
 from typing import NamedTuple
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
@@ -52,7 +53,6 @@ from dra_scheduling.model.slices import CELDeviceSelector, Device, DeviceClass, 
 from dra_scheduling.queues.amounts import MEMORY, DeviceResource
 from kube_cel import CompileError, EvaluationError
 from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
-from kube_cel.reads import Read
 
 NVIDIA_CLASS, MIG_CLASS = "gpu.nvidia.com", "mig.nvidia.com"
 REQUEST_NAME = "gpu"
@@ -154,25 +154,12 @@ class SharedGpus(NamedTuple):
         return DeviceRequest(REQUEST_NAME, first_available=tuple(alternatives))
 
 
-def fraction_template(
-    key: ObjectKey,
-    classes: Iterable[DeviceClass],
-    slices: Iterable[ResourceSlice],
-    instance_types: Iterable[InstanceType],
-    gpu: DeviceResource,
-) -> ResourceClaimTemplate | str:
-    """Return the template of that name, or why there can be none. Only for old programs: use `SharedGpus`."""
-    found = SharedGpus.of(classes, slices, instance_types, gpu)
-    return found if isinstance(found, str) else found.template(key)
-
-
 def _sizes_in(device_class: DeviceClass, devices: Iterable[tuple[str, Device]]) -> Iterator[_GpuSize]:
     try:
-        programs = selection(class_selector_texts(device_class)).programs
+        selected = selection(class_selector_texts(device_class))
     except CompileError:
         return
-    reads = [program.reads for program in programs]
-    read = None if None in reads else frozenset[Read]().union(*filter(None, reads))
+    programs, read = selected.programs, selected.reads
     last, size = None, None
     for driver, device in devices:
         # Most devices are like the one before, and comparing is much cheaper than evaluating.
@@ -280,3 +267,6 @@ def gpu_requests(
     """Yield the requests and alternatives of the claims that count as GPUs."""
     ways = (one for claim in claims for request in claim.devices.requests for _, one in alternatives_of(request))
     return (one for one in ways if counts_for(gpu, implicit_name(one.device_class_name)))
+
+
+keep_old_names(__name__)

@@ -5,6 +5,7 @@ from collections.abc import Collection, Mapping
 
 import msgspec
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
@@ -32,11 +33,8 @@ def plugin_refusals(cluster: Cluster, pod_class: PodClass, node: str) -> dict[st
     state = cluster.nodes[node]
     host = NodeHost(pod_class, cluster.node_signatures.devices, WHOLE_BUDGET).visit(state)
     filters = ((check.rule, check.refusal(state)) for check in pod_class.checks)
-    found: dict[str, list[Refusal]] = {}
-    for rule, refusal in (*filters, *resource_refusals(pod_class.resource_checks, host)):
-        if refusal is not None:
-            found.setdefault(rule.plugin, []).append(refusal)
-    return found
+    every = (*filters, *resource_refusals(pod_class.resource_checks, host))
+    return grouped((rule.plugin, refusal) for rule, refusal in every if refusal is not None)
 
 
 def node_scores(cluster: Cluster, pod_class: PodClass) -> dict[str, NodeScores]:

@@ -10,7 +10,7 @@ from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.results import with_share_ids
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold, one_line
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, as_reason, one_line
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import least_recently_failed
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
@@ -192,15 +192,11 @@ def _nowhere(cluster: Cluster, pod: Pod, pod_class: PodClass, summary: Summary, 
 
 
 def _refused(pod: Pod, refusal: Refusal, more: ClusterEvent) -> Unschedulable:
-    reasons = _whole_pod(refusal)
-    return Unschedulable(pod=pod, message=one_line(reasons, 0), reasons=reasons, wake=refusal.wake | more)
+    reason = as_reason(refusal)
+    return Unschedulable(pod=pod, message=reason.message, reasons=(reason,), wake=refusal.wake | more)
 
 
 def waiting(pod: Pod, refusal: Refusal) -> Waiting:
     """Return the outcome of a pod for which no node was tried."""
-    reasons = _whole_pod(refusal)
-    return Waiting(pod=pod, message=one_line(reasons, 0), reasons=reasons, wake=refusal.wake)
-
-
-def _whole_pod(refusal: Refusal) -> tuple[FoldedReason, ...]:
-    return tuple(replace(item, nodes=0) for item in fold([refusal]))
+    reason = as_reason(refusal)
+    return Waiting(pod=pod, message=reason.message, reasons=(reason,), wake=refusal.wake)

@@ -11,17 +11,16 @@ from dra_scheduling.devices.node_allocatable_resources import is_mapped
 from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.best_node import helped_by
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.metadata.fractions import asks_for_fraction
 from dra_scheduling.model.pods import Pod
 
 
-def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
+def usable_claims(cluster: Cluster, pod: Pod, known_job: Job | None = None) -> ResolvedClaims | Refusal:
     """Return the claims of a pod that waits for a node, or the first thing that somebody else has to do before."""
-    claims, job = cluster.claims, cluster.jobs.group_of(pod)
-    if job is not None and job.fault is not None:
-        return job.fault
-    if job is not None and (backoff := cluster.failed_starts.refusal(job)):
-        return backoff
+    claims, job = cluster.claims, known_job or cluster.jobs.group_of(pod)
+    if job is not None and (of_job := job.fault or cluster.failed_starts.refusal(job)):
+        return of_job
     leftovers = claims.special_claims_of(pod)
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
     if refusal is None and job is not None and job.admitted_by:

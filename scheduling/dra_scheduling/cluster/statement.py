@@ -119,7 +119,7 @@ class _Eviction(NamedTuple):
 class Statement:
     """A context in which a cluster is changed by trial: leaving it undoes everything that was not committed.
 
-    There is one at a time: a second one raises `ValueError` while the first is open.
+    Statements nest: leaving an inner one undoes only its own steps. Only the outermost one can be committed.
     """
 
     def __init__(self, parts: StatementParts, offers: dict[frozenset[str], int] | None = None) -> None:
@@ -128,6 +128,7 @@ class Statement:
         self._journal, self._changes = parts.journal, parts.changes
         self._claims, self._placements, self._inventory = parts.claims, parts.placements, parts.inventory
         self._start: Checkpoint | None = None
+        self._is_nested = False
         self._evicted: dict[str, _Eviction] = {}
         self._originals: dict[ObjectKey, ResourceClaim] = {}
         self._allocated: dict[ObjectKey, AllocationResult] = {}
@@ -136,8 +137,10 @@ class Statement:
         self._opened: dict[str, NodeClaim] = {}
 
     def __enter__(self) -> Self:
-        self._journal.open()
-        self._changes.begin()
+        self._is_nested = self._journal.is_open
+        if not self._is_nested:
+            self._journal.open()
+            self._changes.begin()
         self._start = self.checkpoint()
         return self
 
@@ -167,6 +170,11 @@ class Statement:
             if claim.key not in self._originals:
                 self._note(self._originals, claim.key, claim)
             self._settle_claim(claim.key)
+
+    def assume_victim(self, pod: Pod) -> None:
+        """Count the pod as the victim of a promise: it keeps its room, and its queue counts it as leaving."""
+        self._journal.note(partial(self._placements.plans.count_victim, pod.metadata.uid, -1))
+        self._placements.plans.count_victim(pod.metadata.uid, 1)
 
     def unreserve_only(self, groups: Mapping[ObjectKey, str]) -> None:
         """Let exactly these claims of evicted pods be without the PodGroup of that UID."""
@@ -314,6 +322,8 @@ class Statement:
 
     def commit(self) -> StatementDecisions:
         """Make the statement's decisions final, and return them."""
+        if self._is_nested:
+            raise ValueError("a statement cannot be committed while an outer one is open")
         placed = [one for uid, one in self._assumed.items() if uid not in self._evicted]
         decided = StatementDecisions(
             evictions=self.evicted,
@@ -334,8 +344,9 @@ class Statement:
     def _end(self) -> None:
         if self._start is not None:
             self.rollback(self._start)
-            self._changes.finish()
-            self._journal.close()
+            if not self._is_nested:
+                self._changes.finish()
+                self._journal.close()
             self._start = None
 
     def _replace_pool(self, key: PoolKey, slices: Iterable[ResourceSlice]) -> list[ResourceSlice]:

@@ -4,7 +4,6 @@ The members of a gang are marked so that the binder keeps them together, and `bi
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import nullcontext
 
 from msgspec.structs import replace
 
@@ -46,63 +45,17 @@ WHOLE = "1.00"
 
 
 class PlaceSearch:
-    """The search for the places of an attempt. This one runs to the end; that of `attempt_search` may stop early.
-
-    A job takes reserved room from which it would be evicted only if it fits nowhere else.
-    """
+    """The search for the places of an attempt. This one runs to the end; that of `attempt_search` may stop early."""
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return the pod's place or refusal, and the steps."""
-        outcome, steps = decide_pod(cluster, pod, budget, hints)
-        if not isinstance(outcome, Assignment):
-            return outcome, steps
-        place, more = pod_without_borrowing(cluster, outcome, budget, hints)
-        return place, steps + more
+        return decide_pod(cluster, pod, budget, hints)
 
     def place_job(
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
     ) -> JobPlacement:
         """Return the places of a gang's next step, or the refusals. They need not be assumed in the `trial`."""
-        start = trial.checkpoint()
-        found = place_job(cluster, trial, pods, budget, hints=hints)
-        if not any(cluster.reservations.on(one.node) for one in found.assignments):
-            return found
-        trial.rollback(start)
-        return job_without_borrowing(
-            cluster, found, hints, lambda: place_job(cluster, trial, pods, budget, hints=hints)
-        )
-
-
-def pod_without_borrowing(
-    cluster: Cluster, place: Assignment, budget: SearchBudget, hints: NodeHints
-) -> tuple[Assignment, int]:
-    """Return the place, or another one if the pod would be evicted from it for a reservation; and the steps."""
-    if cluster.reservations.on(place.node) is None:
-        return place, 0
-
-    def again() -> JobPlacement:
-        other, steps = decide_pod(cluster, place.pod, budget, hints)
-        return JobPlacement(assignments=(other,) if isinstance(other, Assignment) else (), steps=steps)
-
-    found = job_without_borrowing(cluster, JobPlacement(assignments=(place,)), lambda _: hints, again)
-    return found.assignments[0], found.steps
-
-
-def job_without_borrowing(
-    cluster: Cluster, found: JobPlacement, hints: HintsOf, place_again: Callable[[], JobPlacement]
-) -> JobPlacement:
-    """Return the same for the places of a job, which are not assumed."""
-    chosen = ((one.pod, one.node) for one in found.assignments if not _is_settled(cluster, one, hints(one.pod)))
-    if (other := cluster.reservations.search_elsewhere(chosen, place_again)) is None:
-        return found
-    fits = other.assignments and not any(one.node in hints(one.pod).failed for one in other.assignments)
-    return replace(other if fits else found, steps=found.steps + other.steps)
-
-
-def _is_settled(cluster: Cluster, place: Assignment, hints: NodeHints) -> bool:
-    """Whether the place is held or planned for the pod, or the pod has a promise."""
-    is_meant = place.node in (*hints.nominated, hints.only)
-    return is_meant or cluster.placements.promise_of(place.pod.metadata.uid) is not None
+        return place_job(cluster, trial, pods, budget, hints=hints)
 
 
 TO_THE_END = PlaceSearch()
@@ -151,9 +104,10 @@ def bind_request(
     members = assignment.gang or (name,)
     gang = BindGang(gang_id or members[0], len(members), assignment.follows)
     owner = OwnerReference(api_version="v1", kind="Pod", name=name, uid=pod.metadata.uid)
+    owners = () if assignment.promise and assignment.promise.spare_for else (owner,)
     labels = {SELECTED_NODE_LABEL: assignment.node} if len(assignment.node) <= LONGEST_LABEL_VALUE else {}
     return BindRequest(
-        metadata=ObjectMeta(name=name, namespace=pod.metadata.namespace, labels=labels, owner_references=(owner,)),
+        metadata=ObjectMeta(name=name, namespace=pod.metadata.namespace, labels=labels, owner_references=owners),
         spec=BindRequestSpec(
             pod_name=name,
             pod_uid=pod.metadata.uid,
@@ -230,11 +184,8 @@ def allocate_gang(
     leader = "" if all(map(is_stand_in, pods)) else _awaited_member(cluster, job)
     if isinstance(leader, Refusal):
         return [waiting(pod, leader) for pod in pods], 0
-    outer = cluster.open_statement
-    with cluster.statement() if outer is None else nullcontext(outer) as trial:
-        start = trial.checkpoint()
+    with cluster.statement() as trial:
         found = search.place_job(cluster, trial, pods, budget, hints)
-        trial.rollback(start)
     names = tuple(sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod)))
     gang, promise_of = names if len(names) > 1 else (), cluster.placements.promise_of
     placed = [

@@ -45,7 +45,7 @@ class EvictionRequest(msgspec.Struct, frozen=True, metaclass=OldKeywords):
     message: str
     cause: EvictionCause = EvictionCause.STALE
     preemptor: ObjectKey | None = None
-    """The lost member of another gang, if the pods make room for its spare."""
+    """The loop never sets this: the victims for any job have a promise."""
     rivals: tuple[Pod, ...] = ()
     """The other scheduler's pods in a collision. The eviction holds only while they stay, and ours has not started."""
 
@@ -108,6 +108,8 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     expired_records: tuple[ObjectKey, ...] = ()
     notices: tuple[EvictionNotice, ...] = ()
     collisions: tuple[CollisionReport, ...] = ()
+    number: int = 0
+    """A serial number for `BindRequestWrite`; 0 without `bind_groups` and `promises`."""
 
     @property
     def victims(self) -> tuple[Victim, ...]:

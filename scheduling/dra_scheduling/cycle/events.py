@@ -45,6 +45,8 @@ class BindRequestWrite(msgspec.Struct, frozen=True):
     pod: ObjectKey
     uid: str
     result: WriteResult
+    decision: int = 0
+    """The `number` of the `Decisions` that asked for the write. 0 stands for the last decision about the pod."""
 
     @property
     def has_failed(self) -> bool:

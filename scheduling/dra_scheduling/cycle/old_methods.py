@@ -1,10 +1,15 @@
-"""Deprecated methods of `Scheduler`, which only old programs call."""
+"""Deprecated methods and classes of the loop, which only old programs use."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
-from dra_deprecated.old_members import warn
+from dra_deprecated.old_members import OldAttribute, warn
+from dra_scheduling.allocation.search_budget import IsLate
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import KubernetesObject
 
 
 class OldScheduler:
@@ -15,4 +20,82 @@ class OldScheduler:
         warn("Scheduler", "pass_over", "freeze")
         for pod in pods:
             if self.cluster.jobs.job_of(pod).key not in self.cluster.reservations.terms:
-                self._loop.pods.queue.withdraw(pod.metadata.uid)
+                self._loop.pods.queue.delete(pod.metadata.uid)
+
+
+class OldSchedulingQueue:
+    """The earlier verbs of `SchedulingQueue`."""
+
+    admit_paced = OldAttribute("admit_limited")
+    arrival = OldAttribute("arrival_or_zero")
+    count_turn = OldAttribute("count_attempt")
+    failed = OldAttribute("back_off")
+    hand_over = OldAttribute("drain")
+    lull = OldAttribute("deactivate")
+    offer = OldAttribute("push_or_update")
+    pace = OldAttribute("rate_limit")
+    pacing = OldAttribute("rate_limiter")
+    put_back = OldAttribute("requeue")
+    resume = OldAttribute("activate")
+    rouse = OldAttribute("activate_entry")
+    settle = OldAttribute("done")
+    take = OldAttribute("pop")
+    take_waiting = OldAttribute("pop_these")
+    unseat = OldAttribute("leave_set")
+    withdraw = OldAttribute("delete")
+
+    def is_current(self: Any, ticket: int, uid: str) -> bool:
+        """Whether the pod is still in the state for which it got the ticket."""
+        warn("SchedulingQueue", "is_current", "the ticket of its entry")
+        return uid in self and bool(self[uid].ticket == ticket)
+
+
+class OldPendingPods:
+    """What `PendingPods` had beside its hooks."""
+
+    def replaced(self: Any, value: KubernetesObject) -> Pod | None:
+        """Return the pod that had the object's name before; it is forgotten if it was another one."""
+        warn("PendingPods", "replaced", "before_change")
+        before: Pod | None = self._cluster.pod(value.key) if isinstance(value, Pod) else None
+        self.before_change(ObservedChange(value, before, is_removed=False, now=0.0))
+        return before
+
+    def changed(self: Any, value: KubernetesObject, now: float) -> None:
+        """Take note of a pod or BindRequest that the cluster has taken in."""
+        warn("PendingPods", "changed", "after_change")
+        self.after_change(ObservedChange(value, None, is_removed=False, now=now), ClusterEvent.NOTHING)
+
+    def removed(self: Any, value: KubernetesObject, now: float) -> None:
+        """Take note of an object that the cluster has removed."""
+        warn("PendingPods", "removed", "after_change")
+        self.after_change(ObservedChange(value, None, is_removed=True, now=now), ClusterEvent.NOTHING)
+
+
+class ClockDeadlines:
+    """Deadlines on a clock that is called for seconds and never goes back."""
+
+    def __init__(self, clock: Callable[[], float]) -> None:
+        self._clock = clock
+
+    def start(self, seconds: float) -> IsLate:
+        """Return a function that says whether the clock has gone on by so many seconds."""
+        end = self._clock() + seconds
+        return lambda: self._clock() >= end
+
+
+class OldPromisedJobs:
+    """What `PromisedJobs` had before the book of holds."""
+
+    _cluster: Cluster
+
+    @property
+    def has_released(self) -> bool:
+        """Whether a promise or a hold has ended, so that other pods may fit. The book of holds keeps this."""
+        return self._cluster.holds.has_freed
+
+    @has_released.setter
+    def has_released(self, is_released: bool) -> None:
+        if is_released:
+            self._cluster.holds.wake()
+        else:
+            self._cluster.holds.take_freed()

@@ -18,7 +18,14 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle import steps
 from dra_scheduling.cycle.background.searches import NO_BACKGROUND, Background
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
-from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved, changes_cluster
+from dra_scheduling.cycle.events import (
+    BindRequestWrite,
+    Event,
+    LeadershipChanged,
+    ObjectChanged,
+    ObjectRemoved,
+    changes_cluster,
+)
 from dra_scheduling.cycle.old_methods import OldScheduler
 from dra_scheduling.cycle.part import ObservedChange
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
@@ -157,7 +164,7 @@ class Scheduler(OldScheduler):
     def freeze(self, pods: Iterable[Pod]) -> None:
         """Take any pending pods out of the queue until they change. If there is one, all reservations stay for good."""
         for pod in pods:
-            self._loop.pods.queue.withdraw(pod.metadata.uid)
+            self._loop.pods.queue.delete(pod.metadata.uid)
             self._loop.reservations.stop_reviews()
 
     def next_time(self) -> float | None:
@@ -207,7 +214,8 @@ class Scheduler(OldScheduler):
                     for event, when in late:
                         self.observe(event, when)
                 is_over = loop.plan is not None or not cycle.decisions.is_empty
-        return cycle.decisions
+        made = cycle.decisions
+        return loop.pods.numbered(made) if made.bind_groups or made.promises else made
 
     def _advance(self, now: float) -> None:
         loop = self._loop
@@ -223,6 +231,9 @@ class Scheduler(OldScheduler):
             return
         if isinstance(event, LeadershipChanged):
             self._is_leading = event.is_leading
+        elif isinstance(event, BindRequestWrite) and event.has_failed and not self._loop.pods.is_last_decision(event):
+            # The parts would take back the later decision, whose BindRequest may still arrive.
+            return
         for part in self._hooks.observing:
             part.observe_event(event, now)
 

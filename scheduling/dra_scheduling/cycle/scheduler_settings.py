@@ -33,7 +33,7 @@ from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionMode, Evic
 class SchedulerSettings(Value, frozen=True, kw_only=True):
     """What a scheduler is made with.
 
-    A call decides `cycle_pods`, and slow retries. `profile` is a score profile, as `scoring_named` reads it. Nodes
+    A call decides `cycle_pods`, and some retries. `profile` is a score profile, as `scoring_named` reads it. Nodes
     are planned where there are settings in `plan`, and removed where there is an interval in `disruption_seconds`.
     Both wait `republish_seconds` for the slices that a Ready node has lost. A job reserves room once it has waited
     `reservation_seconds`; never if that is negative. A gang that is not ready within `ready_seconds` is freed, if

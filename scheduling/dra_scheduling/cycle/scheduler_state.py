@@ -18,6 +18,7 @@ from dra_scheduling.cycle.gang_health.held_replacements import ReplacementsState
 from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
 from dra_scheduling.cycle.gang_health.lone_leaders import LoneState
 from dra_scheduling.cycle.gang_health.repair import GangMoveState, SpareState
+from dra_scheduling.cycle.gang_health.spare_promises import SparePromise
 from dra_scheduling.cycle.gang_health.stale_gangs import StaleState
 from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyState
 from dra_scheduling.cycle.holds.forced_deletions import PodCooldown
@@ -80,6 +81,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     writes_holds: bool = False
     replacements: ReplacementsState = ReplacementsState()
     spares: SpareState = SpareState()
+    spare_promises: tuple[SparePromise, ...] = ()
     reserve: ReserveState = ReserveState()
     moves: tuple[HeldMove, ...] = ()
     """The moves among `holds`, in short. They are restored only where `holds` lacks them, as in older recordings."""

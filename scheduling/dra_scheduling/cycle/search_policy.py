@@ -9,7 +9,9 @@ Four limits apply, each to its own kind of work:
   pause after each while other tenants have pods.
 - Reviews of reservations take about a tenth of the time, after a short burst.
 
-The callers keep their own queues and states, and ask here for the limits.
+A call of `decide` has limits of time, steps and pods, and always begins with the most important ready job. A round
+lasts until a call leaves no pod ready. If a call reaches a limit at a job that is refused for the second time in a
+round, it goes on through the retries. Otherwise jobs that every change wakes would starve those behind them.
 """
 
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
@@ -20,6 +22,7 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import DEFAULT_BUDGET, SECONDS_PER_POD, IsLate, SearchBudget, never
 from dra_scheduling.basics.refusals import FOR_SHORT_TEXTS
 from dra_scheduling.cluster import Cluster
@@ -37,17 +40,13 @@ POD_STEPS = 5 * DEFAULT_BUDGET
 MOST_ROUNDS = 10
 """The budgets that a search in the background gets at most."""
 CALL_PART = 0.4
-"""After this part of the foreground time limit, a call of `decide` begins no further attempt, unless it is renewed."""
-MOST_RENEWALS = 20
-"""How many times a call's deadline restarts after it expires in a retry that placed nothing.
-
-In a stream of changes that job is first in the next call too, and the pods behind it would never have an attempt.
-They still have none behind more slow jobs than this, but a longer call would hold up the pods that rank first.
-"""
+"""After this part of the foreground time limit, a call of `decide` begins no further attempt."""
+RETRIES_SECONDS = 1.0
+"""A call goes through retries for so long at most. Those refused then sit out changes until no pod is ready."""
 GANG_PART = 0.25
 """A gang gets this part of the foreground time limit while other searches are long: hard gangs come in numbers."""
 TWINS = 3
-"""So many equal gangs in a row were not slow because of cold caches alone."""
+"""After this many equal gangs in a row went to the background, the next one seeks its victims there at once."""
 MOST_ATTEMPTS = 2
 """After so many stale results from the background the loop searches by itself, so that every search ends."""
 
@@ -232,3 +231,6 @@ def flood_pause(took: float) -> float:
 def next_review(earliest: float, now: float, steps: int) -> float:
     """Return from when on reservations may be reviewed again, after a review that was allowed from `earliest` on."""
     return max(earliest, now - BURST_SECONDS) + steps / REVIEW_STEPS_PER_SECOND
+
+
+keep_old_names(__name__)

@@ -1,8 +1,9 @@
 """Times that the loop waits for: the end of a back-off and of a cooldown, and by when a search has to be over."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Protocol
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import IsLate, never
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of
@@ -95,16 +96,7 @@ class NoDeadlines:
         return never
 
 
-class ClockDeadlines:
-    """Deadlines on a clock that is called for seconds and never goes back."""
-
-    def __init__(self, clock: Callable[[], float]) -> None:
-        self._clock = clock
-
-    def start(self, seconds: float) -> IsLate:
-        """Return a function that says whether the clock has gone on by so many seconds."""
-        end = self._clock() + seconds
-        return lambda: self._clock() >= end
-
-
 NO_DEADLINES = NoDeadlines()
+
+
+keep_old_names(__name__)

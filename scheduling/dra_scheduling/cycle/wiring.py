@@ -18,6 +18,7 @@ from dra_scheduling.cycle.evictions.colliding_pods import CollidingPods
 from dra_scheduling.cycle.evictions.detaching_volumes import DetachingVolumes
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
+from dra_scheduling.cycle.evictions.outranked_reclaims import MOST_RIVALS
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.gang_health.delayed_repairs import DelayedRepairs
@@ -118,7 +119,7 @@ class Wiring:
             self.evictions,
             self.holds.end_outdated,
             self.timed_step,
-            pods.queue.arrived_by,
+            lambda time: pods.queue.arrived_by(time, cluster.jobs.job_of, MOST_RIVALS),
         )
         if warm:
             preemption.occupants = warm.occupants
@@ -177,7 +178,15 @@ class Wiring:
         spares = SpareSearch(cluster, preemption, makes_nodes=self.provisioner is not None)
         due = known.spares, known.gang_moves
         self.repair = GangRepair(
-            cluster, self.replacements, spares, self.evictions, due, grace=grace, deadlines=deadlines, reporter=reporter
+            cluster,
+            self.replacements,
+            spares,
+            self.evictions,
+            due,
+            grace=grace,
+            deadlines=deadlines,
+            reporter=reporter,
+            promised=known.spare_promises,
         )
         cooldown = settings.cooldown_seconds
         unseen = UnseenAllocations(cluster, cooldown, pods.in_flight, known) if cooldown else None
@@ -202,6 +211,7 @@ class Wiring:
             # Before `repair`, which asks it for the gangs that want a spare.
             self.replacements,
             self.repair,
+            self.repair.promises,
             None if self.provisioner is None else NewNodes(self.provisioner, pods, reporter, self.searches),
             self.vanished,
             promises,

@@ -4,7 +4,7 @@ from collections.abc import Hashable
 
 from dra_scheduling.devices.cel_views import device_view
 from dra_scheduling.model.slices import Device, DeviceAttribute
-from kube_cel import AttributeValue, Derivation, EvaluationError, error_text
+from kube_cel import AttributeValue, Derivation, EvaluationError, Program, error_text
 from kube_cel.semver import Version
 
 AttributeKey = tuple[str, Hashable]
@@ -54,7 +54,7 @@ def first_value(attribute: DeviceAttribute | None) -> AttributeKey | None:
     return values[0] if values and not (isinstance(values[0][1], int) and values[0][1] < 0) else None
 
 
-def derivation_error(device: Device, driver: str, source: AttributeSource) -> str:
+def derivation_error(device: Device, driver: str, source: AttributeSource | Program) -> str:
     """Return why an expression gives the device no value; empty if it does."""
     if isinstance(source, str):
         return ""

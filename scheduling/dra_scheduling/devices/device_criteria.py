@@ -9,6 +9,7 @@ import msgspec
 from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.model.node_selectors import Toleration
 from kube_cel import Program, compile_selector
+from kube_cel.reads import Read
 
 COST_PER_READING = 4_096
 """So much is evaluated between two readings of the clock: some hundred devices, or one where it takes long."""
@@ -29,11 +30,14 @@ class Selection:
     A later program is asked only about the devices that the earlier ones selected.
     """
 
-    __slots__ = ("origins", "programs")
+    __slots__ = ("origins", "programs", "reads")
 
     def __init__(self, texts: tuple[SelectorText, ...]) -> None:
         self.origins = tuple(text.origin for text in texts)
         self.programs: tuple[Program, ...] = tuple(compile_selector(text.expression) for text in texts)
+        reads = [program.reads for program in self.programs]
+        self.reads = None if None in reads else frozenset[Read]().union(*filter(None, reads))
+        """All that the programs read of a device, None where that depends on the device."""
 
     def may_select(self, driver: str) -> bool:
         """Whether some device of the driver could be selected, as far as the driver alone tells."""

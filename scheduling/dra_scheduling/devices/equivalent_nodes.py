@@ -6,6 +6,7 @@ Devices look the same if they differ only in names and in attributes that no sel
 from collections.abc import Hashable
 from weakref import WeakValueDictionary
 
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.cel_views import marks
 from dra_scheduling.devices.consumable_capacity import Amounts, portions_of
 from dra_scheduling.devices.device_criteria import DeviceCriteria
@@ -49,10 +50,7 @@ class DeviceState:
         seen: list[Hashable] = [self.make]
         for (sizes, shareable), free in zip(self.make.shared, self.free, strict=True):
             seen += (free.free, shareable and free.with_room_for(portions_of(sizes, wish.capacity, shareable)))
-        if len(self._seen) >= KEPT_SIGHTS:
-            self._seen.clear()
-        found = self._seen[wish.capacity] = tuple(seen)
-        return found
+        return keep_bounded(self._seen, wish.capacity, tuple(seen), KEPT_SIGHTS)
 
 
 class DeviceStates:

@@ -15,9 +15,11 @@ from dra_scheduling.basics.features import (
     PARTITIONABLE_DEVICES,
     Features,
 )
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.requirements import term_matches
+from dra_scheduling.devices.attributes import derivation_error
 from dra_scheduling.devices.bits import mask_of
-from dra_scheduling.devices.cel_views import Views, device_view
+from dra_scheduling.devices.cel_views import Views
 from dra_scheduling.devices.compatibility_groups import Memberships, memberships_of
 from dra_scheduling.devices.device_criteria import EvaluationBudget
 from dra_scheduling.devices.ledger import Charge
@@ -28,7 +30,7 @@ from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorTerm, Toleration
 from dra_scheduling.model.slices import Device, ResourceSlice
-from kube_cel import EvaluationError, Program, error_text
+from kube_cel import EvaluationError, Program
 
 NOTHING_KNOWN = (0, 0, 0)
 MAX_KEPT_ANSWERS = 256
@@ -230,10 +232,8 @@ class IndexedSlice:
                     selected |= devices
             except EvaluationError:
                 failed |= devices
-        if len(self._answers) >= MAX_KEPT_ANSWERS:
-            self._answers.clear()
         # One assignment: searches that run side by side may evaluate the same device, but none loses an answer.
-        self._answers[program] = (known, selected, failed)
+        keep_bounded(self._answers, program, (known, selected, failed), MAX_KEPT_ANSWERS)
         return selected, failed
 
     def forget_answers(self) -> None:
@@ -247,12 +247,7 @@ class IndexedSlice:
 
     def error_text(self, program: Program, number: int) -> str:
         """Return why the program fails on the device; empty if it does not."""
-        view = device_view(self.key.driver, self.devices[number])
-        try:
-            program.evaluate(view)
-        except EvaluationError as error:
-            return error_text(error, view)
-        return ""
+        return derivation_error(self.devices[number], self.key.driver, program)
 
 
 class SliceOnNode(msgspec.Struct, frozen=True, kw_only=True):

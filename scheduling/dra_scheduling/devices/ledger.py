@@ -13,7 +13,7 @@ from typing import NamedTuple, Protocol
 import msgspec
 
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import remove_member
+from dra_scheduling.basics.mappings import remove_member, summed
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.old_methods import OldLedger
 from dra_scheduling.model.claims import (
@@ -94,11 +94,7 @@ class TakenDevices:
                 for capacity, amount in share.consumed:
                     # A negative amount in a status would give others more than there is (kubernetes issue 140563).
                     amounts[capacity] = max(amount, amounts.get(capacity, 0))
-        total: dict[str, int] = {}
-        for amounts in shares.values():
-            for capacity, amount in amounts.items():
-                total[capacity] = total.get(capacity, 0) + amount
-        return total
+        return summed(shares.values())
 
 
 class Cooldown(Protocol):

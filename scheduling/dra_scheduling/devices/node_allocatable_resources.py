@@ -67,7 +67,7 @@ def _unclear(devices: Devices) -> Iterator[str]:
     """Yield why nobody can tell what a device takes."""
     for result, device in devices:
         if device is None:
-            yield f"device {result.device_id} is not published any more, so that nobody knows what it takes of the node"
+            yield f"device {result.device_id} is not published any more, so its use of the node's resources is unknown"
             continue
         for name, resource in device.node_allocatable_resources.items():
             key = resource.mapping.capacity_key if resource.mapping is not None else ""

@@ -4,12 +4,14 @@ from bisect import bisect_right
 from collections.abc import Container, Iterator, Mapping, Sequence
 from functools import lru_cache, reduce
 from operator import attrgetter, or_
-from typing import ClassVar, Protocol, TypeVar
+from typing import ClassVar, Protocol
 
 import msgspec
 
 from dra_deprecated.old_members import warn
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import DEFAULT_FEATURES, LIST_ATTRIBUTES, Features
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
 from dra_scheduling.devices.bits import mask_among, members
 from dra_scheduling.devices.compatibility_groups import Memberships, apart, companies_of
@@ -41,8 +43,6 @@ from dra_scheduling.model.slices import Device
 
 MAX_KEPT_CONTENTS = 16
 """Every node keeps its contents, so that they are few; one is made anew in some microseconds."""
-K = TypeVar("K")
-V = TypeVar("V")
 
 
 class PoolProblem(msgspec.Struct, frozen=True):
@@ -174,8 +174,7 @@ class PoolOnNode(OldNodePool):
         """Return what the criteria select of the devices, whoever has them."""
         found = self._verdicts.get(wish)
         if found is None:
-            _bound(self._verdicts)
-            found = self._verdicts[wish] = self._evaluate(wish)
+            found = keep_bounded(self._verdicts, wish, self._evaluate(wish), MAX_KEPT_ANSWERS)
         return found
 
     def may_match(self, selection: Selection) -> int:
@@ -272,10 +271,8 @@ class PoolOnNode(OldNodePool):
         known = self._signatures.get(asking)
         if known is not None and known[0] is free_devices:
             return known[1]
-        if len(self._signatures) >= MAX_KEPT_CONTENTS:
-            self._signatures.clear()
         found = signature_of(self, asking, free_devices)
-        self._signatures[asking] = (free_devices, found)
+        keep_bounded(self._signatures, asking, (free_devices, found), MAX_KEPT_CONTENTS)
         return found
 
     def content_with(self, asking: InterestedClaims, free_devices: FreeDevices) -> PoolContent:
@@ -283,10 +280,8 @@ class PoolOnNode(OldNodePool):
         known = self._contents.get(asking)
         if known is not None and known[0] is free_devices:
             return known[1]
-        if len(self._contents) >= MAX_KEPT_CONTENTS:
-            self._contents.clear()
         content = exact_content(self, asking, free_devices)
-        self._contents[asking] = (free_devices, content)
+        keep_bounded(self._contents, asking, (free_devices, content), MAX_KEPT_CONTENTS)
         return content
 
     def groups(self, source: AttributeSource) -> dict[AttributeKey, int]:
@@ -296,8 +291,7 @@ class PoolOnNode(OldNodePool):
         """
         found = self._groups.get(source)
         if found is None:
-            _bound(self._groups)
-            found = self._groups[source] = {}
+            found = keep_bounded(self._groups, source, {}, MAX_KEPT_ANSWERS)
             has_lists = self._features.has(LIST_ATTRIBUTES)
             for number in members(self.everything):
                 values = values_of(self.device(number), self.key.driver, source)
@@ -357,7 +351,6 @@ class PoolOnNode(OldNodePool):
     def _select(self, selection: Selection) -> tuple[int, int]:
         found = self._selected.get(selection)
         if found is None:
-            _bound(self._selected)
             selected = failed = 0
             for slice_view in self.slice_views:
                 chosen, wrong = slice_view.visible, 0
@@ -366,7 +359,7 @@ class PoolOnNode(OldNodePool):
                     wrong |= errors
                 selected |= chosen << slice_view.offset
                 failed |= wrong << slice_view.offset
-            found = self._selected[selection] = (selected, failed)
+            found = keep_bounded(self._selected, selection, (selected, failed), MAX_KEPT_ANSWERS)
         return found
 
     def _evaluate(self, criteria: DeviceCriteria) -> SelectorMasks:
@@ -428,7 +421,4 @@ def _sharers(slice_views: Sequence[SliceOnNode]) -> Iterator[tuple[int, Membersh
                 yield 1 << slice_view.offset + number, memberships
 
 
-def _bound(kept: dict[K, V]) -> None:
-    """Forget everything once too much is kept: users write selectors, so their number has no bound of its own."""
-    if len(kept) >= MAX_KEPT_ANSWERS:
-        kept.clear()
+keep_old_names(__name__)

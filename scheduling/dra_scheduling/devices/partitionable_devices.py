@@ -145,7 +145,7 @@ class CounterState(msgspec.Struct, eq=False):
         for name in (*taken.charges, *taken.uncharged):
             remembered, device = taken.charges.get(name), published(name)
             if remembered is None and device is None:
-                return cls({}, f"device {name} is taken, not published, and drew nobody knows what from the counters")
+                return cls({}, f"device {name} is taken but no longer published, so its use of counters is unknown")
             charge = dict(remembered or ())
             for key, amount in charge_of(device) if device is not None else ():
                 charge[key] = max(amount, charge.get(key, 0))

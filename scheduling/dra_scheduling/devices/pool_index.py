@@ -10,6 +10,7 @@ from dra_deprecated.old_members import old_arguments
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.close_attributes import CloseAttributes
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
+from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.basics.requirements import matches
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.indexed_slice import (
@@ -279,9 +280,7 @@ class PoolIndex:
             if node in pool.nodes:
                 self._anchored.setdefault(node, set()).add(pool.key)
             elif node in self._anchored:
-                self._anchored[node].discard(pool.key)
-                if not self._anchored[node]:
-                    del self._anchored[node]
+                discard_member(self._anchored, node, pool.key)
         if pool.wide:
             self._wide.add(pool.key)
         else:

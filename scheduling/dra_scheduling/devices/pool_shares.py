@@ -9,10 +9,11 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import lru_cache
 
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.cel_views import marks
 from dra_scheduling.devices.consumable_capacity import Sizes, full_name, whole_rooms
-from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection, device_criteria, selection
+from dra_scheduling.devices.device_criteria import DeviceCriteria, device_criteria, selection
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_view import PoolOnNode
@@ -80,21 +81,17 @@ class PoolShares:
 
     def matching(self, criteria: DeviceCriteria) -> int:
         """Return how much of the total some selectors match. Of pools that look the same to them, one is asked."""
-        reads = _reads_of(criteria.selection)
+        reads = criteria.selection.reads
         if reads is None:
             return self._matching(criteria)
         known = self._matches.get(reads)
         if known is None:
-            if len(self._matches) >= KEPT_MATCHES:
-                self._matches.clear()
             driver, devices = self.pool.key.driver, map(self.pool.device, members(self.own))
             look = driver, self.own, self.total, *self._sizes.items(), *map(marks(driver, reads), devices)
-            known = self._matches[reads] = _matches_of(look)
+            known = keep_bounded(self._matches, reads, _matches_of(look), KEPT_MATCHES)
         found = known.get(criteria)
         if found is None:
-            if len(known) >= KEPT_MATCHES:
-                known.clear()
-            found = known[criteria] = self._matching(criteria)
+            found = keep_bounded(known, criteria, self._matching(criteria), KEPT_MATCHES)
         return found
 
     def _matching(self, criteria: DeviceCriteria) -> int:
@@ -159,13 +156,6 @@ def _capacities_of(sizes: Sizes, among: int) -> tuple[dict[int, dict[str, int]],
     )
     found = {number: room for number, room in rooms if room}
     return found, sum(1 << number for number in found)
-
-
-@lru_cache(maxsize=4096)
-def _reads_of(selected: Selection) -> frozenset[Read] | None:
-    """Return all that the selectors read of a device, None where that depends on the device."""
-    reads = [program.reads for program in selected.programs]
-    return None if None in reads else frozenset[Read]().union(*filter(None, reads))
 
 
 @lru_cache(maxsize=4096)

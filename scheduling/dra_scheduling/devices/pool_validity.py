@@ -8,7 +8,7 @@ from dra_scheduling.basics.features import (
     PARTITIONABLE_DEVICES,
     Features,
 )
-from dra_scheduling.basics.mappings import add_count, remove_member
+from dra_scheduling.basics.mappings import add_count, exchange, remove_member
 from dra_scheduling.devices.compatibility_groups import has_groups
 from dra_scheduling.devices.indexed_slice import (
     EVERY_NODE,
@@ -172,10 +172,7 @@ class Generation:
 
     def _leave_home(self, name: str, indexed_slice: IndexedSlice) -> None:
         others = tuple(home for home in self.homes[name] if home is not indexed_slice)
-        if others:
-            self.homes[name] = others
-        else:
-            del self.homes[name]
+        exchange(self.homes, name, others or None)
         if len(others) <= 1:
             self.clashing.discard(name)
 

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_disruption_budgets import ALWAYS_ALLOW, PodDisruptionBudget
@@ -54,9 +55,7 @@ class PodBudgets:
     """The budgets of a cluster at one moment. `promised` pods will be evicted first, which no status shows yet."""
 
     def __init__(self, budgets: Mapping[ObjectKey, PodDisruptionBudget], promised: Iterable[Pod] = ()) -> None:
-        self._by_namespace: dict[str, list[PodDisruptionBudget]] = {}
-        for key, budget in budgets.items():
-            self._by_namespace.setdefault(key.namespace, []).append(budget)
+        self._by_namespace = grouped((key.namespace, budget) for key, budget in budgets.items())
         self._selecting: dict[ObjectKey, list[PodDisruptionBudget]] = {}
         self._promised_pods = promised
         self._left: dict[ObjectKey, int] = {}

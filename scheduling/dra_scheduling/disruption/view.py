@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import holder_of
@@ -36,10 +37,7 @@ class DisruptionView(OldOutlook):
         self.limits = Limits(cluster)
         self.prices = Prices(cluster.inventory)
         self._held = held_nodes(cluster)
-        self._claims: dict[str, list[ResourceClaim]] = {}
-        for claim in cluster.claims.values():
-            for user in claim.status.reserved_for:
-                self._claims.setdefault(user.uid, []).append(claim)
+        self._claims = grouped((user.uid, one) for one in cluster.claims.values() for user in one.status.reserved_for)
         states = cluster.nodes.items()
         self._ready = frozenset(name for name, state in states if not state.node.is_being_set_up)
 

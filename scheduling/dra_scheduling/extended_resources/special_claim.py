@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
 
+from dra_scheduling.basics.mappings import add_amounts
 from dra_scheduling.basics.pod_requests import container_requests, is_sidecar, pod_requests
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -67,11 +68,8 @@ def limit_refusal(claim: SpecialClaim) -> Refusal | None:
 
     A node that serves the resources by device plugin could still take the pod, so that is what the refusal waits for.
     """
-    counts: dict[str, int] = {}
-    for request in claim.requests:
-        if request.exactly is not None:
-            name = request.exactly.device_class_name
-            counts[name] = counts.get(name, 0) + request.exactly.count
+    exact = (request.exactly for request in claim.requests if request.exactly is not None)
+    counts = add_amounts({}, ((one.device_class_name, one.count) for one in exact))
     if sum(counts.values()) <= MAX_DEVICES_PER_CLAIM:
         return None
     asked = " and ".join(f"{count} of DeviceClass {name}" for name, count in sorted(counts.items()))

@@ -4,16 +4,17 @@
 and so does the forecast. Jobs that are owed a place are not asked at all (`cycle/holds/lent_holds.py`).
 """
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from enum import IntEnum
 from functools import partial
 from math import inf
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import exchange, plus
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.devices.ledger import Ledger
+from dra_scheduling.fit.old_methods import OldReservedNodes
 from dra_scheduling.jobs.job import GUEST_QUEUE, Job
 from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
 from dra_scheduling.jobs.system_pods import is_system_pod
@@ -25,7 +26,6 @@ from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
 
 _Key = tuple[str, str, str]
-_Found = TypeVar("_Found")
 BRIEF_SECONDS = 600.0
 """While nobody knows when the room is free, it is lent to pods with a time limit of at most this."""
 
@@ -92,7 +92,14 @@ class JobReservation(NamedTuple):
         return self.terms.lent_until if self.terms.is_end_known else None
 
 
-class ReservedNodes:
+class ReservedAccess(NamedTuple):
+    """The numbers of the reservations that are `closed` to a pod, and of those whose job would evict it again."""
+
+    closed: list[int]
+    lent: list[int]
+
+
+class ReservedNodes(OldReservedNodes):
     """An index of the reservations in the book of holds. Until `now` is set, no pod counts as ending in time."""
 
     def __init__(
@@ -111,8 +118,9 @@ class ReservedNodes:
         """Whether a budget or the back-off may keep a pod from being evicted. It is set together with `now`."""
         self.may_evict = False
         """Whether eviction is on."""
+        self.wait_seconds = -1.0
+        """After so long a refused job is overdue. It is negative if no job reserves."""
         self._is_waived = False
-        self._lends_to_victims = True
         self._ranks: dict[Hashable, ShareRank] = {}
         self._revisions: object = None
         book.watchers.append(self._changed)
@@ -141,31 +149,27 @@ class ReservedNodes:
         finally:
             self._is_waived = before
 
-    def search_elsewhere(self, places: Iterable[tuple[Pod, str]], search: Callable[[], _Found]) -> _Found | None:
-        """Return the result of a search with reservations closed to victims; None if no pod `would_be_victim` there.
+    def access_of(self, pod: Pod) -> ReservedAccess:
+        """Return the reservations that the pod does not simply pass."""
+        closed, lent = set[int](), set[int]()
+        for key in self.closed_among(pod, self.terms, lends_to_victims=False):
+            terms = self.terms[key]
+            (lent if self.is_borrower(pod, terms) else closed).add(terms.number)
+        return ReservedAccess(sorted(closed), sorted(lent))
 
-        A score cannot do this: a gang chooses its domain by room, before any node is scored.
-        """
-        if not any(self.would_be_victim(pod, node) for pod, node in places):
-            return None
-        before, self._lends_to_victims = self._lends_to_victims, False
-        try:
-            return search()
-        finally:
-            self._lends_to_victims = before
+    def closed_to(self, pod: Pod) -> list[int]:
+        """Return the numbers of the reservations that keep the pod out, sorted."""
+        return self.access_of(pod).closed
 
     def would_be_victim(self, pod: Pod, node: str) -> bool:
         """Whether the pod passes the node's reservation only because the reserving job may evict it."""
         hold = self.on(node)
-        if hold is None or hold.reservation is None:
-            return False
-        terms: dict[_Key, ReservationTerms] = {hold.beneficiary: hold.reservation.terms}
-        return self.closed_among(pod, terms, lends_to_victims=False) != self.closed_among(pod, terms)
+        return bool(hold and hold.reservation and hold.reservation.terms.number in self.access_of(pod).lent)
 
-    def closed_to(self, pod: Pod) -> list[int]:
-        """Return the numbers of the reservations that keep the pod out, sorted."""
-        closed = self.closed_among(pod, self.terms, lends_to_victims=self._lends_to_victims)
-        return sorted({self.terms[key].number for key in closed})
+    def nodes_lent_to(self, pod: Pod) -> set[str]:
+        """Return the nodes on which the pod `would_be_victim`."""
+        lent = self.access_of(pod).lent
+        return {one.node for key, terms in self.terms.items() if terms.number in lent for one in self.holds_of(key)}
 
     def quotas_closed_to(self, pod: Pod) -> list[Hold]:
         """Return the holds of room in queues that the pod may not use."""
@@ -274,8 +278,12 @@ class ReservedNodes:
 
     def refresh(self) -> None:
         """Forget the ranks if charges or shares have changed, other than by trial."""
-        if not self._book.is_in_trial and self._revisions != (revisions := self._shares.revisions):
-            self._ranks, self._revisions = {}, revisions
+        if not self._book.is_in_trial and self._revisions != self._shares.revisions:
+            self.rank_anew()
+
+    def rank_anew(self) -> None:
+        """Forget the ranks. A trial calls this if its changes so far are to count for them."""
+        self._ranks, self._revisions = {}, self._shares.revisions
 
     def demand_of(self, job: Job, pod: Pod) -> Amounts:
         """Return what the pod's attempt adds to the charges of its queue."""

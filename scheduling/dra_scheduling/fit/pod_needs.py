@@ -101,7 +101,8 @@ class PodNeeds:
             return refusal
         spec = ResourceClaimSpec(devices=DeviceClaim(requests=special.requests))
         title = _special_name(choice)
-        parsed = parse_claim(Title(title, dict(special.words)), spec, classes.classes)
+        resources = {mapping.request_name: mapping.resource_name for mapping in special.mappings}
+        parsed = parse_claim(Title(title, dict(special.words), resources), spec, classes.classes)
         if isinstance(parsed, Refusal):
             return parsed
         asked = (*self._asked, _encoder.encode((title, special.words, special.requests)))

@@ -216,5 +216,5 @@ class Check(NamedTuple):
 
 def refused(reason: str, message: str, optional: str = "") -> Refusal:
     """Return the refusal of a rule that only a change of the node lifts. A short text may lack its `optional` end."""
-    facts = ReasonFacts(optional=optional) if optional else NO_FACTS
+    facts = ReasonFacts(wordings=(message,), optional=optional) if optional else NO_FACTS
     return Refusal(reason=reason, message=message + optional, wake=ClusterEvent.NODE, facts=facts)

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.gangs.domain_room import RoomTree, fullest_first
+from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import MemberKind, Shortfall
@@ -36,8 +37,7 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
     seen: set[NodeMask] = {0}
     anchors = paths_of(gang.cluster, levels.labels, group.anchors)
     running = {path[: levels.required] for path in anchors}
-    for path in _paths(gang, group, levels, outer.nodes, anchors):
-        nodes = nodes_in(gang.cluster, levels.labels, path, outer.nodes)
+    for path, nodes in _domains(gang, group, levels, outer.nodes, anchors):
         if nodes not in seen and (not running or path[: levels.required] in running):
             seen.add(nodes)
             packed = group if len(path) < levels.preferred else outer.packed
@@ -48,6 +48,23 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
                 yield NodeScope(nodes, outer.title, packed, outer.domain)
     if len(seen) == 1:
         gang.miss(Obstacle(detail=_no_domain(gang, group, levels)), group.main_kind)
+
+
+def _domains(
+    gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeMask, running: Sequence[DomainPath]
+) -> Iterator[tuple[DomainPath, NodeMask]]:
+    """Yield each domain with its nodes. Those that hold the group without borrowing reserved nodes come first."""
+    cluster, lent = gang.cluster, set[str]()
+    pods = [pod for one in group.walk() for kind in one.members for pod in kind.pods] if cluster.holds else []
+    if pods and not any(gang.step.hints[pod.key].failed for pod in pods):
+        lent = cluster.reservations.nodes_lent_to(pods[-1])
+    if lent:
+        lent = lent.difference(*map(gang.planned_nodes, pods)) & cluster.nodes.keys()
+    for among in dict.fromkeys((outer & ~cluster.topology.nodes.mask_of(lent), outer)):
+        for path in _paths(gang, group, levels, outer, running):
+            nodes = nodes_in(cluster, levels.labels, path, among)
+            if among == outer or not room_shortage(gang, group, nodes):
+                yield path, nodes
 
 
 def _no_domain(gang: PartialGang, group: Shortfall, levels: Levels) -> str:

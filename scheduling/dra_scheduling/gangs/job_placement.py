@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold, one_line
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, as_reason, one_line
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, assignment_of, decide_pod, no_hints, waiting
 from dra_scheduling.cluster.pod_prechecks import class_of, present_class, usable_claims
@@ -227,9 +227,9 @@ def _refusal(gang: PartialGang) -> Unschedulable:
     pods, cause, wake, folded = gang.step.pods, _dead_end(gang), MAY_HELP, tuple[FoldedReason, ...]()
     if gang.refused is not None:
         pod, refusal = gang.refused
-        reason = fold([refusal])[0]
+        reason = as_reason(refusal)
         cause = GangRefusal(cause.job, Obstacle(ObstacleKind.MEMBER, reason.message, pod.metadata.name))
-        reason = replace(reason, message=cause.text(), nodes=0)
+        reason = replace(reason, message=cause.text())
         wake = MAY_HELP if gang.misses else refusal.wake | ClusterEvent.CLAIMS
         return Unschedulable(pod=pods[0], message=reason.message, reasons=(reason,), wake=wake, gang=cause)
     for kind in gang.step.kinds:

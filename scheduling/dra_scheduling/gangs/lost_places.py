@@ -7,6 +7,7 @@ from contextlib import AbstractContextManager
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import largest_of
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.charges.restricted_nodes import is_down
 from dra_scheduling.cluster import Cluster
@@ -83,11 +84,8 @@ def has_grown(cluster: Cluster, job: Job, lent: Iterable[Hold] = ()) -> bool:
 
 
 def _most(charges: Iterable[Amounts]) -> dict[str, int]:
-    found: dict[str, int] = {}
-    for name, amount in (item for one in charges for item in one.items()):
-        if amount and name not in NODE_RESOURCES:
-            found[name] = max(found.get(name, 0), amount)
-    return found
+    amounts = (item for one in charges for item in one.items())
+    return largest_of((name, amount) for name, amount in amounts if amount and name not in NODE_RESOURCES)
 
 
 def is_alive(pod: Pod) -> bool:

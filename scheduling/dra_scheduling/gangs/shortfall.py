@@ -5,9 +5,10 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
@@ -127,32 +128,31 @@ class NextStep:
                 if isinstance(levels, Refusal):
                     return levels
                 self._levels[group.name] = levels
-        if refusal := self._incomplete(self.pods):
+        counts = self._counts + self._by_leaf(self.pods)
+        if refusal := self._incomplete(counts):
             return refusal
-        usable = self._resolve_claims()
+        counts -= self._by_leaf(self._resolve_claims())
         # The gang is attempted whenever a member's claim arrives, so this comes before the costly part.
-        if self.unready and (refusal := self._incomplete(usable)):
+        if self.unready and (refusal := self._incomplete(counts)):
             return refusal
         if self._levels or job.root.children:
             self._anchors = cluster.jobs.tally(job).nodes
-        self._sort_into_kinds(usable)
-        return self._lacking(job.root) or self._too_few(self._unit or job.root, self._counts_with(usable))
+        self._sort_into_kinds(sorted([pod for pod in self.pods if pod.key in self.resolved], key=member_rank))
+        return self._lacking(job.root) or self._too_few(self._unit or job.root, counts)
 
-    def _counts_with(self, pods: Iterable[Pod]) -> Counter[str]:
-        return self._counts + Counter(self._cluster.jobs.leaf_of(self.job, pod) for pod in pods)
+    def _by_leaf(self, pods: Iterable[Pod]) -> Counter[str]:
+        return Counter(self._cluster.jobs.leaf_of(self.job, pod) for pod in pods)
 
-    def _incomplete(self, pods: Iterable[Pod]) -> Refusal | None:
-        """Return what the job waits for, if these pods are too few for the step."""
-        if self._unit is None or self._unit.is_satisfied(counts := self._counts_with(pods)):
-            return None
-        return self._too_few(self._unit, counts)
+    def _incomplete(self, counts: Mapping[str, int]) -> Refusal | None:
+        """Return what the job waits for, if so many pods in each leaf are too few for the step."""
+        return None if self._unit is None or self._unit.is_satisfied(counts) else self._too_few(self._unit, counts)
 
     def _too_few(self, group: MemberGroup, counts: Mapping[str, int]) -> Refusal:
         if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
             # It has no condition of its own that could say this.
             why = self.unready[stand_in.key]
-            message = self.job.key.sentence(f"waits for pod {stand_in.metadata.name}: {why.message}")
-            return Refusal(reason=why.reason, message=message, wake=why.wake | ClusterEvent.MEMBERS, facts=why.facts)
+            lead = self.job.key.sentence(f"waits for pod {stand_in.metadata.name}: ")
+            return framed(replace(why, wake=why.wake | ClusterEvent.MEMBERS, facts=replace(why.facts, lead=lead)), lead)
         while child := next((one for one in group.children if not one.is_satisfied(counts)), None):
             group = child
         # Without the present number: each new pod would rewrite the condition of all others.
@@ -173,15 +173,13 @@ class NextStep:
         return {pod.spec.scheduler_name for pod in foreign if not pod.spec.node_name}
 
     def _resolve_claims(self) -> list[Pod]:
-        """Return the pods that can be tried, in scheduling order."""
-        pods = sorted(self.pods, key=member_rank)
-        for pod in pods:
-            resolved = usable_claims(self._cluster, pod)
-            if isinstance(resolved, Refusal):
+        """Fill `resolved` and `unready`, and return the pods that cannot be tried."""
+        for pod in self.pods:
+            if isinstance(resolved := usable_claims(self._cluster, pod, self.job), Refusal):
                 self.unready[pod.key] = resolved
             else:
                 self.resolved[pod.key] = resolved
-        return [pod for pod in pods if pod.key in self.resolved]
+        return [pod for pod in self.pods if pod.key in self.unready]
 
     def _sort_into_kinds(self, pods: Sequence[Pod]) -> None:
         claimed = ((pod, self.resolved[pod.key]) for pod in pods)

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from msgspec import field
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Ledger, held_by, special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -413,9 +414,7 @@ class InboundPods:
 
     def _set_followed(self, uid: str, followed: FollowedPod | None) -> None:
         for key in _claims_of(self._pods.pop(uid, None)):
-            self._users[key].discard(uid)
-            if not self._users[key]:
-                del self._users[key]
+            discard_member(self._users, key, uid)
         if followed is not None:
             self._pods[uid] = followed
         for key in _claims_of(followed):

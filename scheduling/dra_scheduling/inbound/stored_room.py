@@ -5,6 +5,7 @@ An event only stores its object. Amounts and devices are counted when somebody a
 
 from collections.abc import Mapping
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Ledger, Source, held_by
 from dra_scheduling.model.claims import ResourceClaim
@@ -26,10 +27,7 @@ class StoredRoom:
 
     def set_node(self, name: str, node: Node | None) -> None:
         """Take over a node, or with None forget it."""
-        if node is None:
-            self.nodes.pop(name, None)
-        else:
-            self.nodes[name] = node
+        exchange(self.nodes, name, node)
         self._states.pop(name, None)
 
     def pods_on(self, node: str) -> Mapping[ObjectKey, Pod]:
@@ -52,10 +50,7 @@ class StoredRoom:
 
     def set_claim(self, key: ObjectKey, claim: ResourceClaim | None) -> None:
         """Take over a claim, or with None forget it."""
-        if claim is None:
-            self.claims.pop(key, None)
-        else:
-            self.claims[key] = claim
+        exchange(self.claims, key, claim)
         if self._ledger is not None:
             _book(self._ledger, key, claim)
 

@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from msgspec import field
 
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.inbound.demands import InboundDemand
 from dra_scheduling.model.base import Value
 
@@ -92,10 +93,9 @@ class WaitingPods:
         equal = self.by_key[key]
         self._uncount(key, equal.ways.pop(name))
         if not equal.ways:
-            del self.by_key[key], self._times[key], self._by_node[equal.demand.node][key]
+            del self.by_key[key], self._times[key]
             self.served.pop(key, None)
-            if not self._by_node[equal.demand.node]:
-                del self._by_node[equal.demand.node]
+            remove_member(self._by_node, equal.demand.node, key)
         if not self.by_key:
             self.progress.clear()
 

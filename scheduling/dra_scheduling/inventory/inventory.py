@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from msgspec.structs import replace
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.mappings import exchange, remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement
 from dra_scheduling.instancetypes import Expanded, attribute_bindings, expand
@@ -272,10 +273,7 @@ class Inventory:
             # Whether its devices may be trusted now is in the status.
             return ClusterEvent.NOTHING if before.status == value.status else ClusterEvent.SUPPLY
         found = expand(value, self._features)
-        if isinstance(found, Expanded):
-            self._expanded[value.name] = found
-        else:
-            self._expanded.pop(value.name, None)
+        exchange(self._expanded, value.name, found if isinstance(found, Expanded) else None)
         return self._forget_answers()
 
     def _apply_claim(self, claim: NodeClaim) -> ClusterEvent:
@@ -317,9 +315,9 @@ class Inventory:
     def _unlist(self, claim: NodeClaim) -> None:
         self.replacements.pop(claim.name, None)
         for nominee in nominees_of(claim):
-            _take_out(self._nominated, nominee.uid, claim.name)
-        _take_out(self._by_node, claim.status.node_name, claim.name)
-        _take_out(self._by_machine, claim.status.provider_id, claim.name)
+            remove_member(self._nominated, nominee.uid, claim.name)
+        remove_member(self._by_node, claim.status.node_name, claim.name)
+        remove_member(self._by_machine, claim.status.provider_id, claim.name)
 
     def _of_class(self, node_class: str) -> Iterator[tuple[str, Expanded]]:
         """Yield the types that node pools of a node class may use, by name; of those with one label the first."""
@@ -394,13 +392,6 @@ def _prospects(claim: NodeClaim) -> tuple[object, ...]:
     """Return what of a NodeClaim decides what its pool may still make: its machine, and whether it is at its end."""
     ended = tuple(one.type for one in claim.status.conditions if one.status == "False")
     return claim.metadata.labels, claim.metadata.is_deleting, ended
-
-
-def _take_out(names: dict[str, dict[str, None]], key: str, name: str) -> None:
-    if key in names:
-        names[key].pop(name, None)
-        if not names[key]:
-            del names[key]
 
 
 def _with_decided(known: NodeClaim, decided: NodeClaim) -> NodeClaim:

@@ -9,12 +9,13 @@ from operator import or_
 
 import msgspec
 
-from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.basics.mappings import keep_bounded, largest_of
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import mask_of, members
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.inventory.machine import Machine
+from dra_scheduling.inventory.old_methods import OldMachineTable
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.template_devices import DeviceHostType
@@ -130,9 +131,7 @@ class DaemonSetLoad:
         found = self._idle.get(asked)
         if found is None:
             found = tuple(self._find_idle(requirements))
-            if len(self._idle) >= MAX_KEPT_LOADS:
-                self._idle.clear()
-            self._idle[asked] = found
+            keep_bounded(self._idle, asked, found, MAX_KEPT_LOADS)
         return found
 
     def _find_idle(self, requirements: Requirements) -> Iterable[tuple[ObjectKey, int]]:
@@ -156,17 +155,6 @@ class MachineClass(msgspec.Struct, frozen=True, kw_only=True):
 
     first: Machine
     members: int
-
-
-class OldMachineTable:
-    """Deprecated attributes of `MachineTable`."""
-
-    __slots__ = ()
-    kin = OldAttribute("machine_class")
-    kin_in = OldAttribute("classes_in")
-    kin_names = OldAttribute("class_names")
-    fitting = OldAttribute("most_room.fitting")
-    most = OldAttribute("most_room.most")
 
 
 class MachineTable(OldMachineTable):
@@ -254,9 +242,7 @@ class MachineTable(OldMachineTable):
         found = self._candidates.get(mask)
         if found is None:
             found = tuple(_candidate_of(one.first, self.members(one.members & mask)) for one in self.classes_in(mask))
-            if len(self._candidates) >= MAX_KEPT_ANSWERS:
-                self._candidates.clear()
-            self._candidates[mask] = found
+            keep_bounded(self._candidates, mask, found, MAX_KEPT_ANSWERS)
         return found
 
     def classes_in(self, mask: int) -> Iterator[MachineClass]:
@@ -298,9 +284,7 @@ class MachineTable(OldMachineTable):
         if found is None:
             prices = [inf if (price := one.price_within(requirements)) is None else price for one in self.machines]
             found = mask_of(price < inf for price in prices), prices
-            if len(self._offered) >= MAX_KEPT_ANSWERS:
-                self._offered.clear()
-            self._offered[key] = found
+            keep_bounded(self._offered, key, found, MAX_KEPT_ANSWERS)
         return found
 
     def cheapest(self, mask: int, requirements: Requirements) -> float:
@@ -312,9 +296,7 @@ class MachineTable(OldMachineTable):
         key = _key_of(requirements)
         found = self._price_lists.get(key)
         if found is None:
-            if len(self._price_lists) >= MAX_KEPT_ANSWERS:
-                self._price_lists.clear()
-            found = self._price_lists[key] = _price_list(self._prices(requirements)[1])
+            found = keep_bounded(self._price_lists, key, _price_list(self._prices(requirements)[1]), MAX_KEPT_ANSWERS)
         return found
 
     def is_settled(self, mask: int, known: Requirements, wanted: Requirements) -> bool:
@@ -352,9 +334,7 @@ class MachineTable(OldMachineTable):
         question = key, _key_of(requirements)
         found = self._values.get(question)
         if found is None:
-            if len(self._values) >= MAX_KEPT_ANSWERS:
-                self._values.clear()
-            found = self._values[question] = self._by_value(key, requirements)
+            found = keep_bounded(self._values, question, self._by_value(key, requirements), MAX_KEPT_ANSWERS)
         return {value for value, machines in found.items() if machines & mask}
 
     def _by_value(self, key: str, requirements: Requirements) -> dict[str, int]:
@@ -370,11 +350,7 @@ class MachineTable(OldMachineTable):
 
     def largest(self, mask: int) -> Resources:
         """Return the most that any machine of a set has, resource by resource."""
-        most: dict[str, int] = {}
-        for machine in self.members(mask):
-            for name, amount in machine.capacity.items():
-                most[name] = max(most.get(name, 0), amount)
-        return Resources(most)
+        return Resources(largest_of(one for machine in self.members(mask) for one in machine.capacity.items()))
 
 
 def _classes_of(machines: Sequence[Machine]) -> Iterator[MachineClass]:

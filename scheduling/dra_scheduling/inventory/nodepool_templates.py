@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 import msgspec
 
+from dra_scheduling.basics.mappings import largest_of
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import base_units
 from dra_scheduling.inventory.delegation import node_class_label
@@ -40,10 +41,7 @@ def template_of(pool: NodePool, *, is_delegated: bool = False) -> PoolTemplate:
     if is_delegated:
         labels |= node_class_label(spec.node_class_ref)
     written = [Requirement(key=key, values=frozenset((value,))) for key, value in labels.items()]
-    least: dict[str, int] = {}
-    for requirement in spec.requirements:
-        if requirement.min_values is not None:
-            least[requirement.key] = max(least.get(requirement.key, 0), requirement.min_values)
+    least = largest_of((one.key, one.min_values) for one in spec.requirements if one.min_values is not None)
     return PoolTemplate(
         pool=pool,
         requirements=Requirements.of_new_node(*written, *required(spec.requirements)),

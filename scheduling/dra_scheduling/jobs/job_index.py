@@ -2,11 +2,12 @@
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from msgspec.structs import replace
 
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.mappings import add_count, exchange, keep_bounded, move_member
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.drivers import DriverIndex
@@ -56,20 +57,19 @@ from dra_scheduling.jobs.workload_lifecycle import WorkloadLifecycles
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.crds import podgroups
 from dra_scheduling.model.crds.kueue import KueueWorkload
-from dra_scheduling.model.crds.other_podgroups import CoschedulingPodGroup, OtherPodGroup, VolcanoPodGroup
+from dra_scheduling.model.crds.other_podgroups import OtherPodGroup
 from dra_scheduling.model.crds.podgroups import GroupObject, JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.kubernetes_groups import (
-    CompositePodGroup,
     KubernetesGroup,
-    KubernetesPodGroup,
     KubernetesWorkload,
 )
 from dra_scheduling.model.metadata.guest_pods import is_guest, is_lone_guest
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import BatchJob, MetadataObject, OwnerObject, ScalableObject, StatefulSet
 from dra_scheduling.state.commitments import Commitments
+from dra_scheduling.wire import key_of
 
 JobWatcher = Callable[[Sequence[Pod]], object]
 KEPT_LONE_JOBS = 4_096
@@ -434,48 +434,31 @@ class JobIndex:
 
     def apply(self, value: JobObject) -> ClusterEvent:
         """Take over an object. Only the watchers hear of it, since it concerns no pods but the members."""
-        meta = value.metadata
-        match value:
-            case PodGroup():
-                self._set_pod_group(value.key, value)
-            case KubernetesPodGroup() | CompositePodGroup():
-                self._set_kubernetes_group(JobKey(meta.namespace, meta.name, KIND_NAMES[type(value)]), value)
-            case KubernetesWorkload():
-                self._describe(self.kubernetes.set_workload(ObjectKey(meta.namespace, meta.name), meta))
-            case CoschedulingPodGroup() | VolcanoPodGroup():
-                self._set_other_group(JobKey(*value.key, KIND_NAMES[type(value)]), value)
-            case KueueWorkload():
-                self._set_kueue_workload(value.key, value)
-            case Topology():
-                self.topologies[meta.name] = value
-                self._topology_changed(meta.name)
-            case PriorityClass():
-                self.priority_classes[meta.name] = value
-                self._class_changed(meta.name)
-            case _:
-                self.set_controller(type(value), ObjectKey(meta.namespace, meta.name), value)
-        return ClusterEvent.NOTHING
+        return self._set_object(type(value), key_of(value), value)
 
     def remove(self, kind: type[JobObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object."""
+        return self._set_object(kind, key, None)
+
+    def _set_object(self, kind: type[JobObject], key: ObjectKey, value: Any) -> ClusterEvent:  # noqa: ANN401  a `kind`
         if issubclass(kind, MetadataObject):
-            self.set_controller(kind, key, None)
+            self.set_controller(kind, key, value)
         elif kind is Topology:
-            self.topologies.pop(key.name, None)
+            exchange(self.topologies, key.name, value)
             self._topology_changed(key.name)
         elif kind is PriorityClass:
-            self.priority_classes.pop(key.name, None)
+            exchange(self.priority_classes, key.name, value)
             self._class_changed(key.name)
         elif kind is KubernetesWorkload:
-            self._describe(self.kubernetes.set_workload(key, None))
+            self._describe(self.kubernetes.set_workload(key, value and value.metadata))
         elif kind is PodGroup:
-            self._set_pod_group(key, None)
+            self._set_pod_group(key, value)
         elif kind is KueueWorkload:
-            self._set_kueue_workload(key, None)
+            self._set_kueue_workload(key, value)
         elif issubclass(kind, OtherPodGroup):
-            self._set_other_group(JobKey(*key, KIND_NAMES[kind]), None)
+            self._set_other_group(JobKey(*key, KIND_NAMES[kind]), value)
         else:
-            self._set_kubernetes_group(JobKey(*key, KIND_NAMES[kind]), None)
+            self._set_kubernetes_group(JobKey(*key, KIND_NAMES[kind]), value)
         return ClusterEvent.NOTHING
 
     def _set_pod_group(self, key: ObjectKey, value: PodGroup | None) -> None:
@@ -627,10 +610,8 @@ class JobIndex:
         if known is not None and known[0] is pod and known[1] is lineage:
             job = known[2]
         else:
-            if len(self._lone_jobs) >= KEPT_LONE_JOBS:
-                self._lone_jobs.clear()
             job = lone_job(pod, lineage, self.priority_classes if self._has_queues else {})
-            self._lone_jobs[pod.metadata.name] = pod, lineage, job
+            keep_bounded(self._lone_jobs, pod.metadata.name, (pod, lineage, job), KEPT_LONE_JOBS)
         kept = pod.spec.node_name and self.kept_queues.of(pod)
         return replace(job, queue=kept) if kept and kept != job.queue else job
 
@@ -676,9 +657,7 @@ class JobIndex:
             if pod in index.get(key, ()):
                 move_member(index, pod, key, None)
         implied, counts = self._members[key].pop(pod), self._implied[key]
-        counts[implied] -= 1
-        if not counts[implied]:
-            del counts[implied]
+        if not add_count(counts, implied, -1):
             if not counts:
                 del self._members[key], self._implied[key]
                 self._tallies.pop(key, None)

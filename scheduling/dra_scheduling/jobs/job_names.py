@@ -50,7 +50,7 @@ def job_name(key: JobKey, owner: OwnerReference | None) -> WorkloadName:
 def with_job_names(text: str, name_of: Callable[[JobKey], WorkloadName], namespace: str = "", prefix: str = "") -> str:
     """Return a text with the workload in place of each derived PodGroup, for a reader in this namespace.
 
-    The loop's own texts keep the keys: they are stored in holds, and recordings are compared to the byte.
+    The loop's own texts keep the keys: they are stored in holds, and pods of all namespaces share them.
     """
 
     def renamed(found: re.Match[str]) -> str:

@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
 from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.job_index import JobIndex
@@ -33,9 +34,7 @@ def stale_parts(
     reached = reached or reached_minimums(jobs, job, None)
     if reached is None or job.fault is not None:
         return {}
-    by_leaf: dict[str, list[Pod]] = {}
-    for pod in running:
-        by_leaf.setdefault(jobs.leaf_of(job, pod), []).append(pod)
+    by_leaf = grouped_by(running, lambda pod: jobs.leaf_of(job, pod))
     counts = {leaf: len(pods) for leaf, pods in by_leaf.items()}
     below = {part.name for part in _below_minimum(reached.applied_to(job.root, job.replicated), counts)}
     parts = (part for part in job.root.walk() if part.name in below) if below else ()

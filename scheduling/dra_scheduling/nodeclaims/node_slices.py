@@ -8,6 +8,7 @@ from collections.abc import Iterable
 
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.model.slices import ResourceSlice
 
 NODE = "Node"
@@ -43,9 +44,7 @@ class NodeSlices:
         node, resource_slice = known
         drivers = self._by_node[node]
         pools = drivers[resource_slice.spec.driver]
-        del pools[resource_slice.spec.pool.name][name]
-        if not pools[resource_slice.spec.pool.name]:
-            del pools[resource_slice.spec.pool.name]
+        remove_member(pools, resource_slice.spec.pool.name, name)
         if not pools:
             del drivers[resource_slice.spec.driver]
         if not drivers:

@@ -10,7 +10,7 @@ import msgspec
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.taint_toleration import taint_text, untolerated
@@ -90,7 +90,9 @@ def _refusal(state: NodeState, kind: str, asked: PendingPod, context: PlanContex
     if why is None:
         return Refusal(reason="NodeDoesNotHelp", message=text, wake=wake)
     hint = f": compare what its drivers publish with InstanceType {kind}" if why.wake & OF_DEVICES else ""
-    return msgspec.structs.replace(why, reason="NodeDoesNotHelp", message=f"{text}: {why.message}{hint}", wake=wake)
+    # The empty node is why no other is made, whatever it has against the pod.
+    facts = msgspec.structs.replace(why.facts, cause="")
+    return framed(msgspec.structs.replace(why, reason="NodeDoesNotHelp", wake=wake, facts=facts), f"{text}: ", hint)
 
 
 class TaintedNode(msgspec.Struct, frozen=True, kw_only=True):

@@ -6,7 +6,6 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup, is_mapped
@@ -18,7 +17,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.slices import Device
 from dra_scheduling.provisioning.hosts.spec import HostSpec
 from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.template_devices import Allotment, DeviceUse, TemplateAllocator, TemplateDevices
+from dra_scheduling.template_devices import Allotment, DeviceUse, TemplateAllocator
 from kube_cel.quantity import Quantity
 
 Results = tuple[DeviceRequestAllocationResult, ...]
@@ -27,12 +26,11 @@ Results = tuple[DeviceRequestAllocationResult, ...]
 class NodeResourceLookup:
     """Looks up the devices that a plan gives to claims. The cluster must not change while it is in use."""
 
-    __slots__ = ("_allocator", "_cluster", "_templates")
+    __slots__ = ("_allocator", "_cluster")
 
     def __init__(self, cluster: Cluster, allocator: TemplateAllocator) -> None:
         self._cluster = cluster
         self._allocator = allocator
-        self._templates: dict[TemplateDevices, dict[DeviceID, Device]] = {}
 
     def devices(
         self, asked: PendingPod, need: ExtendedNeed, spec: HostSpec, types: int, answer: Allotment
@@ -41,7 +39,7 @@ class NodeResourceLookup:
         return [self._on_machine(asked, need, one.first, answer) for one in spec.table.classes_in(types)]
 
     def _on_machine(self, asked: PendingPod, need: ExtendedNeed, machine: Machine, answer: Allotment) -> MachineDevices:
-        templates = self._devices_of(machine.devices.devices)
+        templates = machine.devices.devices.by_id
 
         def device_of(wanted: DeviceID) -> Device | None:
             return templates.get(wanted) or self._cluster.pools.device(wanted)
@@ -71,16 +69,6 @@ class NodeResourceLookup:
         elif record is not None:
             served = record.by_type.get(machine) or next(iter(record.by_type.values()))
         return () if served is None else tuple(_result(use, device_of(use.device)) for use in served.uses)
-
-    def _devices_of(self, templates: TemplateDevices) -> Mapping[DeviceID, Device]:
-        found = self._templates.get(templates)
-        if found is None:
-            found = self._templates[templates] = {
-                DeviceID(*pool.key, pool.device(number).name): pool.device(number)
-                for pool in templates.pools
-                for number in members(pool.everything)
-            }
-        return found
 
 
 def beyond(share: Resources, need: ExtendedNeed) -> Mapping[str, int]:

@@ -3,7 +3,7 @@
 import msgspec
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
-from dra_scheduling.basics.refusals import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, as_reason, joined, wake_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -42,15 +42,9 @@ class ProvisioningResult(msgspec.Struct, frozen=True, kw_only=True):
 def unplaced(pod: Pod, refusals: tuple[Refusal, ...]) -> Unschedulable | OutOfBudget:
     """Return what becomes of a pod that no host takes, with what they have against it in their order."""
     # In their order, so that the NodePool of most weight is never among the "other reasons" if it is for the pod.
-    sentences = (one for refusal in refusals for one in fold((refusal,)))
-    folded = tuple(msgspec.structs.replace(one, nodes=0) for one in sentences)
-    wake = ClusterEvent.SUPPLY | ClusterEvent.POD
-    for refusal in refusals:
-        wake |= refusal.wake
-    shown = [one.message for one in folded[:SHOWN_REASONS]]
-    if len(folded) > SHOWN_REASONS:
-        shown.append(f"{len(folded) - SHOWN_REASONS} other reasons")
-    message = without_repeated_hints(NO_NEW_NODE_LEAD + "; ".join(shown), folded)
+    folded = tuple(map(as_reason, refusals))
+    wake = ClusterEvent.SUPPLY | ClusterEvent.POD | wake_of(refusals)
+    message = NO_NEW_NODE_LEAD + joined(folded)
     is_unknown = any(one.reason == OUT_OF_BUDGET for one in refusals)
     return (OutOfBudget if is_unknown else Unschedulable)(pod=pod, message=message, reasons=folded, wake=wake)
 

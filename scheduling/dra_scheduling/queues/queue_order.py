@@ -1,10 +1,10 @@
 """Which queue is served next, and which one gives up a job next. Both are decided level by level, from the top."""
 
-import heapq
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import TypeVar
 
+from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange, plus
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
@@ -12,8 +12,6 @@ from dra_scheduling.queues.queue_tree import QueueTree
 
 T = TypeVar("T")
 Rank = tuple[float, ...]
-_Entry = tuple[Rank, str, str]
-"""A rank, the queue that has won so far, and the queue at or above it that has this rank."""
 
 
 class _Tournament:
@@ -22,15 +20,13 @@ class _Tournament:
     def __init__(self, tree: QueueTree, players: Container[str], rank: Callable[[str, str], Rank]) -> None:
         """`rank` is given a queue, and the player at or below it that has won so far. The lowest rank wins."""
         self._tree, self._players, self._rank = tree, players, rank
-        self._heaps: dict[tuple[str, ...], list[_Entry]] = defaultdict(list)
-        self.entries: dict[str, _Entry] = {}
-        """Of the players and their ancestors. Whatever else is in a heap is outdated."""
+        self._heaps: dict[tuple[str, ...], KeyedHeap[str, tuple[Rank, str]]] = defaultdict(KeyedHeap)
+        self.entries: dict[str, None] = {}
+        """The players and their ancestors."""
 
     def winner(self, below: tuple[str, ...] = ()) -> str | None:
         heap = self._heaps.get(below)
-        while heap and self.entries.get(heap[0][2]) is not heap[0]:
-            heapq.heappop(heap)
-        return heap[0][1] if heap else None
+        return heap.peek()[0][1] if heap else None
 
     def replay(self, queues: Iterable[str]) -> None:
         """Follow queues that have joined or left the players, or whose rank has changed."""
@@ -40,12 +36,10 @@ class _Tournament:
             best = queue if queue in self._players else self.winner(path)
             if best is None:
                 self.entries.pop(queue, None)
-                continue
-            heap = self._heaps[path[1:]]
-            entry = self.entries[queue] = self._rank(queue, best), best, queue
-            heapq.heappush(heap, entry)
-            if len(heap) > 2 * len(self.entries):
-                heap[:] = sorted(one for one in heap if self.entries.get(one[2]) is one)
+                self._heaps[path[1:]].discard(queue)
+            else:
+                self.entries[queue] = None
+                self._heaps[path[1:]].push(queue, (self._rank(queue, best), best))
 
 
 class ServingOrder:

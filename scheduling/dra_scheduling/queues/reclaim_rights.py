@@ -4,8 +4,7 @@ Two queues are compared by their `QueueTree.diverging_ancestors`. The rules are 
 right to take its place back, which is what keeps reclaim from looping. Only `staying` charges count: a queue that is
 already losing pods does not pay for them twice.
 
-Each right is judged by itself. So a job can preempt above its fair share and lose the place to a queue that waits, or
-reclaim a place and lose it to a higher priority of its own queue.
+Each right is judged by itself. The loop looks ahead for a second job that would take the place (`outranked_reclaims`).
 """
 
 from collections.abc import Iterable, Mapping

@@ -242,7 +242,7 @@ class SchedulingOptions(msgspec.Struct, frozen=True, kw_only=True):
     cycle_pods: Annotated[
         int,
         whole_number(
-            "Observe watch events after this many pods, not counting slow retries.", 1, 10_000, is_advanced=True
+            "Observe watch events after this many pods, not counting repeated refusals.", 1, 10_000, is_advanced=True
         ),
     ] = 100
 

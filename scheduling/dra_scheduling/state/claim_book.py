@@ -126,7 +126,7 @@ class ClaimBook:
         if before is not None:
             self._disown(before)
             if before.metadata.uid != claim.metadata.uid:
-                freed += self._release(claim_source(before))
+                freed += self.hold(claim_source(before), NOTHING_HELD)
         self._claims[key] = claim
         if claim.reserving_group:
             self.of_groups[key] = claim
@@ -149,7 +149,7 @@ class ClaimBook:
         if claim is None:
             return ClusterEvent.NOTHING
         self._disown(claim)
-        freed = self._release(claim_source(claim))
+        freed = self.hold(claim_source(claim), NOTHING_HELD)
         return ClusterEvent.CLAIMS | self.forget(key) | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
 
     def assume(self, key: ObjectKey, allocation: AllocationResult) -> None:
@@ -187,7 +187,7 @@ class ClaimBook:
         freed: list[DeviceID] = []
         before = self._prospects(intents)
         for intent in intents:
-            freed += self._release(_intent_source(pod_uid, intent))
+            freed += self.hold(_intent_source(pod_uid, intent), NOTHING_HELD)
             key = intent.claim
             if key is not None and key in self._intents:
                 self._intents[key].pop((pod_uid, intent.entry), None)
@@ -279,9 +279,6 @@ class ClaimBook:
         self._touch(claim.key)
         if owner := special_owner(claim):
             move_member(self._special, claim.key, owner, None)
-
-    def _release(self, source: Source) -> list[DeviceID]:
-        return self.hold(source, NOTHING_HELD)
 
     def _note(self, freed: list[DeviceID], taken: list[DeviceID]) -> None:
         nodes = NO_NODE.nodes

@@ -319,6 +319,9 @@ class Commitments:
     def _victim_changed(self, uid: str) -> None:
         if uid in self._key_of:
             self._notify(self._key_of[uid])
+            if self._changes.journal.is_open:
+                # A trial calls no `node_watchers`, so a search for victims inside it reads the log.
+                self._changes.changed(self.node_of(self._key_of[uid]))
 
     def _notify(self, key: ObjectKey) -> None:
         for touch in self.pod_watchers:

@@ -1,14 +1,12 @@
 """Why a gang does not fit, as a value. Its text is made last, so an equal gang can have the same in its own names."""
 
-import re
 from collections.abc import Mapping
 from enum import StrEnum
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import Value
-
-_NAMED_POD = re.compile(r"(?:(?<=\bpod )|(?<=\bpods like ))[a-z0-9]([-.a-z0-9]*[a-z0-9])?")
 
 
 class TriedDomain(Value, frozen=True):
@@ -98,7 +96,4 @@ class GangRefusal(Value, frozen=True):
         return replace(self, job=job, obstacle=replace(self.obstacle, member=members.get(member, member)))
 
 
-def stored_text_of_equal(text: str, job: str, other: str, members: Mapping[str, str]) -> str:
-    """Return what `of_equal` would say, where only the text is known: in recordings made before 0.7.0."""
-    text = re.sub(rf"{re.escape(job)}(?![-.a-z0-9])", lambda _: other, text)
-    return _NAMED_POD.sub(lambda one: members.get(one[0], one[0]), text)
+keep_old_names(__name__)

@@ -4,10 +4,10 @@ It is an index with one expiry and one wake-up. What a hold takes follows from i
 """
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
-from heapq import heapify, heappop, heappush
 from typing import TypeVar
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold, hold_key
@@ -31,8 +31,7 @@ class HoldBook:
         self._by_node: dict[str, dict[ObjectKey, Hold]] = {}
         self._by_beneficiary: dict[tuple[str, str, str], dict[ObjectKey, Hold]] = {}
         self._by_holder: dict[str, dict[ObjectKey, Hold]] = {}
-        self._ends: list[tuple[float, ObjectKey]] = []
-        """A heap. Entries of holds that have ended or changed are skipped."""
+        self._ends: KeyedHeap[ObjectKey, float] = KeyedHeap()
         self._freed = ClusterEvent.NOTHING
         self.get = self._holds.get
         self.watchers: list[HoldWatcher] = []
@@ -134,15 +133,12 @@ class HoldBook:
 
     def next_time(self) -> float | None:
         """Return when the first hold ends by itself."""
-        ends = self._ends
-        while ends and ((hold := self._holds.get(ends[0][1])) is None or hold.until != ends[0][0]):
-            heappop(ends)
-        return ends[0][0] if ends else None
+        return self._ends.peek()[0] if self._ends else None
 
     def expire(self, now: float) -> None:
         """End the holds whose time is up."""
         while (first := self.next_time()) is not None and first <= now:
-            self.end(self._holds[self._ends[0][1]])
+            self.end(self._holds[self._ends.peek()[1]])
 
     def _set(self, key: ObjectKey, hold: Hold | None) -> None:
         before = exchange(self._holds, key, hold)
@@ -157,16 +153,11 @@ class HoldBook:
                 for holder in one.allocations:
                     _list(self._by_holder, holder, key, entry)
         if hold is not None and hold.until is not None:
-            self._note_end(hold.until, key)
+            self._ends.push(key, hold.until)
+        else:
+            self._ends.discard(key)
         for watcher in self.watchers:
             watcher(before, hold)
-
-    def _note_end(self, until: float, key: ObjectKey) -> None:
-        heappush(self._ends, (until, key))
-        # Each trial that puts a hold back adds an entry.
-        if len(self._ends) > 4 * len(self._holds):
-            self._ends = [(one.until, name) for name, one in self._holds.items() if one.until is not None]
-            heapify(self._ends)
 
 
 def _list(index: dict[_Index, dict[ObjectKey, Hold]], name: _Index, key: ObjectKey, hold: Hold | None) -> None:

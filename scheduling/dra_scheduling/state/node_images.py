@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.basics.mappings import add_count, keep_bounded
 from dra_scheduling.model.pods import ContainerImage, Node
 from dra_scheduling.state.change_log import ChangeLog
 
@@ -99,9 +99,7 @@ class NodeImages:
     def signature(self, images: tuple[str, ...]) -> object:
         """Return the signature of their worth, which is kept until a node's images change."""
         if images not in self._signatures:
-            if len(self._signatures) >= KEPT_WORTHS:
-                self._signatures.clear()
-            self._signatures[images] = self.worth(images).signature()
+            keep_bounded(self._signatures, images, self.worth(images).signature(), KEPT_WORTHS)
         return self._signatures[images]
 
 

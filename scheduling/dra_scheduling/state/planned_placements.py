@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
+from dra_scheduling.basics.mappings import add_count, exchange, remove_member
 from dra_scheduling.model.crds.bindrequests import FAILED, BindPromise, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_key
@@ -46,7 +47,7 @@ class Plans:
         self._on_victim = on_victim
         self.get = self._plans.get
         self.victims = Counter[str]()
-        """The UIDs of the pods that promises evict, or that make room for a spare."""
+        """The UIDs of the pods that promises evict."""
 
     def __iter__(self) -> Iterator[PlannedPlacement]:
         return iter(self._plans.values())
@@ -62,21 +63,15 @@ class Plans:
 
     def set(self, uid: str, plan: PlannedPlacement | None) -> None:
         """Let this be the pod's plan."""
-        before = self._plans.get(uid)
-        if plan is None:
-            self._plans.pop(uid, None)
-        else:
-            self._plans[uid] = plan
+        before = exchange(self._plans, uid, plan)
         if before is not None and before.promise is not None:
             for awaited in _awaited(before.promise):
-                del self._awaiting[awaited][uid]
-                if not self._awaiting[awaited]:
-                    del self._awaiting[awaited]
-            self._count_victims(before.assignment.promise, -1)
+                remove_member(self._awaiting, awaited, uid)
+            self.count_victims(before.assignment.promise, -1)
         if plan is not None and plan.promise is not None:
             for awaited in _awaited(plan.promise):
                 self._awaiting.setdefault(awaited, {})[uid] = plan.promise
-            self._count_victims(plan.assignment.promise, 1)
+            self.count_victims(plan.assignment.promise, 1)
 
     def follow(self, pod: Pod, before: BindRequest | None, request: BindRequest | None) -> None:
         """Take note that the pod's own BindRequest has changed from `before`; None stands for none.
@@ -99,12 +94,11 @@ class Plans:
 
     def count_victim(self, uid: str, change: int) -> None:
         """Count more or fewer decisions that evict the pod."""
-        self.victims[uid] += change
-        if not self.victims[uid]:
-            del self.victims[uid]
+        add_count(self.victims, uid, change)
         self._on_victim(uid)
 
-    def _count_victims(self, terms: BindPromise | None, change: int) -> None:
+    def count_victims(self, terms: BindPromise | None, change: int) -> None:
+        """Count more or fewer promises with these terms."""
         for victim in () if terms is None else terms.victims:
             self.count_victim(victim.uid, change)
 

@@ -5,11 +5,11 @@ from collections.abc import Callable, Iterable
 from msgspec.structs import replace
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import add_amounts
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.devices import NodePlace
-from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.compatibility_groups import common_groups, memberships_of
-from dra_scheduling.devices.ledger import CounterKey, Holder, Ledger, TakenDevices
+from dra_scheduling.devices.ledger import Holder, Ledger, TakenDevices
 from dra_scheduling.devices.partitionable_devices import CounterState, charge_of
 from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.model.ids import DeviceID, PoolKey
@@ -161,11 +161,7 @@ def template_seeds(
     A scheduler may give away published devices of a node that is not initialized yet. Until it is, plans use the node's
     template devices, so what is held of the published ones is held of the templates.
     """
-    templates = {
-        DeviceID(*pool.key, pool.device(number).name): pool.device(number)
-        for pool in devices.pools
-        for number in members(pool.everything)
-    }
+    templates = devices.by_id
     free = dict(templates)
     records: dict[PoolKey, TakenDevices] = {}
     for pool, indexed_slice in published.own_of(node, devices.drivers):
@@ -196,9 +192,6 @@ def _copy(source: TakenDevices, name: str, target: TakenDevices, new_name: str) 
 
 
 def _seed(key: PoolKey, taken: TakenDevices, templates: Templates) -> Seed:
-    drawn: dict[CounterKey, int] = {}
-    for name in (*taken.dedicated, *taken.shared):
-        for counter, amount in charge_of(templates[DeviceID(*key, name)]):
-            drawn[counter] = drawn.get(counter, 0) + amount
-    held = (memberships_of(templates[DeviceID(*key, name)]) for name in (*taken.dedicated, *taken.shared))
-    return Seed(taken, CounterState(drawn, common=common_groups(held)))
+    devices = [templates[DeviceID(*key, name)] for name in (*taken.dedicated, *taken.shared)]
+    drawn = add_amounts({}, (one for device in devices for one in charge_of(device)))
+    return Seed(taken, CounterState(drawn, common=common_groups(map(memberships_of, devices))))

@@ -1,20 +1,23 @@
 """A host that devices are asked of: the instance types that it may become, and the devices that each will have."""
 
 from collections.abc import Iterable
+from functools import cached_property
 
 import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import NodePlace, PoolOnNode
+from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.indexed_slice import IndexedSlice
 from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.ids import PoolKey
-from dra_scheduling.model.slices import ResourcePool, ResourceSlice
+from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.slices import Device, ResourcePool, ResourceSlice
 from dra_scheduling.template_devices.seen_devices import SeenTemplatePool
 
 Offering = tuple[Requirement, ...]
@@ -28,8 +31,6 @@ class TemplateDevices:
     not matter. Otherwise it obeys the rules of published slices, so that nothing is promised that cannot be published.
     """
 
-    __slots__ = ("_features", "_slices", "drivers", "fresh", "pools")
-
     def __init__(
         self,
         slices: Iterable[ResourceSlice] = (),
@@ -39,12 +40,16 @@ class TemplateDevices:
         """`rules` taint the devices besides what the slices say; they must not name pools, which have no name yet."""
         self._slices = tuple(slices)
         self._features = features
-        by_pool: dict[PoolKey, list[ResourceSlice]] = {}
-        for template in self._slices:
-            by_pool.setdefault(PoolKey(template.spec.driver, template.spec.pool.name), []).append(template)
+        by_pool = grouped_by(self._slices, lambda template: PoolKey(template.spec.driver, template.spec.pool.name))
         self.pools = tuple(_pool(key, by_pool[key], features, rules) for key in sorted(by_pool))
         self.drivers = frozenset(pool.key.driver for pool in self.pools)
         self.fresh: dict[PoolOnNode, FreeDevices] = {pool: pool.free_devices_with(None) for pool in self.pools}
+
+    @cached_property
+    def by_id(self) -> dict[DeviceID, Device]:
+        """All devices, in the order of their pools."""
+        devices = ((pool.key, pool.device(number)) for pool in self.pools for number in members(pool.everything))
+        return {DeviceID(*key, device.name): device for key, device in devices}
 
     def tainted(self, rules: tuple[DeviceTaintRule, ...]) -> "TemplateDevices":
         """Return the same devices with the taints of these rules."""

@@ -3,18 +3,24 @@
 from collections.abc import Sequence
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.outcomes import Impossible
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.refusals import ANY_DEVICE_CHANGE, OUT_OF_BUDGET, claims_of
 from dra_scheduling.basics.refusals import (
+    AT_THE_LIMIT,
     SHOWN_REASONS,
     ClusterEvent,
     ReasonFacts,
     Refusal,
+    Wording,
     fold,
-    without_repeated_hints,
+    framed,
+    in_words,
+    joined,
+    wake_of,
 )
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.devices import PoolOnNode
@@ -83,32 +89,22 @@ def denied(pruned: Sequence[Pruned], question: Question, published: Sequence[Poo
         return refusal if _is_published_too_much(question, published) else with_known_phrase(refusal, ALL_PRUNED)
     if len(refusals) == 1:
         return first
-    folded = fold(refusals)
-    shown = without_repeated_hints(
-        "; ".join(f"on {one.nodes}: {one.message}" for one in folded[:SHOWN_REASONS]), folded
-    )
-    wake = ClusterEvent.NOTHING
-    for refusal in refusals:
-        wake |= refusal.wake
-    return Refusal(
-        reason=folded[0].reason,
-        message=f"no instance type can satisfy the allocation, 0/{len(refusals)} fit: {shown}",
-        wake=wake,
-        asides=tuple(dict.fromkeys(aside for one in folded for aside in one.asides)),
-    )
+    folded, wake = fold(refusals), wake_of(refusals)
+    short = ([replace(one, message=in_words(one, wording), asides=()) for one in folded] for wording in Wording)
+    # Types with too few devices are nearer than those on which none matches.
+    cause = min(folded, key=lambda one: (one.is_lasting, not one.facts.cause)).facts.cause
+    facts = ReasonFacts(wordings=tuple(map(joined, short))[: Wording.WHOLE], cause=cause)
+    asides = tuple(dict.fromkeys(aside for one in folded for aside in one.asides))
+    refusal = Refusal(reason=folded[0].reason, message=joined(folded), wake=wake, asides=asides, facts=facts)
+    return framed(refusal, f"no instance type can satisfy the allocation, 0/{len(refusals)} fit: ")
 
 
 def gave_up(question: Question, steps: int, types: Sequence[str]) -> Refusal:
     """The budget ended."""
-    claims, spent = claims_of([alternatives[0] for alternatives in question.query.asks]), f"{steps} search steps"
-    return Refusal(
-        reason=OUT_OF_BUDGET,
-        message=f"{claims}: no answer for instance types {', '.join(types[:SHOWN_REASONS])}",
-        wake=ANY_DEVICE_CHANGE,
-        found=steps,
-        found_text=spent,
-        facts=ReasonFacts(steps=spent),
-    )
+    claims = claims_of([alternatives[0] for alternatives in question.query.asks])
+    message = f"{claims}: no answer for instance types {', '.join(types[:SHOWN_REASONS])}"
+    facts, wake = ReasonFacts(steps=f"{steps} search steps"), ANY_DEVICE_CHANGE
+    return Refusal(reason=OUT_OF_BUDGET, message=message, wake=wake, found=steps, found_text=AT_THE_LIMIT, facts=facts)
 
 
 def nothing_left() -> Refusal:

@@ -4,7 +4,6 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping
 from types import MappingProxyType
 
 import msgspec
-from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims import validation
 from dra_scheduling.allocation.claims.query import ClaimQuery
@@ -12,7 +11,9 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claims.validation import Called, NotCompiled
 from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.basics.features import DEFAULT_FEATURES, PRIORITIZED_LIST, Features
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.mappings import keep_bounded
+from dra_scheduling.basics.refusals import Refusal, framed
+from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.devices import INCOMPLETE, INVALID, PoolOnNode
 from dra_scheduling.model.claims import DeviceSubRequest, ExactDeviceRequest, ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.ids import ObjectKey
@@ -47,9 +48,7 @@ class Question:
 
     def keep(self, looks: Hashable, answer: Answer) -> None:
         """Keep the answer for all search spaces with this signature."""
-        if len(self._answers) >= MAX_KEPT_ANSWERS:
-            self._answers.clear()
-        self._answers[looks] = answer
+        keep_bounded(self._answers, looks, answer, MAX_KEPT_ANSWERS)
 
 
 class PodClaims:
@@ -110,7 +109,7 @@ def validated(
 
 def with_known_phrase(refusal: Refusal, phrase: str) -> Refusal:
     """Return the refusal with the phrase that people look for."""
-    return replace(refusal, message=f"{phrase}: {refusal.message}")
+    return framed(refusal, f"{phrase}: ")
 
 
 def pool_problem_text(pools: Iterable[PoolOnNode]) -> str:
@@ -135,10 +134,7 @@ def _phrase(refusal: Refusal, spec: ResourceClaimSpec, classes: Mapping[str, Dev
 
 
 def _asked(spec: ResourceClaimSpec) -> Iterator[ExactDeviceRequest | DeviceSubRequest]:
-    for request in spec.devices.requests:
-        if request.exactly is not None:
-            yield request.exactly
-        yield from request.first_available
+    return (one for request in spec.devices.requests for _, one in alternatives_of(request))
 
 
 def _of_selectors(selectors: Iterable[DeviceSelector]) -> str:

@@ -4,13 +4,13 @@ from collections.abc import Container, Iterable, Iterator
 
 import msgspec
 
-from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.requirements import Requirement, Requirements, on_new_nodes
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
 from dra_scheduling.devices.indexed_slice import DevicePlacement, IndexedSlice
 from dra_scheduling.devices.pool_validity import Pool, line_up
 from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.template_devices.old_methods import OldPublished
 from dra_scheduling.template_devices.seen_devices import SeenTemplatePool
 
 Term = tuple[Requirement, ...]
@@ -24,15 +24,6 @@ class ReachableDevices(msgspec.Struct, frozen=True, kw_only=True):
     indexed_slice: IndexedSlice
     devices: int
     term: Term
-
-
-class OldPublished:
-    """Deprecated members of `Published`."""
-
-    __slots__ = ()
-    spots = OldAttribute("device_groups")
-    counts = OldAttribute("is_counted", old_arguments(piece="indexed_slice"))
-    lay = OldAttribute("pools_with", old_arguments(spots="device_groups"))
 
 
 class Published(OldPublished):

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 import msgspec
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import mask_of, members, union
@@ -137,9 +138,7 @@ def topologies(base: Requirements, terms: Sequence[Term], decided: Iterable[Requ
         boxes = _split(boxes, wanted, wanted.complement() if wanted in parted else None)
         if len(boxes) > MAX_TOPOLOGIES:
             raise TooManyReachBoxesError
-    found: dict[int, list[Requirements]] = {}
-    for box in boxes:
-        found.setdefault(mask_of(map(box.is_within, terms)), []).append(box)
+    found = grouped_by(boxes, lambda box: mask_of(map(box.is_within, terms)))
     every = [ReachBox(box=box, holding=holding) for holding, equivalent in found.items() for box in equivalent]
     return tuple(sorted(every, key=lambda one: (-one.holding.bit_count(), [*map(_text_of, _content(one.box))])))
 

@@ -10,6 +10,7 @@ from typing import TypeVar
 
 import msgspec
 
+from dra_scheduling.basics.mappings import add_amounts, largest_of
 from dra_scheduling.devices.compatibility_groups import common_groups
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey, Holder, Source, TakenDevices
@@ -18,7 +19,6 @@ from dra_scheduling.devices.partitionable_devices import CounterState
 from dra_scheduling.devices.pool_validity import Pool
 from dra_scheduling.template_devices.device_uses import DeviceUse
 
-K = TypeVar("K", bound=Hashable)
 Uses = tuple[DeviceUse, ...]
 PLANNED = {Source("plan", ""): ""}
 
@@ -58,12 +58,8 @@ class SeenDevices(TakenDevices):
     def _reserve(self, alternatives: tuple[Uses, ...], drawn: dict[CounterKey, int]) -> None:
         """Take what one candidate holds: exactly one of these will come true."""
         for name, amounts in _most(_amounts_of(uses) for uses in alternatives).items():
-            gone = self._amounts.setdefault(name, {})
-            for capacity, amount in amounts.items():
-                gone[capacity] = gone.get(capacity, 0) + amount
-        charges = _most({"": _charges_of(uses)} for uses in alternatives)
-        for key, amount in charges.get("", {}).items():
-            drawn[key] = drawn.get(key, 0) + amount
+            add_amounts(self._amounts.setdefault(name, {}), amounts.items())
+        add_amounts(drawn, largest_of(one for uses in alternatives for one in _charges_of(uses).items()).items())
         for use in (use for uses in alternatives for use in uses):
             name = use.device.device
             if use.consumed is None:
@@ -71,8 +67,7 @@ class SeenDevices(TakenDevices):
             elif name not in self.shared:
                 # A shared device draws from its counters once, whoever shares it.
                 self.shared[name] = {}
-                for key, amount in use.charge:
-                    drawn[key] = drawn.get(key, 0) + amount
+                add_amounts(drawn, use.charge)
 
 
 class SeenTemplatePool:
@@ -128,6 +123,7 @@ def _without(taken: TakenDevices, freed: frozenset[Holder]) -> TakenDevices:
 
 
 Table = dict[str, dict[str, int]]
+K = TypeVar("K", bound=Hashable)
 
 
 def _amounts_of(uses: Uses) -> Table:
@@ -142,12 +138,7 @@ def _amounts_of(uses: Uses) -> Table:
 
 
 def _charges_of(uses: Uses) -> dict[CounterKey, int]:
-    drawn: dict[CounterKey, int] = {}
-    for use in uses:
-        if use.consumed is None:
-            for key, amount in use.charge:
-                drawn[key] = drawn.get(key, 0) + amount
-    return drawn
+    return add_amounts({}, (one for use in uses if use.consumed is None for one in use.charge))
 
 
 def _most(tables: Iterable[Mapping[str, Mapping[K, int]]]) -> dict[str, dict[K, int]]:

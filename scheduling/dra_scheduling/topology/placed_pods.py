@@ -1,15 +1,15 @@
 """The pods that have a node, indexed so that a new count reads only pods that may match."""
 
-from collections.abc import Collection, Hashable, Iterable
-from typing import TypeVar
+from collections.abc import Collection, Iterable
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.pod_selectors import NamespaceLabels, PodSelector
 
-Group = TypeVar("Group", bound=Hashable)
 PodsByLabel = dict[str, dict[str, set[ObjectKey]]]
 KEPT_LABEL_KEYS = 32
 
@@ -62,14 +62,14 @@ class PlacedPods:
         """Remove a pod that was added."""
         placed = self.by_key.pop(key)
         self.nominated -= placed.is_nominated
-        _leave(self.by_node, placed.node, key)
-        _leave(self._by_namespace, key.namespace, key)
+        discard_member(self.by_node, placed.node, key)
+        discard_member(self._by_namespace, key.namespace, key)
         if key.namespace not in self._by_namespace:
             self._by_label.pop(key.namespace, None)
         labels = placed.pod.metadata.labels
         for label, by_value in self._by_label.get(key.namespace, {}).items():
             if label in labels:
-                _leave(by_value, labels[label], key)
+                discard_member(by_value, labels[label], key)
 
     def candidates(self, selector: PodSelector, namespaces: NamespaceLabels) -> Iterable[ObjectKey]:
         """Yield the pods that the selector matches, and perhaps others."""
@@ -98,7 +98,4 @@ class PlacedPods:
         return known[label]
 
 
-def _leave(groups: dict[Group, set[ObjectKey]], group: Group, key: ObjectKey) -> None:
-    groups[group].remove(key)
-    if not groups[group]:
-        del groups[group]
+keep_old_names(__name__)

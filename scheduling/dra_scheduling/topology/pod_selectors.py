@@ -5,6 +5,7 @@ from typing import Generic, TypeVar
 
 import msgspec
 
+from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
@@ -69,9 +70,7 @@ class SelectorIndex(Generic[Item]):
     def remove(self, item: Item) -> None:
         """Remove an item that is in the index."""
         for anchor in self._anchors.pop(item):
-            self._items[anchor].remove(item)
-            if not self._items[anchor]:
-                del self._items[anchor]
+            discard_member(self._items, anchor, item)
 
     def candidates(self, pod: Pod) -> list[Item]:
         """Return the items whose selectors match the pod, and perhaps others; each once, in no order."""

@@ -68,7 +68,7 @@ def find_victims(
     turn: SearchAttempt = FIRST_ATTEMPT,
     is_late: IsLate = never,
 ) -> SearchResult:
-    """Return who would have to go for the job. The cluster stays as it is; no statement may be open."""
+    """Return who would have to go for the job. The cluster stays as it is."""
     cluster, ended = occupants.cluster, frozenset[str]()
 
     def search(job: Preemptor) -> SearchResult:
@@ -123,9 +123,10 @@ class _Searches(msgspec.Struct):
             failures[rights.title] = found
         # One that took several attempts stays at its end. If it started over, two of them might never end together.
         searched = {name: one.searched for name, one in failures.items() if one.is_cut or name in self.attempt.searched}
+        parts = tuple(map(_part, failures, failures.values()))
         return SearchResult(
-            message="; ".join(f"{title}: {one.message}" for title, one in failures.items()),
-            parts=tuple(_part(title, one) for title, one in failures.items()),
+            message="; ".join(part.forms[-1] for part in parts),
+            parts=parts,
             retry_at=min((one.retry_at for one in failures.values()), default=inf),
             searched=searched if any(one.is_cut for one in failures.values()) else {},
             steps=self.steps,

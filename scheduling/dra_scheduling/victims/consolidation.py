@@ -10,6 +10,7 @@ from functools import cached_property
 from math import inf
 
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import present_class
@@ -73,9 +74,7 @@ class SpareDevices:
     def _part(self, ask: FlatRequest) -> int:
         known, criteria = self._occupants.cluster.pools.parts_asked, ask.alternative.criteria
         if criteria not in known:
-            if len(known) >= KEPT_PARTS:
-                known.clear()
-            known[criteria] = self._first_part(ask)
+            keep_bounded(known, criteria, self._first_part(ask), KEPT_PARTS)
         return known[criteria]
 
     def _first_part(self, ask: FlatRequest) -> int:

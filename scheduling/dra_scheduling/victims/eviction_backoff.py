@@ -100,6 +100,15 @@ def may_return(cluster: Cluster, pod: Pod) -> bool:
     return pod.metadata.controller is not None or cluster.jobs.membership(pod) is not None
 
 
+def was_victim(cluster: Cluster, pod: Pod, now: float) -> bool:
+    """Whether the pod's job is being evicted, or was evicted for another within an hour."""
+    if (record := cluster.eviction_records.get(record_key(cluster, pod))) is None:
+        return False
+    return bool(record.spec.under_way) or any(
+        now < seconds_of(one.time) + WINDOW_SECONDS for one in record.spec.evicted_for
+    )
+
+
 def was_evicted_for(cluster: Cluster, job: ObjectKey, other: ObjectKey, now: float) -> bool:
     """Whether a job was evicted for the other within an hour, also by way of further jobs. Both are keys of records."""
     seen, rest = {job}, [job]

@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
 from dra_scheduling.victims.lost_work import loss_of, stop_loss
@@ -190,9 +191,7 @@ def counted_units(occupants: Occupants, units: Sequence[Unit]) -> Iterator[Unit]
 
 def _each_alone(occupants: Occupants, members: Sequence[Occupant]) -> list[tuple[Occupant, ...]]:
     """Return what goes with each member that could be its job's only loss. Equal members are judged once."""
-    equal: dict[object, list[Occupant]] = {}
-    for one in members:
-        equal.setdefault((one.leaf, task_order(one.pod)), []).append(one)
+    equal = grouped_by(members, lambda one: (one.leaf, task_order(one.pod)))
     found: list[tuple[Occupant, ...]] = []
     for some in equal.values():
         for pods in _surplus(occupants, some[:1]):

@@ -102,7 +102,7 @@ Eviction = ForJob | Stranded | OnFaultyDevice | GivingWay
 
 
 def eviction_refusal(cluster: Cluster, eviction: Eviction, settings: EvictionSettings, now: float) -> str:
-    """Return why the eviction may not be carried out, empty if it may. No statement may be open."""
+    """Return why the eviction may not be carried out, empty if it may."""
     return str(eviction_obstacle(cluster, eviction, settings, now))
 
 

@@ -24,15 +24,11 @@ def evicting_nominees(cluster: Cluster, pods: Iterable[Pod]) -> frozenset[str]:
 
 @contextmanager
 def victims_staying(cluster: Cluster, nominees: Iterable[str]) -> Iterator[None]:
-    """Let the promises of these pods hold their room, but evict nobody. No statement may be open."""
+    """Let the promises of these pods hold their room, but evict nobody, in a statement around the block."""
     at = cluster.placements
-    plans = [plan for uid in sorted(nominees) if (plan := at.plan_of(uid)) is not None]
-    for plan in plans:
-        if plan.promise is not None and (terms := plan.assignment.promise) is not None:
-            idle = replace(plan.assignment, promise=replace(terms, victims=()))
-            at.set_plan(idle.pod, replace(plan, assignment=idle, promise=replace(plan.promise, assignment=idle)))
-    try:
+    with cluster.statement():
+        for plan in filter(None, map(at.plan_of, sorted(nominees))):
+            if plan.promise is not None and (terms := plan.assignment.promise) is not None:
+                idle = replace(plan.assignment, promise=replace(terms, victims=()))
+                at.set_plan(idle.pod, replace(plan, assignment=idle, promise=replace(plan.promise, assignment=idle)))
         yield
-    finally:
-        for plan in plans:
-            at.set_plan(plan.assignment.pod, plan)

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Container, Hashable, Iterable, Mapping
 from enum import IntEnum
-from functools import cached_property
+from functools import cached_property, partial
 from math import inf
 from typing import Any, NamedTuple, TypeVar
 
@@ -127,6 +127,8 @@ class Occupant:
         """Whether all that was read is still true of this pod, so that only its neighbours have changed."""
         if self.is_outdated or self.pod is not pod or self.node != node:
             return False
+        if self.attributes.state is not _state_of(self._cluster, pod):
+            return False
         if self.is_grouped:
             jobs = self._cluster.jobs
             job = jobs.job_of(pod)
@@ -223,7 +225,7 @@ class Occupant:
 
 
 class Occupants:
-    """The occupants of all nodes. Call `refresh` before a search, and read them while nobody is evicted by trial."""
+    """The occupants of all nodes. They show the cluster as it was at the last `refresh`, which may be in a trial."""
 
     standings = OldAttribute("attribute_counts")
 
@@ -264,9 +266,11 @@ class Occupants:
             self._set_time(now)
         while self._touched_groups:
             self._stale.update(one.node for one in self.cluster.holds.held_for(self._touched_groups.pop()))
-        changed = self.cluster.changes.since(self._cursor)
-        stale = {*self.on, *self.cluster.nodes} if changed is Everything.EVERYTHING else self._stale | changed
-        self._cursor, self._stale = self.cluster.changes.end, set()
+        changes = self.cluster.changes
+        if changes.start is not None and (start := changes.start.end) < changes.end:
+            changes.journal.note(partial(self._rewind, max(self._cursor, start), self._changed_since(start)))
+        stale = self._stale | self._changed_since(self._cursor)
+        self._cursor, self._stale = changes.end, set()
         if only_new is not None:
             self._stale = {node for node in stale if node not in self.on and node not in only_new}
             stale -= self._stale
@@ -309,6 +313,15 @@ class Occupants:
     def has_other_members(self, one: Occupant) -> bool:
         """Whether other members of its job are placed too."""
         return one.is_grouped and sum(map(len, self.groups.get(one.job.key, {}).values())) > 1
+
+    def _changed_since(self, cursor: int) -> frozenset[str]:
+        changed = self.cluster.changes.since(cursor)
+        return frozenset((*self.on, *self.cluster.nodes)) if changed is Everything.EVERYTHING else changed
+
+    def _rewind(self, cursor: int, tried: Iterable[str]) -> None:
+        """Outdate the nodes that were read as a trial had changed them. Its rollback leaves no entry in the log."""
+        self._cursor = cursor
+        self._stale.update(tried)
 
     def _set_time(self, now: float) -> None:
         if now < self.now:

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import is_usable
@@ -35,9 +36,7 @@ def expiry(found: Victims, now: float) -> float:
 
 def detach_seconds(cluster: Cluster, found: Victims) -> float:
     """Return how long after the `expiry` the victims' volumes are waited for."""
-    by_node: dict[str, list[Pod]] = {}
-    for one in found.assignments:
-        by_node.setdefault(one.node, []).append(one.pod)
+    by_node = grouped((one.node, one.pod) for one in found.assignments)
     return DETACH_SECONDS * any(cluster.volumes.attachments.needs_detach(node, pods) for node, pods in by_node.items())
 
 

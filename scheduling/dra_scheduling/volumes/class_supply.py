@@ -8,6 +8,7 @@ local ones, a change is logged for the nodes of its segment instead.
 from bisect import bisect_left, insort
 from collections.abc import Iterable, Iterator
 
+from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolume
@@ -126,9 +127,7 @@ class ClassSupply:
         if not segment.volumes and not segment.capacities:
             del self.segments[segment.access]
             for key, value in topology.anchors(segment.access) or UNANCHORED:
-                self._by_anchor[key][value].remove(segment)
-                if not self._by_anchor[key][value]:
-                    del self._by_anchor[key][value]
+                discard_member(self._by_anchor[key], value, segment)
 
 
 def _capacity_access(capacity: CSIStorageCapacity) -> topology.Access:

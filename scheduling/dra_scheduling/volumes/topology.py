@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 
 from dra_scheduling.basics import requirements
+from dra_scheduling.basics.mappings import discard_member
 from dra_scheduling.model.node_selectors import LabelSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import StorageClass
@@ -126,9 +127,7 @@ class AccessingNodes:
             self.labels[name] = labels
         for key, names in self._by_key.items():
             if key in before:
-                names[before[key]].remove(name)
-                if not names[before[key]]:
-                    del names[before[key]]
+                discard_member(names, before[key], name)
             if labels is not None and key in labels:
                 names.setdefault(labels[key], set()).add(name)
 

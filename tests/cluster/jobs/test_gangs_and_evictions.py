@@ -4,7 +4,7 @@ import dataclasses
 import os
 import re
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import nullcontext
 from functools import partial
 from itertools import groupby
@@ -755,9 +755,8 @@ def test_an_unhealthy_device_is_named_on_its_group_and_pod_until_it_recovers(
     assert terminating(world) == []
 
 
-def test_a_victim_goes_while_the_lost_member_ends_and_its_place_is_held_across_a_restart(
-    world: World, scheduler: RunningOperator
-) -> None:
+def add_gang_on_a_faulty_device(world: World, scheduler: RunningOperator) -> Callable[[str], None]:
+    """Run the members a and b, and taint the device of b. Return what adds another member."""
     template = {"metadata": {"labels": {"of": "gang"}}, "spec": {"containers": [{"name": "main", "image": "none"}]}}
     kind = {"apiVersion": "v1", "kind": "ReplicationController"}
     made = world.create(kind | {"metadata": {"name": "gang"}, "spec": {"replicas": 2, "template": template}})
@@ -773,14 +772,45 @@ def test_a_victim_goes_while_the_lost_member_ends_and_its_place_is_held_across_a
     add_member("a")
     add_member("b")
     assert_bound(world, "ab")
-    spare = world.gpu_node("n2", 1)
-    world.pod("x", limits={world.resource: 1}, terminationGracePeriodSeconds=600)
-    world.ended("x")
     published = world.api.get("resource.k8s.io/v1/resourceslices", f"{world.node_of('b')}-gpus-1")
     for device in published["spec"]["devices"]:
         if device["name"] in devices(world.special_claim("b")):
             device["taints"] = [{"key": "gpu.nvidia.com/xid", "effect": "NoSchedule"}]
     scheduler.wait_seen(world.api.put(published))
+    return add_member
+
+
+@pytest.mark.controlplane
+def test_nobody_is_evicted_for_a_spare_while_the_dry_run_of_one_victim_is_refused(
+    world: World, scheduler: RunningOperator
+) -> None:
+    add_gang_on_a_faulty_device(world, scheduler)
+    world.gpu_node("n2", 2)
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "low"}}
+    world.create(group | {"spec": {"minMember": 2}})
+    for name in "xy":
+        pod = manifests.pod(name, limits={world.resource: 1}, terminationGracePeriodSeconds=600)
+        world.create(pod | {"metadata": {**pod["metadata"], "annotations": {"pod-group-name": "low"}}})
+    assert_bound(world, "abxy")
+
+    with admission.refused(world, "y", "Eviction"):
+        world.api.delete(PODS, "b", namespace=world.namespace)
+        world.told("b", "BindFailed", admission.REASON)
+        assert terminating(world) == ["b"]
+
+    world.told("x", "Preempted", f"by the replacement of pod {world.namespace}/b")
+    assert terminating(world) == ["b", "x", "y"]
+    requests = path_of(BIND_REQUESTS, namespace=world.namespace)
+    wait_until(lambda: "dra-spare-" not in str(world.api.request("GET", requests)), "the promises to be deleted")
+
+
+def test_a_victim_goes_while_the_lost_member_ends_and_its_place_is_held_across_a_restart(
+    world: World, scheduler: RunningOperator
+) -> None:
+    add_member = add_gang_on_a_faulty_device(world, scheduler)
+    spare = world.gpu_node("n2", 1)
+    world.pod("x", limits={world.resource: 1}, terminationGracePeriodSeconds=600)
+    world.ended("x")
 
     world.api.delete(PODS, "b", namespace=world.namespace)
 

@@ -5,7 +5,8 @@ import yaml
 
 from dra_operating.clock import ManualClock
 from dra_operating.http import access_to
-from dra_operator.api.credentials import REFUSED_SECONDS, Access, NoAccessError, read_credentials
+from dra_operator.api.credentials import REFUSED_SECONDS, Access, NoAccessError
+from dra_operator.old_values import read_credentials
 
 
 def kubeconfig(folder: Path, user: dict[str, object]) -> Path:

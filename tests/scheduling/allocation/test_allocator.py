@@ -389,7 +389,7 @@ def test_a_search_out_of_budget_is_no_answer() -> None:
     result = world.solve(spec, budget=1)
     assert isinstance(result, Exhausted)
     assert result.steps == 1
-    assert "no answer after 1 search steps" in result.refusal.message
+    assert "no answer within the search limit" in result.refusal.message
 
 
 def test_the_ledger_is_left_as_it_was() -> None:

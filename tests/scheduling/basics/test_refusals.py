@@ -4,12 +4,14 @@ import pytest
 
 from dra_scheduling.basics.refusals import (
     ClusterEvent,
-    FoldedReason,
+    ReasonFacts,
     Refusal,
+    as_reason,
     fold,
+    framed,
     in_short,
+    joined,
     one_line,
-    without_repeated_hints,
 )
 
 
@@ -54,12 +56,15 @@ def test_a_message_is_one_line_whatever_it_quotes() -> None:
     assert one_line(fold([quoting]), 1) == f"0/1 nodes fit: on 1: {expected}"
 
 
+def with_aside(aside, text="no"):
+    facts = ReasonFacts(wordings=(f"g: {text}", f"claim c (class g): {text}"))
+    message = f"claim c (class g{aside}): {text}"
+    return Refusal(reason="R", message=message, wake=ClusterEvent.NODE, asides=(aside,), facts=facts)
+
+
 def test_a_line_has_an_aside_once() -> None:
     aside = ", selector device.driver == 'a'"
-    said = [
-        Refusal(reason="R", message=f"claim c (class g{aside}): {end}", wake=ClusterEvent.NODE, asides=(aside,))
-        for end in ("no device matches", "needs 2 free devices")
-    ]
+    said = [with_aside(aside, text) for text in ("no device matches", "needs 2 free devices")]
 
     assert one_line(fold(said), 2) == (
         f"0/2 nodes fit: on 1: claim c (class g{aside}): needs 2 free devices; "
@@ -67,16 +72,11 @@ def test_a_line_has_an_aside_once() -> None:
     )
 
 
-def test_two_asides_are_told_once_each() -> None:
-    reasons = [FoldedReason(reason="R", message="", nodes=1, asides=(aside,)) for aside in (", a", ", b")]
+@pytest.mark.parametrize("other", [", b", ", a && b"])
+def test_two_asides_are_told_once_each_also_behind_a_name(other) -> None:
+    reasons = [as_reason(framed(with_aside(aside), "NodePool p: ")) for aside in (", a", other) * 2]
 
-    assert without_repeated_hints("(x, a); (y, b); (x, a); (y, b)", reasons) == "(x, a); (y, b); (x); (y)"
-
-
-def test_an_aside_that_another_one_goes_on_from_stays_whole() -> None:
-    reasons = [FoldedReason(reason="R", message="", nodes=1, asides=(aside,)) for aside in (", a", ", a && b")]
-
-    assert without_repeated_hints("(x, a); (y, a && b); (x, a)", reasons) == "(x, a); (y, a && b); (x)"
+    assert joined(reasons).split("; ") == [f"NodePool p: claim c (class g{one}): no" for one in (", a", other, "", "")]
 
 
 @pytest.mark.parametrize(

@@ -152,7 +152,7 @@ def test_counters_are_closed_while_nobody_knows_what_a_taken_device_drew() -> No
     cluster = cluster_of(held, counters(), partitions(partition("half-0", "40Gi")), *asking("a", request()))
     (outcome,) = decide_pods(cluster).outcomes
     assert isinstance(outcome, Unschedulable)
-    assert "device gone is taken, not published" in outcome.message
+    assert "device gone is taken but no longer published" in outcome.message
     cluster.remove(ResourceClaim, held.key)
     assert list(given(cluster)) == ["a"]
 

@@ -16,6 +16,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import Everything
+from dra_scheduling.victims.occupants import Occupants
 
 
 def full(nodes: int = 1) -> Cluster:
@@ -105,10 +106,42 @@ def test_a_rollback_costs_what_was_done_however_large_the_cluster_is(nodes: int)
     assert cluster.changes.end == end
 
 
-def test_one_statement_at_a_time() -> None:
+def test_an_inner_statement_undoes_only_its_own_steps() -> None:
+    cluster = full(2)
+    with cluster.statement() as outer:
+        outer.evict(named(cluster, "runs-1"), EvictedAs.GONE)
+        with cluster.statement() as inner:
+            inner.evict(named(cluster, "runs-0"), EvictedAs.GONE)
+        assert [one.node for one in placed(cluster)] == ["n1"]
+    assert placed(cluster) == []
+
+
+@pytest.mark.parametrize("was_read", [True, False])
+def test_the_possible_victims_follow_a_trial_and_its_rollback(*, was_read: bool) -> None:
+    cluster = full(4)
+    occupants = Occupants(cluster)
+
+    def leaving() -> dict[str, bool]:
+        occupants.refresh()
+        return {one.node: one.is_leaving for one in occupants.by_uid.values()}
+
+    if was_read:
+        leaving()
+    with cluster.statement() as outer:
+        outer.assume_victim(named(cluster, "runs-0"))
+        with cluster.statement() as inner:
+            inner.evict(named(cluster, "runs-1"), EvictedAs.TERMINATING)
+            inner.evict(named(cluster, "runs-2"), EvictedAs.GONE)
+            assert leaving() == {"n0": True, "n1": True, "n3": False}
+        assert leaving() == {"n0": True, "n1": False, "n2": False, "n3": False}
+    cluster.remove(Pod, ObjectKey("default", "runs-3"))
+    assert leaving() == {"n0": False, "n1": False, "n2": False}
+
+
+def test_only_the_outermost_statement_can_be_committed() -> None:
     cluster = full()
-    with cluster.statement(), pytest.raises(ValueError, match="is open"), cluster.statement():
-        pass
+    with cluster.statement(), pytest.raises(ValueError, match="is open"), cluster.statement() as inner:
+        inner.commit()
     with cluster.statement() as again:
         assert again.evicted == ()
 

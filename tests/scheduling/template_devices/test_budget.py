@@ -48,6 +48,7 @@ def test_no_time_at_all_proves_nothing() -> None:
     assert isinstance(answer, UnfinishedSearch)
     assert answer.types == ("easy", "hopeless", "other")
     assert answer.refusal.reason == "OutOfBudget"
+    assert answer.refusal.facts.steps == f"{answer.steps} search steps"
 
 
 def test_no_time_in_the_last_type_is_not_taken_for_a_proof() -> None:

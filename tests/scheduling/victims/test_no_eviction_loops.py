@@ -6,16 +6,18 @@ from random import Random
 import pytest
 
 from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_to
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.evictions.outranked_reclaims import OutrankedReclaims
 from dra_scheduling.cycle.evictions.wasted_evictions import SHORT_RUN_SECONDS
 from dra_scheduling.model.crds.holds import CONTROLLER
 
 pytestmark = pytest.mark.slow
 
 WORLDS = int(os.environ.get("DRA_LOOP_WORLDS", "25"))
-LOSE_THEIR_PLACE = (103, 199, 283)
-"""The seeds below 300 that evict in vain. `tests/histories/test_evictions_in_vain.py` has both ways in small."""
+CONTESTED = (103, 199, 283)
+"""In these, a second job has a right to the place that the first could get by evicting."""
 
 
 def bind(world: VictimWorld) -> None:
@@ -40,7 +42,7 @@ def cycle(world: VictimWorld, pods: Json) -> list[str]:
 
 
 def play(seed: int) -> None:
-    """Assert that evictions end. An eviction in vain fails in another way, so that it alone can be expected."""
+    """Assert that evictions end, and that none is in vain."""
     random = Random(seed)
     nodes = {f"n{number}": {"gpus": 4} for number in range(random.randint(1, 3))}
     world = VictimWorld(objects_of({"nodes": nodes, "quotas": {name: random.randint(0, 4) for name in "pqr"}}))
@@ -61,18 +63,16 @@ def play(seed: int) -> None:
     rounds = [cycle(world, pods) for _ in range(20)]
     assert not any(rounds[-10:]), rounds
     assert not world.requests
-    if is_calm and world.in_vain:
-        pytest.fail(f"evicted in vain: {world.in_vain}")
+    assert not (is_calm and world.in_vain)
 
 
 @pytest.mark.sampled(every=3)
-@pytest.mark.parametrize("seed", [seed for seed in range(WORLDS) if seed not in LOSE_THEIR_PLACE])
+@pytest.mark.parametrize("seed", [seed for seed in range(WORLDS) if seed not in CONTESTED])
 def test_evictions_come_to_an_end_and_none_is_in_vain(seed: int) -> None:
     play(seed)
 
 
-@pytest.mark.xfail(strict=True, raises=pytest.fail.Exception, reason="another job takes the place of the victims")
-@pytest.mark.parametrize("seed", LOSE_THEIR_PLACE)
+@pytest.mark.parametrize("seed", CONTESTED)
 def test_none_is_in_vain_where_two_jobs_have_a_right_to_one_place(seed: int) -> None:
     play(seed)
 
@@ -90,6 +90,48 @@ def test_only_a_quota_is_reclaimed_for_a_place_that_a_higher_priority_would_take
     world.run(1)
     assert set(world.victims) == set(victims)
     assert ("Pod default/large has a higher priority" in world.says["small"]) == (not victims)
+
+
+@pytest.mark.parametrize(("gpus", "victims"), [(3, ["low"]), (4, [])])
+def test_a_job_does_not_preempt_for_a_place_above_its_fair_share_while_another_queue_would_reclaim_it(gpus, victims):
+    pods = {
+        "low": {"gpus": 3, "queue": "p", "runs": "a"},
+        "other": {"gpus": 3, "queue": "q"},
+        "high": {"gpus": gpus, "queue": "p", "priority": 1},
+    }
+    nodes = {"a": {"gpus": 4}, "b": {"gpus": 2}}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 0, "q": 0}, "pods": pods}))
+    world.run(1)
+    assert world.victims == victims
+    assert ("Pod default/other would reclaim the place" in world.says["high"]) == (not victims)
+    world.assert_settled()
+    world.ends("other")
+    world.run(60)
+    assert world.victims == ["low"]
+
+
+@pytest.mark.parametrize(("priority", "victims"), [(0, ["large", "guest"]), (1, ["large"])])
+def test_a_victim_does_not_pass_its_eviction_on_through_a_lower_job_of_its_queue(priority, victims):
+    large = {"gpus": 4, "queue": "p", "priority": priority, "moves": True, "replaces": "web"}
+    pods = {
+        "large": large | {"runs": "a"},
+        "guest": {"gpus": 4, "queue": "q", "runs": "b"},
+        "small": {"gpus": 1, "queue": "p"},
+        "owner": {"gpus": 4, "queue": "r", "selector": {"zone": "y"}},
+    }
+    nodes = {"a": {"gpus": 4, "labels": {"zone": "y"}}, "b": {"gpus": 4}}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 2, "q": 2, "r": 4}, "pods": pods}))
+    world.run(1)
+    world.run(10)
+    assert world.victims == victims
+    world.finish_evictions()
+    world.put(*objects_of({"pods": {"again": large}}))
+    world.run(70)
+    bind(world)
+    world.run(70)
+    assert world.victims == victims
+    world.run(3_600)
+    assert world.victims == ["large", "guest"]
 
 
 @pytest.mark.parametrize(("priority", "victims"), [(100, ["guest", "own"]), (9, [])])
@@ -123,3 +165,17 @@ def test_the_place_of_a_moved_pod_is_reclaimed_before_running_pods_and_counts_on
     world.run(20)
 
     assert len(world.victims[1:]) == victims
+
+
+def test_the_look_ahead_reads_only_the_first_jobs_of_a_backlog():
+    def pods_read(backlog):
+        pods = {f"w{number}": {"gpus": 8, "queue": "p"} for number in range(backlog)}
+        pods["low"] = {"gpus": 3, "queue": "p", "runs": "a"}
+        pods["other"] = {"gpus": 3, "queue": "q"}
+        nodes = {"a": {"gpus": 4}, "b": {"gpus": 2}}
+        world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": 0, "q": 0}, "pods": pods}))
+        world.run(1)
+        world.put(*objects_of({"pods": {"high": {"gpus": 4, "queue": "p", "priority": 1}}}))
+        return calls_to(lambda: world.run(1), OutrankedReclaims._has_no_place)[0]  # noqa: SLF001
+
+    assert pods_read(40) == pods_read(5) > 0

@@ -4,8 +4,9 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
-from dra_cases.victim_worlds import VictimWorld
+from dra_cases.victim_worlds import VictimWorld, spare_promises
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read, write
@@ -13,6 +14,17 @@ from dra_scheduling.wire import read, write
 RESTARTS = ("never", "stored", "replayed")
 OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "s", "uid": "uid-s", "controller": True}
 MEMBER = {"gpus": 1, "group": "g", "priority": 50, "metadata": {"ownerReferences": [OWNER]}}
+
+
+def _evictions(decisions: list[Decisions]) -> list[tuple[str, list[str]]]:
+    """Return the reason and the pods of each eviction that is for no waiting pod."""
+    found = []
+    for made in decisions:
+        found += [
+            (f"{one.reason} for {one.spare_for}", [pod.name for pod in one.victims]) for one in spare_promises(made)
+        ]
+        found += [(f"{one.cause}: {one.message}", [pod.key.name for pod in one.pods]) for one in made.stale]
+    return found
 
 
 class RestartedWorld(VictimWorld):
@@ -32,12 +44,12 @@ class RestartedWorld(VictimWorld):
             self.restart([*self.hold_sets(), *(read(write(one)) for one in self.objects)])
         end = self.now + seconds
         found += self.run()
-        while (due := self.scheduler.next_time()) is not None and due <= end and not any(one.stale for one in found):
+        while (due := self.scheduler.next_time()) is not None and due <= end and not _evictions(found):
             found += self.run(due - self.now)
-        gangs = [gang for one in found for gang in one.stale]
-        self.now = self.now if gangs else end
-        self.reasons += [f"{gang.cause}: {gang.message}" for gang in gangs]
-        return [pod.metadata.name for gang in gangs for pod in gang.pods]
+        evictions = _evictions(found)
+        self.now = self.now if evictions else end
+        self.reasons += [reason for reason, _ in evictions]
+        return [name for _, names in evictions for name in names]
 
     def pod(self, name: str) -> Pod:
         """Return a pod."""

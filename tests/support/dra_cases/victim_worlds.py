@@ -13,7 +13,7 @@ from dra_cases.recount import assert_charges
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
-from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.metadata.claim_releases import ClaimRelease
 from dra_scheduling.model.pods import Pod
@@ -21,6 +21,11 @@ from dra_scheduling.wire import KubernetesObject
 
 MOST_ROUNDS = 12
 QUIET_SECONDS = 10
+
+
+def spare_promises(decisions: Decisions) -> list[BindPromise]:
+    """Return the promises that are for no waiting pod."""
+    return [one.promise for group in decisions.promises for one in group.members if one.promise.spare_for]
 
 
 class VictimWorld(Loop):
@@ -62,7 +67,8 @@ class VictimWorld(Loop):
         found = []
         for decisions in self.due():
             found.append(decisions)
-            self.victims += [one.name for one in decisions.victims]
+            of_spares = {victim for promise in spare_promises(decisions) for victim in promise.victims}
+            self.victims += [one.name for one in decisions.victims if one not in of_spares]
             self.releases += [each for one in decisions.releases for each in one.claims]
             self.says |= {one.pod.metadata.name: one.message for one in decisions.conditions}
             self.stranded += [pod.metadata.name for gang in decisions.stale for pod in gang.pods]

@@ -8,7 +8,8 @@ from multiprocessing import get_context
 
 from dra_histories.autoscaler import FIRST_AUTOSCALED
 from dra_histories.checker import events as ev
-from dra_histories.checker.invariants import INVARIANTS
+from dra_histories.checker.invariants import EXPECTED, INVARIANTS
+from dra_histories.checker.waits import account
 from dra_histories.failed_starts import FIRST_UNLUCKY
 from dra_histories.failures import CRASH, judged
 from dra_histories.foreign_plans import FIRST_FOREIGN
@@ -20,13 +21,13 @@ from dra_histories.slow_plans import FIRST_SLOW
 PROGRESS_EVERY = 500
 
 
-def summary(seed: int) -> tuple[list[ev.Violation], Counter]:
-    began = time.process_time()
-    history, found = judged(plan_of(seed))
+def summary(seed: int) -> tuple[list[ev.Violation], Counter, Counter]:
+    began, waited = time.process_time(), Counter()
+    history, found = judged(plan_of(seed), waited)
     counts = Counter(one.reason for _, one in history if isinstance(one, ev.Evicted))
     counts["hours"] = history[-1][0] / 3600 if history else 0
     counts["CPU-seconds"] = time.process_time() - began
-    return found, counts
+    return found, counts, waited
 
 
 def with_mixed(seeds: range) -> Iterator[int]:
@@ -52,10 +53,11 @@ def with_mixed(seeds: range) -> Iterator[int]:
 def run(asked: range, workers: int | None) -> int:
     seeds = list(with_mixed(asked))
     failed: dict[str, list[int]] = {name: [] for name in (*INVARIANTS, CRASH)}
-    totals = Counter()
+    totals, all_waited = Counter(), Counter()
     with ProcessPoolExecutor(workers, get_context("spawn")) as pool:
-        for seed, (found, counts) in zip(seeds, pool.map(summary, seeds, chunksize=10), strict=True):
+        for seed, (found, counts, waited) in zip(seeds, pool.map(summary, seeds, chunksize=10), strict=True):
             totals.update(counts)
+            all_waited.update(waited)
             for one in found:
                 failed[one.invariant].append(seed)
                 if len(failed[one.invariant]) <= 10:
@@ -63,7 +65,9 @@ def run(asked: range, workers: int | None) -> int:
             if (following := seed + 1) % PROGRESS_EVERY == 0 and following in asked:
                 print(f"still to play: FIRST={following} HISTORIES={asked.stop - following}", flush=True)
     for name, some in failed.items():
-        print(f"{len(some):6} {name:8} {INVARIANTS.get(name, 'nothing raises an exception')}")
-    bad = {seed for some in failed.values() for seed in some}
+        known = " (expected to fail)" * (name in EXPECTED)
+        print(f"{len(some):6} {name:8} {INVARIANTS.get(name, 'nothing raises an exception')}{known}")
+    print(account(all_waited))
+    bad = {seed for name in failed.keys() - EXPECTED for seed in failed[name]}
     print(f"{len(bad)} of {len(seeds)} histories fail;", ", ".join(f"{n:.0f} {k}" for k, n in sorted(totals.items())))
     return int(bool(bad))

@@ -1,6 +1,7 @@
 """Finds what a plan breaks, makes the plan as small as that allows, and tells its history."""
 
 import traceback
+from collections import Counter
 from collections.abc import Iterator
 from itertools import groupby
 
@@ -13,12 +14,12 @@ CRASH = "crash"
 MOST_LINES = 70
 
 
-def judged(plan: Plan) -> tuple[ev.History, list[ev.Violation]]:
+def judged(plan: Plan, waited: Counter | None = None) -> tuple[ev.History, list[ev.Violation]]:
     try:
         history = play(plan)
     except Exception:  # noqa: BLE001  one history is not to end a long run
         return [], [ev.Violation(CRASH, 0, traceback.format_exc(limit=-4).strip())]
-    return history, violations(history)
+    return history, violations(history, waited)
 
 
 def shrunk(plan: Plan, invariant: str) -> Plan:
@@ -102,9 +103,8 @@ def told(event: ev.Event) -> str:
         case ev.Evicted():
             return f"{event.pod} ({event.reason}{event.preemptor and ' for '}{event.preemptor})"
         case ev.Held():
-            return " ".join(
-                [*(f"{node}:{'+'.join(pods[:1])}" for node, pods in event.reserved), *["places"] * event.has_others]
-            )
+            reserved = (f"{node}:{'+'.join(pods[:1])}" for node, pods in event.reserved)
+            return " ".join([*reserved, *(f"{one.node}:place({one.gpus:g})" for one in event.places)])
         case ev.Acted():
             return f"{event.verb} {event.target}"
         case _:

@@ -12,7 +12,7 @@ from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_cli.simulation.evictions import SimulatedEvictions
 from dra_cli.simulation.node_life_cycle import SimulatedNodes
-from dra_histories.checker.events import IN_QUEUES
+from dra_histories.checker.events import IN_QUEUES, Place
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import DRIVER, FAULT, GPU, MIG
 from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
@@ -134,6 +134,15 @@ class Stage(SimulatedCluster):
         return tuple(
             (one.node if one.kind == "reservation" else IN_QUEUES + min(pods, default=""), pods) for one, pods in found
         )
+
+    def places(self) -> tuple[Place, ...]:
+        """Return the holds that are no reservations."""
+        holds = (one for one in getattr(self.cluster, "holds", ()) if one.kind not in RESERVATIONS)
+        found = (
+            Place(one.node, one.charge.queue, one.charge.amounts.get("gpu", 0) / 1e9) if one.charge else Place(one.node)
+            for one in holds
+        )
+        return tuple(sorted(found))
 
     def hold_kinds(self) -> set[str]:
         return {one.kind for one in getattr(self.cluster, "holds", ())}

@@ -216,7 +216,7 @@ class World:
 
     def _note_holds(self) -> None:
         kinds = self.stage.hold_kinds()
-        held = ev.Held(self.stage.reserved() if kinds & RESERVATIONS else (), bool(kinds - RESERVATIONS))
+        held = ev.Held(self.stage.reserved() if kinds & RESERVATIONS else (), self.stage.places())
         time, last = self.history[-1]
         if held != self._held and time == self.now and isinstance(last, ev.Held):
             # What is held for no time keeps nobody out.

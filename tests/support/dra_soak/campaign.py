@@ -16,6 +16,8 @@ from math import inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
+from dra_histories.checker.invariants import EXPECTED
+from dra_histories.checker.waits import account
 from dra_soak.checker.soak_checker import INVARIANTS
 from dra_soak.plans import soak_plan
 from dra_soak.planted import PLANTED
@@ -41,7 +43,7 @@ def play_seed(seed: int, plant: str | None = None, on_change=None) -> Outcome:
             outcome = play(soak_plan(seed), on_change)
     except (Exception, _HungError):  # noqa: BLE001  one seed is not to end a long run
         outcome = Outcome(
-            seed, ev.Violation("crash", 0, traceback.format_exc(limit=-6).strip()), Counter(), 0, 0, [], []
+            seed, ev.Violation("crash", 0, traceback.format_exc(limit=-6).strip()), Counter(), 0, 0, [], [], Counter()
         )
     outcome.counts["CPU seconds"] = time.process_time() - began
     return outcome
@@ -62,7 +64,7 @@ def tell(seed: int, plant: str | None, trace: str | None) -> int:
     print(*(f"{name}={value}" for name, value in plan.settings), f"machines={plan.machines} sharing={plan.sharing}")
     print(f"storage={plan.storage} sources={ {one.name: one.source for one in plan.wishes if one.source} }")
     print(*sorted(changes + story(outcome.history), key=lambda line: float(line.partition("s")[0])), sep="\n")
-    print(_counted(outcome.counts), f"digest {outcome.digest:08x}", sep="\n")
+    print(_counted(outcome.counts), account(outcome.waited), f"digest {outcome.digest:08x}", sep="\n")
     print(_verdict(outcome) if outcome.violation else "all invariants hold")
     return int(bool(outcome.violation))
 
@@ -70,7 +72,8 @@ def tell(seed: int, plant: str | None, trace: str | None) -> int:
 class Campaign:
     def __init__(self, limits: Limits, workers: int, plant: str | None) -> None:
         self._limits, self._workers, self._plant = limits, workers, plant
-        self._counts, self._failed = Counter(), {name: [] for name in INVARIANTS}
+        self._counts, self._failed = Counter(), {name: [] for name in INVARIANTS if name not in EXPECTED}
+        self._waited = Counter()
         self._seeds, self._longest_to_rest = 0, 0.0
 
     def run(self) -> int:
@@ -84,7 +87,7 @@ class Campaign:
             if time.monotonic() >= shown + PROGRESS_SECONDS:
                 shown = time.monotonic()
                 print(f"{(shown - began) / 60:6.1f} min: {self._progress()}", flush=True)
-        print(f"\n{_counted(self._counts)}\n")
+        print(f"\n{_counted(self._counts)}\n\n{account(self._waited)}\n")
         for name, seeds in self._failed.items():
             listed = f": seeds {' '.join(map(str, seeds[:20]))}{' ...' * bool(seeds[20:])}" if seeds else ""
             print(f"{len(seeds):6} {name:8} {INVARIANTS[name]}{listed}")
@@ -96,6 +99,7 @@ class Campaign:
     def _add(self, outcome: Outcome) -> None:
         self._seeds += 1
         self._counts.update(outcome.counts)
+        self._waited.update(outcome.waited)
         if outcome.violation is None:
             self._longest_to_rest = max(self._longest_to_rest, outcome.seconds_to_rest)
             return

@@ -13,7 +13,9 @@ CONTAINERS = (dict, list, set, frozenset, tuple, deque)
 
 def census(root: object, without: Container[str] = ()) -> Counter[str]:
     """Return the entries of all containers that can be reached, by `Class.attribute`, and each metric's series."""
-    counts = Counter({f"metric {one.name}": len(one.samples) for one in REGISTRY.collect()})
+    # Each series of a counter has a second sample, with the time of its creation.
+    samples = ((one.name, sample.name) for one in REGISTRY.collect() for sample in one.samples)
+    counts = Counter(f"metric {metric}" for metric, sample in samples if sample != f"{metric}_created")
     seen: dict[int, object] = {}
     waiting = deque([("", root)])
     while waiting:

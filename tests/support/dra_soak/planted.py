@@ -186,6 +186,11 @@ PLANTED = {
         {"dra_scheduling.cycle.attempts.job_attempts.JobAttempts._may_evict": _nothing},
         FIRST_MIXED,
     ),
+    "quota-only": Plant(
+        "a job reclaims only within its quota",
+        {"dra_scheduling.queues.fair_shares.ShareTable.fair_share": lambda table, queue: table.deserved(queue)},
+        FIRST_MIXED,
+    ),
     "last-retry": Plant(
         "a Job is taken to survive every eviction",
         {"dra_scheduling.jobs.families.built_in._backoff_limit": lambda _: inf},

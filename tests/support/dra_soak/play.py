@@ -55,6 +55,8 @@ class Outcome(NamedTuple):
     history: ev.History
     log: list[str]
     """The last lines of both replicas."""
+    waited: Counter
+    """The seconds that jobs have waited, by verdict."""
 
 
 def play(plan: SoakPlan, on_change: Callable | None = None) -> Outcome:
@@ -78,10 +80,9 @@ class _Game:
             server.serve(KINDS_OF_SOURCES[source])
         stored = Stored(server, self._loop.wall_time)
         self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing)
-        self._world.books.confined = {*(plan.storage.workloads if plan.storage else ()), *plan.refused}
         self._checker = SoakChecker(self._world, self._counts, dict(plan.settings))
         if plan.is_mixed:
-            self._checker.judge_waits(plan.machines)
+            self._checker.judge_waits(plan.machines, plan.refused, plan.storage)
         if on_change:
             server.store.listeners.append(lambda change: on_change(self._loop.now, change))
         if plan.rival:
@@ -167,4 +168,7 @@ class _Game:
         counts.update(f"step: {one.verb}" for one in self._plan.steps if one.time <= end)
         counts["hours"] = end / 3600
         log = sorted((line for one in self._storms.replicas for line in one.log), key=lambda line: float(line[:12]))
-        return Outcome(self._plan.seed, violation, counts, self._seconds_to_rest, self._network.digest, history, log)
+        waited = self._checker.waiting.waited if self._checker.waiting else Counter()
+        return Outcome(
+            self._plan.seed, violation, counts, self._seconds_to_rest, self._network.digest, history, log, waited
+        )

@@ -29,10 +29,11 @@ from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.eviction_events import PREEMPTED, preempted_by
+from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
+from dra_scheduling.model.eviction_events import PREEMPTED, preempted_by, preempted_for_spare
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.claim_releases import releases_of
+from dra_scheduling.model.metadata.revocations import announced_terms
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
@@ -79,12 +80,16 @@ class EventReport:
         self._recorder.report(normal(pod, cause.value, message))
 
     def evicted(self, request: BindRequest, pod: Pod, victim: Pod, reason: str) -> None:
-        """Record the eviction, and an Event on both pods."""
+        """Record the eviction, and an Event on both pods. A replacement that is yet to be created has no UID."""
         why = f"on node {request.spec.selected_node} (reason: {reason})"
-        message = preempted_by(pod, request.spec.selected_node, reason)
+        exists = bool(pod.metadata.uid)
+        message = (
+            preempted_by(pod, request.spec.selected_node, reason) if exists else preempted_for_spare(pod.key, reason)
+        )
         record_eviction(victim, reason, message, pod.key)
         self._recorder.report(evicted(victim, EventType.NORMAL, PREEMPTED, message))
-        self._recorder.report(normal(pod, PREEMPTING, f"Evicted pod {victim.key} to run {why}"))
+        if exists:
+            self._recorder.report(normal(pod, PREEMPTING, f"Evicted pod {victim.key} to run {why}"))
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
         """Report why the pod is not on its node."""
@@ -195,6 +200,9 @@ class BinderRole:
         """Pass an object on."""
         if isinstance(value, BindRequest):
             self._terms.see(value)
+            if not value.phase and not value.pod_uid and announced_terms(value):
+                status = BindRequestStatus(phase=SUCCEEDED, observed_generation=value.metadata.generation)
+                self._successes.submit(value, status)
         self._binding.changed(value)
         if isinstance(value, Pod) and releases_of(value):
             self._releases.add(value.key)

@@ -19,7 +19,7 @@ from dra_operator.concurrency import Slots
 from dra_operator.host import monotonic
 from dra_operator.watch.desired_state import DesiredState
 from dra_operator.watch.writer import Writer
-from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
+from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 
 WRITERS = 8
@@ -37,7 +37,7 @@ class _Success(NamedTuple):
 
     def is_news_to(self, request: BindRequest) -> bool:
         meant = (self.uid, self.status.observed_generation)
-        return meant == (request.metadata.uid, request.metadata.generation) and not request.has_ended
+        return meant == (request.metadata.uid, request.metadata.generation) and request.phase not in {SUCCEEDED, FAILED}
 
 
 @dataclass(eq=False)

@@ -6,6 +6,7 @@ from collections.abc import Set as AbstractSet
 from contextlib import AbstractContextManager, contextmanager
 
 from dra_operator.concurrency import Slot, wait_at_most
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.model.ids import ObjectKey
 
 
@@ -68,9 +69,7 @@ class ChangeHub:
             yield SlotChange(happened, self._waiting, slot)
         finally:
             for key in names:
-                del self._happened[key][happened]
-                if not self._happened[key]:
-                    del self._happened[key]
+                remove_member(self._happened, key, happened)
 
 
 class SlotChanges:

@@ -34,8 +34,7 @@ class NodeBoot:
 
     async def reconcile(self, claim: NodeClaim, behaviour: Behaviour) -> float:
         """Take the next step for the node of a NodeClaim. Raises `ApiError`."""
-        launched = claim.condition(LAUNCHED)
-        if claim.metadata.is_deleting or launched is None or not launched.is_true:
+        if claim.metadata.is_deleting or not claim.holds(LAUNCHED):
             return 0.0
         node = self.index.node(claim.name)
         return await (self._come_up(claim, behaviour) if node is None else self._show_ready(claim, node, behaviour))
@@ -46,8 +45,7 @@ class NodeBoot:
             self.pauses.end((claim.metadata.uid, phase))
 
     async def _come_up(self, claim: NodeClaim, behaviour: Behaviour) -> float:
-        registered = claim.condition(REGISTERED)
-        if "register" in behaviour.never or (registered is not None and registered.is_true):
+        if "register" in behaviour.never or claim.holds(REGISTERED):
             # A node that was there and is gone was taken away: no kubelet brings it back.
             return 0.0
         left = self.pauses.left((claim.metadata.uid, "register"), behaviour.registration_delay)

@@ -17,6 +17,7 @@ from dra_operator.metrics import NODECLAIM_STEPS
 from dra_operator.rate_limiting import Clock
 from dra_operator.roles.nodeclaims.writer import Blocked, StepWriter
 from dra_operator.watch.freshness import Freshness, on_node
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.instancetypes import InstanceType
@@ -133,9 +134,7 @@ class Stepper:
     def _report_once(self, value: KubernetesObject, uid: str, notice: Notice) -> None:
         if (uid, notice.reason) in self._reported:
             return
-        if len(self._reported) >= MOST_REMEMBERED:
-            self._reported.clear()
-        self._reported[uid, notice.reason] = None
+        keep_bounded(self._reported, (uid, notice.reason), None, MOST_REMEMBERED)
         self._report(value, notice)
 
     def _report(self, value: KubernetesObject, notice: Notice) -> None:

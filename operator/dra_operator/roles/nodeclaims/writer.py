@@ -18,6 +18,7 @@ from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api.object_requests import as_seen, delete_if_there, get_or_none, patch_as_seen, path_of
 from dra_operator.api_resources import BY_KIND, NODES
 from dra_operator.rate_limiting import Clock
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.instancetypes.status import VALID as TYPE_IS_VALID
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus
@@ -198,10 +199,7 @@ class StepWriter:
     def _refused(self, uid: str, before: Blocked | None, error: ThrottledError | UnclearError) -> Blocked:
         times = 1 if before is None else before.times + 1
         pause = EVICTIONS.pause(error, times)
-        if len(self._blocked) >= MOST_REMEMBERED:
-            self._blocked.clear()
-        found = self._blocked[uid] = Blocked(str(error), times, self._clock() + pause)
-        return found
+        return keep_bounded(self._blocked, uid, Blocked(str(error), times, self._clock() + pause), MOST_REMEMBERED)
 
 
 def _node_patch(node: Mapping[str, Any], step: ChangeNode) -> Json | None:

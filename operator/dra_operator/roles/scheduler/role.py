@@ -229,7 +229,7 @@ class SchedulerRole:
         if isinstance(value, BindRequest):
             self._requests.changed(value)
             if is_withdrawn(value):
-                self._bind_request_gone(value)
+                self._thread.removed(value)
                 return
         self._thread.changed(value)
         self._status.changed(value)
@@ -374,12 +374,12 @@ class SchedulerRole:
             self._status.decided(outcome, unmarked, reasons.get(outcome.pod.metadata.uid, UNSCHEDULABLE))
         for promised in decisions.withdrawn_promises:
             self._requests.withdraw(promised)
+        ended = partial(self._bind_request_written, decision=decisions.number)
         for group in (*decisions.bind_groups, *decisions.promises):
             if self._plain.takes(group):
-                self._requests.supersede(group.members[0].pod)
-                self._plain.submit(group.members[0], self._term.of_decisions())
+                self._plain.submit(group.members[0], self._term.of_decisions(), ended)
             else:
-                self._requests.submit(group, self._term.of_decisions())
+                self._requests.submit(group, self._term.of_decisions(), ended)
         for order in decisions.node_claims:
             self._orders.submit(order)
         for claim in decisions.withdrawn:
@@ -395,8 +395,8 @@ class SchedulerRole:
     def _observe(self, event: Event) -> None:
         self._thread.inbox.put(event)
 
-    def _bind_request_written(self, pod: Pod, result: WriteResult) -> None:
-        self._observe(BindRequestWrite(pod.key, pod.metadata.uid, result))
+    def _bind_request_written(self, pod: Pod, result: WriteResult, decision: int = 0) -> None:
+        self._observe(BindRequestWrite(pod.key, pod.metadata.uid, result, decision))
 
     def _node_claim_written(self, order: NodeClaimOrder, result: WriteResult) -> None:
         if result is WriteResult.DONE:

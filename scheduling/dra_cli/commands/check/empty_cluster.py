@@ -17,7 +17,7 @@ from dra_scheduling.basics.requirements import ZONE_LABEL
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import plugin_refusals
-from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
+from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.nodes.nomination_messages import combine
 from dra_scheduling.cycle.pending.job_order import in_job_order
@@ -71,8 +71,7 @@ class EmptyCluster:
     def _class_or_refusal(self, pod: Pod) -> PodClass | Refusal:
         # The pod's queue may be that of its group, which only a pod of the cluster has.
         self.cluster.apply(alone := _without_affinity(pod))
-        resolved = usable_claims(self.cluster, alone)
-        return resolved if isinstance(resolved, Refusal) else class_of(self.cluster, alone, resolved)
+        return present_class(self.cluster, alone)
 
     def limit_remarks(self, pod: Pod) -> Remarks:
         """Yield a warning if the pod alone is more than its queue may hold."""

@@ -9,7 +9,7 @@ from functools import lru_cache
 
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_cli.emulation.workload_pods import Workload
-from dra_cli.manifests.names_and_uids import mapping_of
+from dra_cli.manifests.names_and_uids import annotations_of
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
@@ -58,7 +58,7 @@ def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
 
 def misplaced_share_remarks(meta: ObjectMeta, templates: Iterable[Mapping[str, object]]) -> Remarks:
     """Yield the annotations that ask for a GPU on a workload, if none of its pod templates has one."""
-    if any(is_gpu_request(str(key)) for one in templates for key in _annotations(one)):
+    if any(is_gpu_request(str(key)) for one in templates for key in annotations_of(one)):
         return
     for key, value in meta.annotations.items():
         if value and is_gpu_request(key):
@@ -69,12 +69,8 @@ def uncounted_share_remarks(workload: Workload) -> Remarks:
     """Yield the templates with a fraction that Kueue will not count. Of a Deployment it admits the pods themselves."""
     is_admitted_whole = QUEUE_NAME_LABEL in workload.metadata.labels and workload.kind != DEPLOYMENT.kind
     for template in workload.templates if is_admitted_whole else ():
-        if any(map(_annotations(template.raw).get, FRACTION_ANNOTATIONS)):
+        if any(map(annotations_of(template.raw).get, FRACTION_ANNOTATIONS)):
             yield warning(f"{template.path.removesuffix('.spec')}.metadata.annotations", UNCOUNTED_FRACTION)
-
-
-def _annotations(template: Mapping[str, object]) -> Mapping[str, object]:
-    return mapping_of(mapping_of(template.get("metadata")).get("annotations"))
 
 
 def time_remarks(meta: ObjectMeta) -> Remarks:

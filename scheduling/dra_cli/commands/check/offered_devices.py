@@ -8,9 +8,9 @@ import msgspec
 
 from dra_cli.commands.check.findings import Remarks, warning
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.mappings import largest_of
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.indexed_slice import IndexedSlice
-from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import DeviceSelector, ResourceSlice
 from kube_cel import CompileError, Program, compile_selector
 
@@ -50,9 +50,7 @@ class OfferedDevices:
 
     def __init__(self, slices: Iterable[ResourceSlice], features: Features = DEFAULT_FEATURES) -> None:
         indexed = [IndexedSlice(value, features) for value in slices]
-        newest: dict[PoolKey, int] = {}
-        for one in indexed:
-            newest[one.key] = max(newest.get(one.key, 0), one.content.spec.pool.generation)
+        newest = largest_of((one.key, one.content.spec.pool.generation) for one in indexed)
         self._slices = tuple(one for one in indexed if one.content.spec.pool.generation == newest[one.key])
         self.everything = DeviceSelection.of(indexed_slice.everything for indexed_slice in self._slices)
         self._narrowed: dict[tuple[DeviceSelection, Program], DeviceSelection] = {}

@@ -19,7 +19,7 @@ from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.allocation.claims.requests import parse_claim
 from dra_scheduling.allocation.claims.validation import INVALID_CLAIM
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.refusals import Refusal, fold, one_line, without_repeated_hints
+from dra_scheduling.basics.refusals import Refusal, as_reason, fold, one_line, with_asides_once
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices import PoolIndex
@@ -162,9 +162,9 @@ def _against(of_nodes: Iterable[Refusal | None], of_types: Iterable[tuple[str, R
         if refusal is None:
             return ""
         of_pools.append((RefusalSource(NODE_POOL, pool) if pool else RefusalSource("instance types"), refusal))
-    nodes, types = fold(refusals), [one for refusal in merge(of_pools) for one in fold([refusal])]
+    nodes, types = fold(refusals), map(as_reason, merge(of_pools))
     texts = [one_line(nodes, len(refusals))] if refusals else []
-    return without_repeated_hints("; ".join((*texts, *(one.message for one in types))), (*nodes, *types))
+    return "; ".join((*texts, *(one.message for one in with_asides_once(types, nodes))))
 
 
 def _named_nodes(slices: tuple[ResourceSlice, ...]) -> Iterator[Node]:

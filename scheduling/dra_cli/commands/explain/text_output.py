@@ -1,6 +1,6 @@
 """An explanation for people: its summary in a few lines, and its tables."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
@@ -10,13 +10,13 @@ from dra_cli.reports.explain.held_devices import held_table
 from dra_cli.reports.explain.hold_rows import holds_table
 from dra_cli.reports.explain.job_rows import job_blocks
 from dra_cli.reports.explain.node_rows import NodeGroup, ResourceServer, group_title
-from dra_cli.reports.explain.request_counts import COUNT_HEADERS, RequestCount, count_cells, without_requests
+from dra_cli.reports.explain.request_counts import COUNT_HEADERS, RequestCount, count_cells, wording_below
 from dra_cli.reports.explain.score_rows import score_blocks
 from dra_cli.reports.explain.wait_summary import WaitSummary
 from dra_cli.reports.instance_type_tables import reasons_text, supply_blocks
 from dra_cli.reports.volume_claims import volumes_table
 from dra_cli.terminal.output import Block, Paragraph, Table, paragraph
-from dra_scheduling.basics.refusals import one_line, without_steps
+from dra_scheduling.basics.refusals import one_line
 from dra_scheduling.basics.resources import amount_text
 
 MOST_SHOWN = 20
@@ -57,17 +57,13 @@ def detail_blocks(explanation: Explanation, named: Callable[[str], str] = str) -
     `named` puts workloads in place of the PodGroups that were derived from them.
     """
     job, fits = explanation.job, any(group.fits for group in explanation.nodes)
-    requests = next((one.view.requests for one in explanation.nodes if one.view.requests), ())
     blocks: list[Block] = [
         *explanation.ignored,
         *([] if job is None else [*job_blocks(job, has_verdicts=fits), *explanation.queues.blocks]),
-        *(_refusals(explanation) if explanation.reasons else _verdicts(explanation, requests)),
+        *(_refusals(explanation) if explanation.reasons else _verdicts(explanation)),
         *([] if explanation.source is None else [str(explanation.source)]),
     ]
-    unfinished = explanation.unfinished
-    return [
-        _tidied(one, lambda text: without_steps(named(without_requests(text, requests)), unfinished)) for one in blocks
-    ]
+    return [_tidied(one, named) for one in blocks]
 
 
 def _refusals(explanation: Explanation) -> list[Block]:
@@ -75,10 +71,11 @@ def _refusals(explanation: Explanation) -> list[Block]:
     return [holds_table(explanation.holds), volumes_table(explanation.volumes), reasons]
 
 
-def _verdicts(explanation: Explanation, requests: Sequence[RequestCount]) -> list[Block]:
-    shown = explanation.nodes[:MOST_SHOWN]
+def _verdicts(explanation: Explanation) -> list[Block]:
+    requests = next((one.view.requests for one in explanation.nodes if one.view.requests), ())
+    shown, wording = explanation.nodes[:MOST_SHOWN], wording_below(requests)
     fits = "would take the pod without its gang" if explanation.job and explanation.job.gang else "takes the pod"
-    verdicts = tuple((_called(group), reasons_text(group.reasons) or fits) for group in shown)
+    verdicts = tuple((_called(group), reasons_text(group.reasons, wording) or fits) for group in shown)
     served = tuple(row for group in shown for row in _served_rows(group))
     counts = tuple((_called(group), *count_cells(count)) for group in shown for count in group.view.requests)
     blocks: list[Block] = [
@@ -100,7 +97,7 @@ def _verdicts(explanation: Explanation, requests: Sequence[RequestCount]) -> lis
     blocks += score_blocks(explanation.scores)
     if (miss := explanation.nearest_miss) is not None:
         blocks.append(f"Nearest miss: {miss.node}")
-    return blocks if explanation.supply is None else [*blocks, *supply_blocks(explanation.supply)]
+    return blocks if explanation.supply is None else [*blocks, *supply_blocks(explanation.supply, wording)]
 
 
 def _asked(count: RequestCount) -> str:
@@ -110,7 +107,7 @@ def _asked(count: RequestCount) -> str:
 
 
 def _tidied(block: Block, short: Callable[[str], str]) -> Block:
-    """Return the block with shorter messages, and a table without the columns that are empty."""
+    """Return the block with shorter names, and a table without the columns that are empty."""
     if isinstance(block, str):
         return paragraph(map(short, block.split("\n"))) if isinstance(block, Paragraph) else short(block)
     used = [number for number in range(len(block.headers)) if any(row[number] not in {"", "-"} for row in block.rows)]

@@ -172,12 +172,9 @@ def refusal_when_idle(cluster: Cluster, pod: Pod, effort: int) -> Unschedulable 
     # No eviction frees room that is promised.
     if needs_others or placements.promised():
         return None
-    holds = list(cluster.holds)
-    cluster.holds.lift(holds)
-    try:
+    with cluster.statement():
+        cluster.holds.lift(list(cluster.holds))
         refusal = trial.placement(Room("", _jobs_on(trial, list(cluster.nodes))).change).refusal
-    finally:
-        cluster.holds.put(*holds)
     return refusal if isinstance(refusal, Unschedulable) else None
 
 

@@ -22,6 +22,7 @@ from dra_cli.reports.instance_type_views import ProvisioningExplanation, explain
 from dra_cli.reports.queue_tables import QueueReport, queue_report
 from dra_cli.reports.simulation_result import Simulation
 from dra_cli.reports.volume_claims import VolumeRow, volume_rows
+from dra_scheduling.basics.old_wording import OldExplanation
 from dra_scheduling.basics.refusals import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -57,7 +58,7 @@ class NearestMiss(msgspec.Struct, frozen=True, kw_only=True):
     changes: tuple[str, ...]
 
 
-class Explanation(msgspec.Struct, frozen=True, kw_only=True):
+class Explanation(msgspec.Struct, OldExplanation, frozen=True, kw_only=True):
     """The refusals of a pod as such, and those of every node, at the moment when the pod is decided.
 
     `outcome` is what became of the pod in the end, in words. There is no nearest miss where a node takes the pod.
@@ -86,15 +87,6 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
     def remedies(self) -> list[str]:
         """What would lift `reasons`, as far as it is known."""
         return [POD_REMEDIES[one.reason] for one in self.reasons if one.reason in POD_REMEDIES]
-
-    @property
-    def unfinished(self) -> list[Refusal]:
-        """The refusals of searches that have run out of steps, on nodes and on nodes to be."""
-        supply = self.supply or ProvisioningExplanation()
-        of_nodes = (each for one in self.nodes for each in one.view.refusals)
-        of_types = (each for one in supply.groups for each in one.view.refusals)
-        every = (*of_nodes, *of_types, *(one.refusal for one in supply.hosts), *supply.refusals)
-        return [one for one in every if one and one.facts.steps]
 
 
 class Listener:
@@ -264,19 +256,8 @@ def _of_nodes(kept: ExplainCache, pod: Pod, *, is_scored: bool) -> Explanation:
         nearest_miss=_nearest_miss(cluster, pod_class, groups),
         volumes=volumes,
         domains=tuple(term_domains(cluster, pod_class)),
-        scores=_scores(cluster, pod, pod_class) if is_scored and groups and groups[0].fits else (),
+        scores=score_groups(cluster, pod_class) if is_scored and groups and groups[0].fits else (),
     )
-
-
-def _scores(cluster: Cluster, pod: Pod, pod_class: PodClass) -> tuple[ScoreGroup, ...]:
-    """Return the scores that decide: reserved room from which the pod would be evicted wins only if no other fits."""
-
-    def again() -> tuple[ScoreGroup, ...]:
-        closed = class_of(cluster, pod)
-        return () if isinstance(closed, Refusal) else score_groups(cluster, closed)
-
-    scores = score_groups(cluster, pod_class)
-    return cluster.reservations.search_elsewhere(((pod, best.names[0]) for best in scores[:1]), again) or scores
 
 
 def class_of(cluster: Cluster, pod: Pod) -> PodClass | Refusal:

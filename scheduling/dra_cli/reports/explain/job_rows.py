@@ -7,16 +7,18 @@ from dra_cli.reports.eviction_rows import SHOWN, VictimChoice, choice_of, choice
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.terminal.output import Block, Table
 from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import no_hints
 from dra_scheduling.cycle.allocate import TO_THE_END, by_steps, other_members
+from dra_scheduling.cycle.evictions.outranked_reclaims import OutrankedReclaims
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Refused, parts_of
+from dra_scheduling.state.assignments import Refused
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -63,7 +65,6 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
     has_no_queue = not job.manager and cluster.queues.refusal(job.queue) is not None
     search = SearchResult(message=awaited) if awaited or has_no_queue else _search(kept, tried, settings, now)
     victims = None if search.victims is None else choice_of(cluster, search.victims)
-    why_not = "; ".join(one.forms[-1] for one in parts_of(search.message, search.parts))
     return JobExplanation(
         name=job_title(cluster, pod),
         queue=job.queue if cluster.queues and not job.manager else None,
@@ -71,7 +72,7 @@ def explain_job(kept: ExplainCache, pod: Pod, settings: EvictionSettings, now: f
         guest=job.is_guest,
         preemptible=not job.admitted_by and (job.is_preemptible or not (cluster.queues or job.preemptibility)),
         gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
-        preemption=cluster.jobs.named(why_not) if victims is None else choice_text(victims),
+        preemption=cluster.jobs.named(search.message) if victims is None else choice_text(victims),
         victims=victims,
     )
 
@@ -87,7 +88,14 @@ def _search(kept: ExplainCache, tried: JobPlacement, settings: EvictionSettings,
     cluster = kept.cluster
     refused = refused_among(cluster, tried.refusals)
     preemptor = preemptor_of(cluster, refused) if refused and settings.mode is not EvictionMode.OFF else None
-    return SearchResult() if preemptor is None else find_victims(kept.occupants, preemptor, settings, now)
+    if preemptor is None:
+        return SearchResult()
+    result, pending = find_victims(kept.occupants, preemptor, settings, now), kept.cluster.pending
+    rivals = OutrankedReclaims(
+        kept.cluster, lambda time: (one for one in pending() if seconds_of(one.metadata.creation_timestamp) <= time)
+    )
+    why = result.victims and rivals.objection(kept.occupants, preemptor, result.victims, settings, now)
+    return SearchResult(message=why) if why else result
 
 
 def promise_text(cluster: Cluster, pod: Pod) -> str:

@@ -65,7 +65,7 @@ class JobTrial:
             return JobPlacement()
         self.effort -= len(change.edits) + len(change.ended) // 4 + len(self.cluster.nodes) // NODES_PER_EFFORT
         rivals = self._rivals if after_rivals else []
-        with self._edited(change.edits), lent_by_trial(self.cluster, self.pods), self.cluster.statement() as trial:
+        with self._edited(change.edits), self.cluster.statement() as trial, lent_by_trial(self.cluster, self.pods):
             self.cluster.holds.lift(change.holds)
             for pod in change.ended:
                 trial.evict(pod, EvictedAs.GONE)

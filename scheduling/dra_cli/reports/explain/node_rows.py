@@ -10,6 +10,7 @@ from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import FoldedReason, Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.wait_messages import NOT_WANTED
@@ -177,9 +178,7 @@ def folded(views: Iterable[NodeView]) -> tuple[NodeGroup, ...]:
 
 
 def _grouped(views: Iterable[tuple[NodeView, list[str]]]) -> tuple[NodeGroup, ...]:
-    equivalent: dict[Hashable, list[tuple[NodeView, list[str]]]] = {}
-    for one in views:
-        equivalent.setdefault(one[0].signature, []).append(one)
+    equivalent = grouped_by(views, lambda one: one[0].signature)
     groups = [
         NodeGroup(
             names=tuple(sorted(name for _, names in same for name in names)),

@@ -5,10 +5,10 @@ from collections.abc import Iterator, Sequence
 from dra_cli.reports.explain.node_rows import NodeGroup, NodeView, ResourceServer, wanted_groups
 from dra_cli.reports.explain.request_counts import RequestCount
 from dra_cli.reports.wait_causes import NO_SUCH_DEVICE, devices_text, free_text, shortage_text
-from dra_scheduling.allocation.refusals import OUT_OF_BUDGET, without_subject
+from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.refusals import Refusal, fold
-from dra_scheduling.basics.resources import amount_text, in_base_units
+from dra_scheduling.basics.refusals import Refusal, Wording, as_reason, in_words
+from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.wait_messages import unserved_in
 from dra_scheduling.jobs.job import Job
@@ -21,7 +21,7 @@ EACH_POD = "each pod"
 
 def is_only_busy(cluster: Cluster, pod: Pod, group: NodeGroup) -> bool:
     """Whether the nodes have nothing against the pod that would stay once other pods have left."""
-    return not any(_is_lasting(cluster, pod, group, one) for one in group.view.refusals)
+    return not _lasting(cluster, pod, group)
 
 
 def unserved_resources(cluster: Cluster, groups: Sequence[NodeGroup]) -> list[UnservedResource]:
@@ -39,21 +39,20 @@ def nodes_cause(cluster: Cluster, pod: Pod, groups: Sequence[NodeGroup], who: st
     """Return why none of these nodes takes the pod, by the nearest one. `who` is the subject of the sentence."""
 
     def distance(group: NodeGroup) -> tuple[object, ...]:
-        lasting = [one for one in group.view.refusals if _is_lasting(cluster, pod, group, one)]
+        lasting = _lasting(cluster, pod, group)
         return group.view.shortage in lasting, len(lasting), group.view.distance
 
     group = min(wanted_groups(groups), key=distance)
-    refusals = sorted(group.view.refusals, key=lambda one: not _is_lasting(cluster, pod, group, one))
-    is_busy = is_only_busy(cluster, pod, group)
-    shortage = group.view.shortage
-    refusal = shortage if shortage and (is_busy or _is_lasting(cluster, pod, group, shortage)) else refusals[0]
+    shortage, lasting = group.view.shortage, _lasting(cluster, pod, group)
+    candidates = lasting or group.view.refusals
+    refusal = shortage if shortage and shortage in candidates else candidates[0]
     if refusal is shortage and (text := _device_shortage(group.view, groups)):
         return f"{who} {text}"
     if (name := refusal.facts.resource) and (wanted := pod_requests(pod).get(name)):
-        return f"{who} {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=is_busy)}"
+        return f"{who} {_room_shortage(cluster, (name, wanted), refusal, groups, is_busy=not lasting)}"
     if refusal.reason == OUT_OF_BUDGET:
         return "the search for its devices has not found an answer in time"
-    said = refusal.after_name or without_subject(fold([refusal])[0].message, has_one_request=True)
+    said = refusal.after_name or in_words(as_reason(refusal), Wording.NO_REQUEST)
     return f"no node takes {'its pods' if who == EACH_POD else who}; the nearest is {group.view.node}: {said}"
 
 
@@ -65,7 +64,7 @@ def gang_cause(refusal: GangRefusal, view: NodeView | None) -> str:
     if refusal.gave_up:
         return "the search for a place for the whole gang has not found an answer in time"
     if obstacle.kind is not ObstacleKind.ROOM or obstacle.wanted == 1 or refusal.placed > 0 or refusal.later:
-        return f"the gang {without_subject(refusal.text(is_job_known=True), has_one_request=True)}"
+        return f"the gang {refusal.text(is_job_known=True)}"
     limit = f" (limited by {obstacle.detail})" if obstacle.detail else ""
     counts = view.requests if view and not limit else ()
     each = f", each with {_need(view, counts[0])}" if view and len(counts) == 1 and counts[0].wanted else ""
@@ -81,19 +80,20 @@ def _noun(level: str) -> str:
     return level.rpartition("/")[2]
 
 
-def _is_lasting(cluster: Cluster, pod: Pod, group: NodeGroup, refusal: Refusal) -> bool:
-    """Whether the refusal lasts by its kind, or is a shortage that these nodes have even when they are empty."""
-    if name := refusal.facts.resource:
-        return _largest_node(cluster, name, group.names) < pod_requests(pod).get(name)
-    if refusal is group.view.shortage and any(_had(one) < (one.wanted or 1) for one in _short(group.view)):
-        return True
-    return refusal.is_lasting
+def _lasting(cluster: Cluster, pod: Pod, group: NodeGroup) -> list[Refusal]:
+    """Return the refusals that last by their kind, and the shortages that these nodes have even when they are empty."""
+
+    def lasts(refusal: Refusal) -> bool:
+        if name := refusal.facts.resource:
+            return _largest_node(cluster, name, group.names) < pod_requests(pod).get(name)
+        short = _short(group.view) if refusal is group.view.shortage else ()
+        return refusal.is_lasting or any(_had(count) < (count.wanted or 1) for count in short)
+
+    return list(filter(lasts, group.view.refusals))
 
 
 def _largest_node(cluster: Cluster, name: str, nodes: Sequence[str]) -> int:
-    amounts = (cluster.nodes[node].node.status.allocatable.get(name) for node in nodes)
-    largest = max((one for one in amounts if one is not None), key=lambda one: one.nano, default=None)
-    return 0 if largest is None else in_base_units([(name, largest)])[name]
+    return max((cluster.nodes[node].allocatable.get(name, 0) for node in nodes), default=0)
 
 
 def _had(count: RequestCount) -> int:
@@ -124,15 +124,8 @@ def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
         return ""
     if (count.lacking_capacity and not _had(count)) or any(one.failed and not one.left for one in count.selectors):
         return ""
-    need, same = (
-        _need(view, count),
-        [
-            one
-            for each in groups
-            for one in each.view.requests
-            if one.request == count.request and one.claim == count.claim
-        ],
-    )
+    every = (other for group in groups for other in group.view.requests)
+    same = [other for other in every if (other.claim, other.request) == (count.claim, count.request)]
     most = max(map(_had, same))
     if _had(count) >= count.wanted:
         elsewhere = " where it may run" if any(one.available > count.available for one in same) else ""
@@ -144,7 +137,7 @@ def _device_shortage(view: NodeView, groups: Sequence[NodeGroup]) -> str:
         left = f"{view.node}, the nearest node where it may run, has {_had(count) or 'none'}"
     else:
         left = f"no node has more than {most}" if most else NO_SUCH_DEVICE
-    return shortage_text(need, left, count.wanted)
+    return shortage_text(_need(view, count), left, count.wanted)
 
 
 def _room_shortage(

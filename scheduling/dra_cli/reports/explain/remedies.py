@@ -5,7 +5,6 @@ For most refusals the remedy follows from the reason. For devices, single change
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import nullcontext
 from itertools import chain, islice
 from typing import NamedTuple, TypeVar
 
@@ -160,15 +159,10 @@ def _holders(trial: ChangeTrial) -> dict[str, _Holding]:
 
 def _serves_without(trial: ChangeTrial, sources: Sequence[Source]) -> bool:
     """Whether devices can be found once these sources hold none; the cluster is left as it was."""
-    # A pod with a promise is explained inside of a statement that has freed its place.
-    outer = trial.cluster.open_statement
-    with trial.cluster.statement() if outer is None else nullcontext(outer) as statement:
-        before = statement.checkpoint()
+    with trial.cluster.statement() as statement:
         for source in sources:
             statement.release(source)
-        serves = trial.serves(trial.claims)
-        statement.rollback(before)
-    return serves
+        return trial.serves(trial.claims)
 
 
 def _claim_called(cluster: Cluster, holder: Holder) -> str:

@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.query import ClaimQuery
-from dra_scheduling.allocation.refusals import without_subject
 from dra_scheduling.allocation.solver.search_space import SearchSpace
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import Refusal, Wording
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.ledger import Ledger
@@ -165,10 +165,9 @@ def _kept(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> Counter[str]:
     return kept
 
 
-def without_requests(message: str, counts: Sequence[RequestCount]) -> str:
-    """Return a message without what is said once above it: classes, selectors, and the name of an only request."""
-    text = without_subject(message) if counts else message
-    return text.replace(f'claim "{counts[0].claim}" request "{counts[0].request}": ', "") if len(counts) == 1 else text
+def wording_below(counts: Sequence[RequestCount]) -> Wording:
+    """Return the wording of reasons on a page that shows these requests once, above them."""
+    return Wording.NO_CLASS if counts[1:] else Wording.NO_REQUEST if counts else Wording.WHOLE
 
 
 def count_cells(count: RequestCount) -> tuple[str, ...]:
@@ -206,3 +205,6 @@ def request_in_plain_values(each: RequestCount) -> dict[str, object]:
     """Return the counts as JSON has them."""
     fields = {name: value for name, value in msgspec.to_builtins(each).items() if name not in {"place", "called"}}
     return {**fields, "selectors": list(fields["selectors"]), "missing": each.missing}
+
+
+keep_old_names(__name__)

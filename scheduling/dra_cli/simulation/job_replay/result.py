@@ -7,6 +7,7 @@ import msgspec
 
 from dra_cli.simulation.job_tables.rows import JobRow
 from dra_deprecated.old_members import OldAttribute, OldKeywords
+from dra_scheduling.basics.mappings import grouped_by
 
 SIZES = (("no GPU", 0), ("under 1", 0.999), ("1 to 4", 4), ("5 to 8", 8), ("9 to 31", 31), ("32 and more", inf))
 """The name of each class of jobs, and the most GPUs in it."""
@@ -192,9 +193,7 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def waits_by_queue(self) -> dict[str, WaitTimes]:
         """The waits in each queue, by name."""
-        found: dict[str, list[JobOutcome]] = {}
-        for one in self.jobs:
-            found.setdefault(one.queue, []).append(one)
+        found = grouped_by(self.jobs, lambda one: one.queue)
         return {queue: waits_of(found[queue]) for queue in sorted(found)}
 
     @property

@@ -113,9 +113,7 @@ class JobParts:
             for claim in _named_claims(key, value):
                 self._by_claim.setdefault(claim, {})[key] = value
         for name in old:
-            del self.by_job[name][kind, key]
-            if not self.by_job[name]:
-                del self.by_job[name]
+            remove_member(self.by_job, name, (kind, key))
         if value is not None:
             self._objects[kind][key] = value
             for name in new:

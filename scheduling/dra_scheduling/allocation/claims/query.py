@@ -11,6 +11,7 @@ from dra_scheduling.allocation.claims.requests import Alternative, ParsedClaim
 from dra_scheduling.allocation.node_answers import NodeAnswers
 from dra_scheduling.allocation.outcomes import Answer
 from dra_scheduling.allocation.search_budget import IsLate
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeKey
 from dra_scheduling.devices.device_criteria import DeviceCriteria, EvaluationBudget
@@ -91,10 +92,8 @@ class ClaimQuery:
         """Return the frame of one alternative a request, given by position."""
         found = self._frames.get(choice)
         if found is None:
-            if len(self._frames) >= MAX_KEPT_FRAMES:
-                self._frames.clear()
             chosen = [alternatives[number] for alternatives, number in zip(self.asks, choice, strict=True)]
-            found = self._frames[choice] = frame_of(chosen, self.rules)
+            found = keep_bounded(self._frames, choice, frame_of(chosen, self.rules), MAX_KEPT_FRAMES)
         return found
 
     def alternatives(self, choice: tuple[int, ...]) -> list[Alternative]:
@@ -146,9 +145,7 @@ class ClaimQuery:
 
     def keep(self, node_devices: NodeDevices, answer: Answer) -> None:
         """Keep the answer of a node for all that look the same."""
-        if len(self._answers) >= MAX_KEPT_ANSWERS:
-            self._answers.clear()
-        self._answers[node_devices.content] = answer
+        keep_bounded(self._answers, node_devices.content, answer, MAX_KEPT_ANSWERS)
 
 
 def _equalities(signatures: Iterable[PoolSignature]) -> tuple[int, ...]:

@@ -52,6 +52,8 @@ class Title(msgspec.Struct, frozen=True):
 
     name: str
     words: Mapping[str, tuple[str, str]] = {}
+    resources: Mapping[str, str] = {}
+    """The extended resource of each request, by which a short text calls it."""
 
     @property
     def text(self) -> str:

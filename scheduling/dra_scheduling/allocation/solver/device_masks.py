@@ -7,6 +7,7 @@ from dra_scheduling.allocation.claims.validation import too_many_configurations,
 from dra_scheduling.allocation.match_attribute import AttributeConflict
 from dra_scheduling.allocation.refusals import no_match, not_all_free, not_all_supported, pool_not_usable
 from dra_scheduling.allocation.solver.search_space import SearchSpace
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.model.claims import MAX_CONFIGURATIONS_PER_ALLOCATION, MAX_DEVICES_PER_CLAIM
 
@@ -23,10 +24,7 @@ def candidates_of(ask: FlatRequest, board: SearchSpace) -> int | Refusal:
 
 def too_large(asks: Sequence[FlatRequest], wanted: Sequence[int]) -> AttributeConflict | None:
     """Return the requests that make a claim larger than an allocation can be: as few as show it."""
-    by_claim: dict[int, list[int]] = {}
-    for index, ask in enumerate(asks):
-        by_claim.setdefault(ask.claim_index, []).append(index)
-    for members in by_claim.values():
+    for members in grouped((ask.claim_index, index) for index, ask in enumerate(asks)).values():
         if (claimed := sum(wanted[index] for index in members)) > MAX_DEVICES_PER_CLAIM:
             total, enough = 0, []
             for index in sorted(members, key=lambda index: (-wanted[index], index)):
@@ -45,10 +43,7 @@ def too_configured(asks: Sequence[FlatRequest]) -> AttributeConflict | None:
     most = sum(len(ask.alternative.class_config) + len(ask.claim.config) for ask in asks)
     if most <= MAX_CONFIGURATIONS_PER_ALLOCATION:
         return None
-    by_claim: dict[int, list[int]] = {}
-    for index, ask in enumerate(asks):
-        by_claim.setdefault(ask.claim_index, []).append(index)
-    for members in by_claim.values():
+    for members in grouped((ask.claim_index, index) for index, ask in enumerate(asks)).values():
         chosen = {asks[index].request_index: asks[index].alternative for index in members}
         count = asks[members[0]].claim.count_config(chosen)
         if count > MAX_CONFIGURATIONS_PER_ALLOCATION:

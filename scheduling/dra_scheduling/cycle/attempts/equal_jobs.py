@@ -86,13 +86,13 @@ class EqualJobs:
         entry = self._queue.entry(pod) if self._sets else None
         if entry is None or (equal := self._sets.of(entry)) is None or not self._is_hopeless(equal):
             return False
-        self._queue.lull(entry)
+        self._queue.deactivate(entry)
         # What this one has lost, the others have mostly lost too.
         for other in self._sets if self._may_be_outrun else ():
             first = other.first[0]
             is_awake = first.state is EntryState.READY or (first.state is EntryState.WAITING and first.is_due)
             if is_awake and self._is_hopeless(other):
-                self._queue.lull(first)
+                self._queue.deactivate(first)
         self._may_be_outrun = False
         return True
 
@@ -115,11 +115,11 @@ class EqualJobs:
             self._note_refusal(before, refused[0], now)
             return
         for entry in entries:
-            self._queue.unseat(entry)
+            self._queue.leave_set(entry)
         if seat is not None:
             self._note_refusal(self._sets.join(seat, entries), refused[0], now)
         if before is not None and before.jobs and (seat is None or seat.likeness != before.likeness):
-            self._queue.rouse(before.first[0], now, at_once=True)
+            self._queue.activate_entry(before.first[0], now, at_once=True)
 
     def retold(self, conditions: Iterable[object]) -> list[Unschedulable]:
         """Return copies of one call's refusals for the other jobs of their sets, where a report is due."""
@@ -137,7 +137,7 @@ class EqualJobs:
         for uid, entries in equal.jobs.items():
             if uid not in reported:
                 pods = [one.pod for one in entries]
-                said = refusal_of_equal(outcome, job, own, (job_of(pods[0]), pods)) if job.is_gang else outcome
+                said = refusal_of_equal(outcome, job, own, (job_of(pods[0]), pods))
                 yield from (replace(said, pod=pod) for pod in pods)
 
     def _seat(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetSeat | None:
@@ -183,17 +183,17 @@ class EqualJobs:
         for hold in self._cluster.holds:
             for entry in self._sets.of_owner(hold.beneficiary):
                 if entry.seat is not None and (hold.pod is not None or not entry.seat.likeness.is_own):
-                    self._queue.unseat(entry)
+                    self._queue.leave_set(entry)
 
     def _rouse(self, equal: WaitingSet, now: float) -> None:
         first = equal.first
         if first[0].state is not EntryState.WAITING:
             return
         if (result := self._precheck(equal)) is PrecheckResult.ROOM:
-            self._queue.rouse(first[0], now, at_once=True)
+            self._queue.activate_entry(first[0], now, at_once=True)
         elif result or equal.terms.is_owed_turn:
             for entry in first:
-                self._queue.rouse(entry, now, at_once=False)
+                self._queue.activate_entry(entry, now, at_once=False)
 
     def _has_holds(self) -> bool:
         """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""

@@ -4,7 +4,7 @@ The queue holds pods. When a member of a gang is taken, the other pending member
 takes are gathered for a plan of new nodes, and tried once more before it.
 """
 
-from collections.abc import Generator, Iterable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from functools import partial
 from typing import cast
@@ -40,7 +40,7 @@ from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.cycle.search_policy import CALL_PART, MOST_RENEWALS, attempt_budget, foreground_deadline
+from dra_scheduling.cycle.search_policy import CALL_PART, RETRIES_SECONDS, attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -105,7 +105,7 @@ class JobAttempts:
         if searches.has_plan:
             # They have had no attempt since their plan began.
             known = {one.pod.metadata.uid: one for one in provisioner.take_these(searches.by_key[PLAN].uids)}
-            for pod in self._pods.queue.take_waiting(known):
+            for pod in self._pods.queue.pop_these(known):
                 found[pod.metadata.uid] = replace(known[pod.metadata.uid], pod=pod)
         else:
             yield from self._last_attempts(provisioner, found, now)
@@ -144,7 +144,7 @@ class JobAttempts:
         """Yield the steps of trying the pods of a plan on the nodes. Once that takes long, their last refusals hold."""
         known = {} if self._searches.patience is None else provisioner.gathered
         is_long = foreground_deadline(self._deadlines, self._searches.patience)
-        for pod in in_job_order(self.cluster, self._pods.queue.take_waiting(provisioner.take(now)), found):
+        for pod in in_job_order(self.cluster, self._pods.queue.pop_these(provisioner.take(now)), found):
             uid = pod.metadata.uid
             if uid in self.refused:
                 found.setdefault(uid, self.refused[uid])
@@ -154,7 +154,7 @@ class JobAttempts:
                 found[uid] = replace(known[uid], pod=pod)
 
     def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
-        """Return what becomes of up to `limit` ready pods, their gangs and slow retries, while the steps suffice."""
+        """Return what becomes of up to `limit` ready pods and their gangs. `search_policy` says when a call ends."""
         due = self._pods.queue.next_time()
         if due is None or due > now:
             return NO_DECISIONS
@@ -165,23 +165,37 @@ class JobAttempts:
         outcomes: dict[str, Outcome] = {}
         admitted = self._pods.queue.admit_limited(now)
         with self._reporter.timed(Phase.ALLOCATE):
-            admitted += self._attempt_in_order(outcomes, now, limit, steps)
+            attempt = partial(self._attempt_in_order, outcomes, admitted, now, steps)
+            if (last := attempt(limit)) in self._pods.queue.tried_in_round:
+                self._go_through_retries(attempt, outcomes, limit)
         self._pods.queue.rate_limit(one for one in admitted if one.uid not in outcomes)
         orders = () if self._both is None else self._both.orders(now)
         for nominated in (one for order in orders for one in order.nominated):
             outcomes.pop(nominated.pod.metadata.uid, None)
             self._settle(nominated, now)
         reported = self._considered(outcomes.values(), now)
+        # A retry that waits for the background has no outcome.
+        self._pods.queue.end_call((*outcomes, last), now)
         decisions = decided(*reported, *self._equal.retold(reported))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
 
+    def _go_through_retries(self, attempt: Callable[[int], str], outcomes: dict[str, Outcome], limit: int) -> None:
+        """Go on to the pods behind the retries. If that takes too long, the next call skips the jobs refused here."""
+        queue, first, is_over = self._pods.queue, len(outcomes), self._deadlines.start(RETRIES_SECONDS)
+        while queue.ready and (left := limit - sum(type(one) is Assignment for one in outcomes.values())) > 0:
+            # In a new order each time: the old one passes over the delayed jobs behind one that was refused.
+            if not attempt(left):
+                return
+            if is_over():
+                queue.sitting_out.update(list(outcomes)[first:])
+                return
+
     def _attempt_in_order(
-        self, outcomes: dict[str, Outcome], now: float, limit: int, steps: int, renewals: int = MOST_RENEWALS
-    ) -> list[QueueEntry]:
-        """Add outcomes until a limit is reached; return the rate-limited pods that were made ready meanwhile."""
-        queue, is_renewed = self._pods.queue, False
+        self, outcomes: dict[str, Outcome], admitted: list[QueueEntry], now: float, steps: int, limit: int
+    ) -> str:
+        """Add outcomes until a limit is reached. Return the last pod's UID if its retry placed nothing, else ""."""
+        queue, retried = self._pods.queue, ""
         is_over = foreground_deadline(self._deadlines, self._searches.patience, CALL_PART)
-        admitted: list[QueueEntry] = []
         with closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
                 uid = pod.metadata.uid
@@ -189,18 +203,18 @@ class JobAttempts:
                     steps -= max(self._attempt(pod, outcomes, now), LEAST_STEPS)
                     self._equal.follow_holds(now)
                     admitted += self._count_attempt(pod, outcomes.get(uid), now)
-                is_last = steps <= 0 or self._is_new_blockage(outcomes.get(uid))
-                if is_over():
-                    queue.rate_limiter.note_overrun(entry.tenant if (entry := queue.entry(pod)) else "")
-                    is_retry = entry is not None and entry.tries > 0
-                    is_renewed = is_retry and not is_last and not isinstance(outcomes.get(uid), Assignment)
-                    break
-                if is_last:
-                    break
-        if is_renewed and renewals and queue.ready:
-            # In a new order, as in a new call: the old one passes over the delayed jobs behind one that was refused.
-            admitted += self._attempt_in_order(outcomes, now, self._order.pods_left, steps, renewals - 1)
-        return admitted
+                entry, outcome = queue.entry(pod), outcomes.get(uid)
+                is_retry = (entry is not None and entry.tries > 0) or uid in queue.tried_in_round
+                # A member is ready again if its gang was placed without it.
+                is_placed = type(outcome) is Assignment or queue.state_of(uid) is EntryState.READY
+                retried = uid if is_retry and not is_placed else ""
+                if is_late := is_over():
+                    queue.rate_limiter.note_overrun(entry.tenant if entry else "")
+                if self._is_new_blockage(outcome) or self._reservations.reserves_at_once(outcome, now):
+                    return ""
+                if is_late or steps <= 0:
+                    return retried
+        return "" if self._order.pods_left else retried
 
     def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
         """Count the attempt towards a flood of its tenant; return the rate-limited pods that this makes ready."""
@@ -241,7 +255,7 @@ class JobAttempts:
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)
-            self._pods.queue.failed(pod.metadata.uid, 1, now)
+            self._pods.queue.back_off(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
         remarks = (*remarks_on(self.cluster, found), self._lost.remark(found) if self._lost else None)
@@ -256,7 +270,7 @@ class JobAttempts:
                 self._reservations.note(outcome, now)
         if pod.metadata.uid not in outcomes:
             # The minimum was met without it, so it has another attempt as surplus.
-            self._pods.queue.put_back((pod,), now)
+            self._pods.queue.requeue((pod,), now)
         return steps
 
     def has_place(self, pods: Sequence[Pod]) -> bool:

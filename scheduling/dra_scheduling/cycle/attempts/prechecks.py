@@ -11,6 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
@@ -112,9 +113,7 @@ class Prechecks:
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None:
             return None
-        by_class: dict[PodClass | None, list[Pod]] = {}
-        for pod in pods:
-            by_class.setdefault(self._class_of(pod) if preemptor.classes[1:] else None, []).append(pod)
+        by_class = grouped_by(pods, lambda pod: self._class_of(pod) if preemptor.classes[1:] else None)
         root = preemptor.job.root
         is_plain = len(by_class) == 1 and preemptor.is_monotone and not (root.children or root.constraint.is_set)
         kinds = tuple((some[0], len(some)) for some in by_class.values())

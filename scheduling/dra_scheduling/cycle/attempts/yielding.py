@@ -94,7 +94,7 @@ class Yielding(LoopPart):
             self._due = None
             for uid in [uid for uid in self.since if uid not in self._queue]:
                 del self.since[uid]
-            self._queue.resume(sorted(self.since))
+            self._queue.activate(sorted(self.since))
 
     def around(self, search: PlaceSearch) -> PlaceSearch:
         """Return a search that finds only uncontested places."""

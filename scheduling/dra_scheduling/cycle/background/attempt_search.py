@@ -12,7 +12,6 @@ and keeps its promise until then. If the search found victims, the loop first ma
 """
 
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
@@ -30,8 +29,6 @@ from dra_scheduling.cycle.allocate import (
     TO_THE_END,
     PlaceSearch,
     allocate_job,
-    job_without_borrowing,
-    pod_without_borrowing,
 )
 from dra_scheduling.cycle.background import result_checks
 from dra_scheduling.cycle.background.result_checks import checked_places, checked_victims, job_basis, places_in
@@ -42,7 +39,7 @@ from dra_scheduling.cycle.pending.sort_keys import REPAIR_PRIORITY
 from dra_scheduling.cycle.search_policy import attempt_budget, foreground_deadline
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.fit.rules import static_refusal
-from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, Refused
@@ -79,13 +76,15 @@ class ForegroundSearch(PlaceSearch):
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
         """Return what the nodes say to the pod, and the steps."""
         found = self._result
+        placed: Sequence[Assignment] = ()
         if found is not None and found.places:
-            outer = cluster.open_statement
-            with cluster.statement() if outer is None else nullcontext(outer) as trial:
+            with cluster.statement() as trial:
                 placed = checked_places(cluster, trial, found.places, (pod,))
-            if placed:
-                return pod_without_borrowing(cluster, placed[0], self._short(budget), hints)
+            if placed and not cluster.reservations.would_be_victim(pod, placed[0].node):
+                return placed[0], 0
         result = super().decide_pod(cluster, pod, self._short(budget), hints)
+        if placed and (self._was_long or not isinstance(result[0], Assignment)):
+            return placed[0], result[1]
         if not self._was_long:
             return result
         return self._refusals((pod,), fits=isinstance(result[0], Assignment)).refusals[0], result[1]
@@ -95,17 +94,20 @@ class ForegroundSearch(PlaceSearch):
     ) -> JobPlacement:
         """Return the places of a gang's next step, or the refusals."""
         places = () if self._result is None else self._result.places
-        if places and (placed := checked_places(cluster, trial, places, pods)):
-            again = partial(place_job, cluster, trial, pods, self._short(budget), hints=hints)
-            return job_without_borrowing(cluster, JobPlacement(assignments=placed), hints, again)
-        # Where a few places were lost meanwhile, the others are a good start. Borrowed ones would count as held.
+        placed = checked_places(cluster, trial, places, pods) if places else ()
         found_on, borrows = {one.uid: one.node for one in places}, cluster.reservations.would_be_victim
+        # A result that borrows reserved room is only the fallback, since other room may have come free meanwhile.
+        if placed and not any(borrows(one.pod, one.node) for one in placed):
+            return JobPlacement(assignments=placed)
+        # Where a few places were lost meanwhile, the others are a good start. Borrowed ones would count as held.
         nodes = {pod.key: (on,) for pod in pods if (on := found_on.get(pod.metadata.uid)) and not borrows(pod, on)}
 
         def near(pod: Pod) -> NodeHints:
             return replace(hints(pod), nominated=nodes[pod.key]) if pod.key in nodes else hints(pod)
 
         result = super().place_job(cluster, trial, pods, self._short(budget), near if nodes else hints)
+        if placed:
+            return result if result.assignments else JobPlacement(assignments=placed, steps=result.steps)
         return self._refusals(pods, fits=bool(result.assignments)) if self._was_long else result
 
     def find_victims(

@@ -145,7 +145,7 @@ class BackgroundSearches(LoopPart):
                     one.has_ended, one.finding = True, event.finding
                     one.stale = MOST_ATTEMPTS if event.finding is None else one.stale
                     one.unchecked = len(self.early.portions(event.finding.victims if event.finding else None))
-                    self._queue.resume(() if key == PLAN or one.unchecked else one.uids)
+                    self._queue.activate(() if key == PLAN or one.unchecked else one.uids)
 
     def update(self, now: float) -> None:
         """Give the next job its attempt, in which it starts its search; forget those that no longer wait for one."""
@@ -155,7 +155,7 @@ class BackgroundSearches(LoopPart):
                 left, one.unchecked, one.was_called = one.unchecked, one.unchecked - 1, False
                 self.early.check(victims, left, self._queue.pods_of(one.uids), now)
                 return
-            if self._is_ready(one) or (not one.was_called and self._queue.resume(one.uids)):
+            if self._is_ready(one) or (not one.was_called and self._queue.activate(one.uids)):
                 one.was_called = True
                 return
             # Its pods are gone, or have had their attempt as another job.
@@ -240,7 +240,7 @@ class BackgroundSearches(LoopPart):
             if len(self._wasted) > MOST_REMEMBERED:
                 del self._wasted[next(iter(self._wasted))]
         behind, self._behind = self._behind, {}
-        self._queue.resume(behind)
+        self._queue.activate(behind)
 
     def _stop(self, key: str) -> None:
         if self._running.pop(key, None) and key != PLAN:

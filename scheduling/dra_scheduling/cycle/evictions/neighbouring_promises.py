@@ -5,7 +5,6 @@ for each state that is to come instead: before any of the other promises comes t
 """
 
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
@@ -56,8 +55,7 @@ class _BesidePromises(PlaceSearch):
         outcome, steps = self._search.decide_pod(cluster, pod, budget, hints)
         if isinstance(outcome, Assignment):
             return outcome, steps
-        outer = cluster.open_statement
-        with cluster.statement() if outer is None else nullcontext(outer) as trial:
+        with cluster.statement() as trial:
             placed = self._in_all_states(
                 cluster, trial, lambda: self._search.decide_pod(cluster, pod, budget, hints)[:1]
             )

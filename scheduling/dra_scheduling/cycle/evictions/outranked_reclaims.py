@@ -1,61 +1,147 @@
-"""Finds the reclaims whose place an overdue job of the same queue would take at once, by its higher priority.
+"""Finds the evictions that would be in vain, because another job would take the place at once.
 
-That job has no right to the victims, or it would have evicted them itself. A job within its quota always reclaims.
+That job has no right to the victims, or it would have evicted them itself. It would have one to the evicting job: by a
+higher priority after a reclaim, or by reclaim after a preemption that takes the queue above its fair share.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from itertools import islice
+
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.fit.backfill import ShareRank
-from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.crds.bindrequests import RECLAIM
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.model.crds.bindrequests import PREEMPT, RECLAIM
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.victims.actions import ineligible
+from dra_scheduling.victims.actions import find_victims, ineligible
+from dra_scheduling.victims.eviction_backoff import was_victim
+from dra_scheduling.victims.occupants import Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 from dra_scheduling.victims.search.trials import Trials
 from dra_scheduling.victims.search.victim_search import Victims
+from dra_scheduling.victims.settings import EvictionSettings
 
 WAIT_SECONDS = 900.0
-"""Before it has waited for so long, a job holds up no later ones."""
+"""Only an overdue job holds up later ones. With reservations off, it is overdue after so long."""
+MOST_RIVALS = 3
+"""So many jobs of each sort are tried."""
 TRIAL_STEPS = 10_000
 RETRY_SECONDS = 60.0
 """No event tells a job that the other one has stopped waiting."""
 
 
 class OutrankedReclaims:
-    """The answers in one call of `decide`. Only the first overdue job of each queue is tried."""
+    """The answers in one call of `decide`. `waiting` returns the pods that have been pending since a time."""
 
     def __init__(self, cluster: Cluster, waiting: Callable[[float], Iterable[Pod]]) -> None:
         self._cluster, self._waiting = cluster, waiting
-        self._firsts: dict[str, Pod] | None = None
+        self._lines: dict[float, dict[str, list[Pod]]] = {}
+
+    def objection(
+        self, occupants: Occupants, preemptor: Preemptor, found: Victims, settings: EvictionSettings, now: float
+    ) -> str:
+        """Return who would take the place of these victims from the job, as a message; empty if nobody would."""
+        job = preemptor.job
+        if not self._cluster.queues or not self._may_yield(job, found):
+            return ""
+        if found.reason == PREEMPT and (other := self._reclaimer(occupants, job, found, settings, now)):
+            return f"preemption: {other} would reclaim the place, which is above the queue's fair share"
+        other = self.taker(preemptor, found, now) or self._returning_taker(occupants, job, found)
+        return f"reclaim: {other} has a higher priority, and would take the place" if other else ""
 
     def taker(self, preemptor: Preemptor, found: Victims, now: float) -> JobKey | None:
-        """Return the job that would fit instead of the reclaiming one, but not beside it."""
+        """Return the job of a higher priority that would fit instead of the reclaiming one, but not beside it.
+
+        Within its quota a job yields only to a recent victim, which would otherwise pass its eviction on.
+        """
         cluster, job = self._cluster, preemptor.job
-        if found.reason != RECLAIM or not found.cost.pods or (job.is_gang and cluster.jobs.tally(job).bound):
+        if found.reason != RECLAIM or not self._may_yield(job, found):
             return None
-        if cluster.reservations.rank_of(job, preemptor.pods[0]) is ShareRank.WITHIN_QUOTA:
+        firsts = self._firsts(now).get(job.queue, ()) if cluster.eviction_records else ()
+        pods = [pod for pod in firsts if was_victim(cluster, pod, now)]
+        if cluster.reservations.rank_of(job, preemptor.pods[0]) is not ShareRank.WITHIN_QUOTA:
+            seconds = cluster.reservations.wait_seconds
+            pods += self._firsts(now - (WAIT_SECONDS if seconds < 0 else seconds)).get(job.queue, ())[:1]
+        for other in self._preemptors((pod for pod in pods if cluster.jobs.job_of(pod).priority > job.priority), now):
+            if self._fits(other, found, is_beside=False) and not self._fits(other, found, is_beside=True):
+                return other.job.key
+        return None
+
+    def _reclaimer(
+        self, occupants: Occupants, job: Job, found: Victims, settings: EvictionSettings, now: float
+    ) -> JobKey | None:
+        """Return the waiting job of another queue that would reclaim the place which this one gets by preemption."""
+        cluster, placed = self._cluster, [one.pod for one in found.assignments]
+        table, charges = cluster.shares.current(), cluster.charges
+        change = plus(charges.demand(placed), charges.freed_by(one.pod for one in found.pods).get(job.queue, {}), -1)
+        growth = {name: amount for name, amount in change.items() if amount > 0}
+        if not table.above_share(job.queue, growth, table.entitled(job.queue)):
             return None
-        pod = self._first_of(job.queue, now)
-        if pod is None or not self._has_no_place(pod) or cluster.jobs.job_of(pod).priority <= job.priority:
-            return None
-        other = waiting_preemptor(cluster, (pod, *other_members(cluster, pod)))
-        if other is None or ineligible(other, now) is not None:
-            return None
-        takes = self._fits(other, found, is_beside=False) and not self._fits(other, found, is_beside=True)
-        return other.job.key if takes else None
+        # The rival's own victims may make room in its share, so only its demand has to fit.
+        firsts = (
+            pods[0]
+            for queue, pods in self._firsts(now).items()
+            if queue != job.queue
+            and not table.above_share(queue, charges.demand(pods[:1]), table.fair_share(queue), {})
+        )
+        for other in islice(self._preemptors(firsts, now), MOST_RIVALS):
+            with cluster.statement() as statement:
+                Trials(cluster, statement, placed, SearchBudget()).evict_only(found.pods)
+                for one in found.assignments:
+                    statement.promise(one, ())
+                theirs = find_victims(occupants, other, replace(settings, steps=TRIAL_STEPS), now).victims
+            if theirs is not None and any(one.job.key == job.key for one in theirs.pods):
+                return other.job.key
+        return None
+
+    def _may_yield(self, job: Job, found: Victims) -> bool:
+        """Whether running pods would go for a job that can be a victim itself, and has no members that wait for it."""
+        is_running = job.is_gang and self._cluster.jobs.tally(job).bound
+        return bool(found.cost.pods) and job.is_preemptible and not (is_running or job.manager)
 
     def _has_no_place(self, pod: Pod) -> bool:
         return self._cluster.is_pending(pod) and self._cluster.placements.promise_of(pod.metadata.uid) is None
 
-    def _first_of(self, queue: str, now: float) -> Pod | None:
-        if self._firsts is None:
-            job_of, pods = self._cluster.jobs.job_of, filter(self._has_no_place, self._waiting(now - WAIT_SECONDS))
-            last_first = sorted(pods, key=lambda pod: (-job_of(pod).priority, pod.rank), reverse=True)
-            self._firsts = {job_of(pod).queue: pod for pod in last_first}
-        return self._firsts.get(queue)
+    def _firsts(self, since: float) -> dict[str, list[Pod]]:
+        """Return, by queue, one pod each of the first jobs that have waited since then."""
+        if since not in self._lines:
+            job_of, lines = self._cluster.jobs.job_of, dict[str, dict[JobKey, Pod]]()
+            pods = filter(self._has_no_place, self._waiting(since))
+            for pod in sorted(pods, key=lambda pod: (-job_of(pod).priority, pod.rank)):
+                lines.setdefault(job_of(pod).queue, {}).setdefault(job_of(pod).key, pod)
+            self._lines[since] = {queue: list(islice(line.values(), MOST_RIVALS)) for queue, line in lines.items()}
+        return self._lines[since]
+
+    def _preemptors(self, pods: Iterable[Pod], now: float) -> Iterator[Preemptor]:
+        for pod in filter(self._has_no_place, pods):
+            other = waiting_preemptor(self._cluster, (pod, *other_members(self._cluster, pod)))
+            if other is not None and ineligible(other, now) is None:
+                yield other
+
+    def _returning_taker(self, occupants: Occupants, job: Job, found: Victims) -> JobKey | None:
+        """Return the `taker` among the victims of other promises, whose replacements do not exist yet."""
+        leaving = (one for one in occupants.attribute_counts if one.state is OccupantState.LEAVING)
+        if found.reason != RECLAIM or not any(
+            one.queue == job.queue and one.priority > job.priority for one in leaving
+        ):
+            return None
+        cluster, at, by_job = self._cluster, self._cluster.placements, dict[JobKey, list[Pod]]()
+        for pod in filter(None, map(at.pod_with, at.plans.victims)):
+            other = cluster.jobs.job_of(pod)
+            if other.queue == job.queue and other.priority > job.priority and cluster.jobs.is_replaced(pod):
+                by_job.setdefault(other.key, []).append(pod)
+        for key in sorted(by_job)[:MOST_RIVALS]:
+            pods = sorted(by_job[key], key=lambda pod: pod.key)
+            with cluster.statement() as statement:
+                trials = Trials(cluster, statement, (), SearchBudget(steps=TRIAL_STEPS))
+                trials.evict_only(one for one in found.pods if one.job.key != key)
+                if len(trials.move((), pods)) > len(trials.move(found.assignments, pods)):
+                    return key
+        return None
 
     def _fits(self, other: Preemptor, found: Victims, *, is_beside: bool) -> bool:
         with self._cluster.statement() as statement:

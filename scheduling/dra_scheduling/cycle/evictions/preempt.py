@@ -169,8 +169,7 @@ class Preemption(LoopPart):
             return replace(result, message=message, parts=parts, steps=result.steps + steps)
         if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
             return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
-        if taker := self._outranked.taker(preemptor, found, now):
-            message = f"reclaim: {taker} has a higher priority, and would take the place"
+        if message := self._outranked.objection(occupants, preemptor, found, self.settings, now):
             return replace(result, victims=None, message=message, retry_at=now + RETRY_SECONDS)
         if self.settings.mode is EvictionMode.ON:
             return result

@@ -17,6 +17,7 @@ from dra_scheduling.cycle.events import BindRequestWrite, Event
 from dra_scheduling.cycle.evictions.wasted_evictions import WastedEvictions
 from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
 from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
+from dra_scheduling.cycle.old_methods import OldPromisedJobs
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
@@ -48,7 +49,7 @@ MAY_FIT_DEVICES = (MAY_FIT & ~ClusterEvent.ROOM) | ClusterEvent.NOMINATIONS
 """For a job that is not short of cpu or the like. The end of another promise may still void its own."""
 
 
-class PromisedJobs(LoopPart):
+class PromisedJobs(LoopPart, OldPromisedJobs):
     """The changes of promises that `decide` has yet to return, and the pods that are to be tried again for them."""
 
     end_mere_waits, told = OldAttribute("end_without_victims"), OldAttribute("condition_of")
@@ -76,18 +77,6 @@ class PromisedJobs(LoopPart):
         """The pods that await the victims of another job. Their places must not go back to the victims' owners."""
         self.retries: dict[str, float] = {}
         """By pod UID, when a pod is tried again even if nothing happens."""
-
-    @property
-    def has_released(self) -> bool:
-        """Whether a promise or a hold has ended, so that other pods may fit. The book of holds keeps this."""
-        return self._cluster.holds.has_freed
-
-    @has_released.setter
-    def has_released(self, is_released: bool) -> None:
-        if is_released:
-            self._cluster.holds.wake()
-        else:
-            self._cluster.holds.take_freed()
 
     def saved(self) -> Mapping[str, object]:
         """Return the promises, and the places of the pods that they move."""
@@ -249,11 +238,14 @@ class PromisedJobs(LoopPart):
         self._note_awaiting_others(replace(found, pods=[one for one in found.pods if one.hold is None]))
         found = self.clear_way(found, now)
         for assignment in promised(self._cluster, found, expiry(found, now) + detach_seconds(self._cluster, found)):
-            self._wasted.ended(assignment.pod.metadata.uid)
             self._wasted.promised((assignment,))
             self._placements.promise(as_promise(assignment))
-            self._made[assignment.pod.metadata.uid] = assignment
+            self.store(assignment)
         return self._waiting(pods, refused)
+
+    def store(self, assignment: Assignment) -> None:
+        """Have a promise written as a BindRequest."""
+        self._made[assignment.pod.metadata.uid] = assignment
 
     def clear_way(self, found: Victims, now: float) -> Victims:
         """End the holds and nominations among the victims, hold the places of moved ones, and return the pods."""
@@ -294,7 +286,8 @@ class PromisedJobs(LoopPart):
         if not self._made and not self._withdrawn:
             return decisions
         made, withdrawn, self._made, self._withdrawn = self._made, self._withdrawn, {}, {}
-        self._pods.in_flight.update(made)
+        for uid in made:
+            self._pods.begin_write(uid)
         replaced = {*made, *(one.pod.metadata.uid for one in decisions.assignments)}
         return replace(
             decisions,
@@ -306,7 +299,6 @@ class PromisedJobs(LoopPart):
         """End the promises, and have their BindRequests deleted unless another decision replaces them."""
         for one in held:
             uid = one.assignment.pod.metadata.uid
-            self._wasted.ended(uid)
             self._cluster.holds.wake()
             if self._placements.promise_of(uid) is not None:
                 self._cluster.forget(uid)

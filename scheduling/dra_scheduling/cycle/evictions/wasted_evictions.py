@@ -15,16 +15,19 @@ class WastedEvictions:
 
     def __init__(self, cluster: Cluster, reporter: CycleReporter) -> None:
         self._placements, self._reporter = cluster.placements, reporter
-        self._promised: dict[str, tuple[str, ...]] = {}
-        """By the UID of a pod with a promise, those of its victims."""
+        self._promised: dict[str, tuple[str, set[str]]] = {}
+        """By the UID of a pod with a promise, its node and the UIDs of its victims."""
         self._placed: dict[str, tuple[float, int]] = {}
         """By pod UID, the oldest first: when it got its place, and how many pods were evicted for it."""
 
     def promised(self, assignments: Iterable[Assignment]) -> None:
-        """Follow these promises."""
+        """Follow these promises. A pod that is promised the same node anew still gets its earlier victims' room."""
         for one in assignments:
+            uid = one.pod.metadata.uid
+            if uid in self._promised and self._promised[uid][0] != one.node:
+                self.ended(uid)
             if one.promise is not None and one.promise.victims:
-                self._promised[one.pod.metadata.uid] = tuple(victim.uid for victim in one.promise.victims)
+                self._promised.setdefault(uid, (one.node, set()))[1].update(each.uid for each in one.promise.victims)
 
     def forget_all(self) -> None:
         """Leave the counting to another leader."""
@@ -38,17 +41,17 @@ class WastedEvictions:
             del self._placed[next(iter(self._placed))]
         for one in (each.assignment for each in held):
             uid = one.pod.metadata.uid
-            victims = self._promised.get(uid, ())
+            _, victims = self._promised.get(uid, ("", ()))
             if victims and (one.node in nodes or not any(map(self._placements.takes_room, victims))):
                 del self._promised[uid]
                 self._placed[uid if uid in pods else min(pods)] = now, self._evicted(victims)
 
     def ended(self, uid: str) -> None:
         """Count the victims of the pod's promise, which has ended without giving it their place."""
-        self._count(self._evicted(self._promised.pop(uid, ())))
+        self._count(self._evicted(self._promised.pop(uid, ("", ()))[1]))
 
     def end_lost(self, among: Iterable[str] | None = None) -> None:
-        """End the promises that have gone with their pods or BindRequests: all, or those of some pods by UID."""
+        """End the promises that were withdrawn, or have gone with their pods or BindRequests: all, or some by UID."""
         uids = self._promised if among is None else among
         for uid in [uid for uid in uids if self._placements.promise_of(uid) is None]:
             self.ended(uid)

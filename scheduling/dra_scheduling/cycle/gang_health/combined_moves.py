@@ -8,7 +8,6 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.gang_health.move_places import Relocation, lift_holds, new_places
-from dra_scheduling.cycle.gang_health.spare_search import terminating
 from dra_scheduling.disruption.pod_disruption_budgets import budgets_left
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import member_name, standing_in
@@ -73,26 +72,24 @@ def _among_victims(
     """Return the places that make the gang whole if these pods move, and victims may go anywhere."""
     jobs, created = cluster.jobs, max(pod.metadata.creation_timestamp for pod in pending)
     renewed = [replace(pod, metadata=replace(pod.metadata, creation_timestamp=created)) for pod in moving]
-    lifted = lift_holds(cluster, job, (*pending, *moving))
-    try:
-        with cluster.reservations.waived(), terminating(cluster, moving), standing_in(cluster, renewed) as successors:
-            if any(jobs.job_of(pod).key != job.key for pod in successors) or not (
-                found := victims_for(pending, successors)
-            ):
-                return None
-            found = _off_victims(cluster, job, found, {jobs.leaf_of(job, pod) for pod in moving}, budget)
-            members = {new.key: old for new, old in zip((*pending, *successors), (*pending, *moving), strict=True)}
-            with cluster.statement() as trial:
-                _take_away(trial, found.pods)
-                for place in found.assignments:
-                    trial.assume(place)
-                counts = jobs.tally(job).counts
-                is_whole = all(job.root.is_satisfied_above((jobs.leaf_of(job, pod),), counts) for pod in successors)
-                move = CombinedMove(moving, new_places(cluster, job, members, found.assignments))
-            move.victims = found
-            return move if is_whole else None
-    finally:
-        cluster.holds.put(*lifted)
+    with standing_in(cluster, renewed) as successors, cluster.reservations.waived(), cluster.statement() as trial:
+        lift_holds(cluster, job, (*pending, *moving))
+        for pod in moving:
+            trial.evict(pod, EvictedAs.TERMINATING)
+        if any(jobs.job_of(pod).key != job.key for pod in successors) or not (
+            found := victims_for(pending, successors)
+        ):
+            return None
+        found = _off_victims(cluster, job, found, {jobs.leaf_of(job, pod) for pod in moving}, budget)
+        members = {new.key: old for new, old in zip((*pending, *successors), (*pending, *moving), strict=True)}
+        _take_away(trial, found.pods)
+        for place in found.assignments:
+            trial.assume(place)
+        counts = jobs.tally(job).counts
+        is_whole = all(job.root.is_satisfied_above((jobs.leaf_of(job, pod),), counts) for pod in successors)
+        move = CombinedMove(moving, new_places(cluster, job, members, found.assignments))
+    move.victims = found
+    return move if is_whole else None
 
 
 def _off_victims(cluster: Cluster, job: Job, found: Victims, leaves: set[str], budget: SearchBudget) -> Victims:

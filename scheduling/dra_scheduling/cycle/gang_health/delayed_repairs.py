@@ -44,16 +44,13 @@ class DelayedRepairs:
         if not pods or has_grown(cluster, job):
             return []
         ending = [one for one in cluster.holds.of_kind(COOLDOWN) if (one.until or 0.0) <= until]
-        lifted = [*ending, *(one for one in cluster.holds.held_for(job.key) if one.pod is not None)]
-        cluster.holds.lift(lifted)
         try:
-            with cluster.reservations.waived():
+            with cluster.statement(), cluster.reservations.waived():
+                cluster.holds.lift((*ending, *(one for one in cluster.holds.held_for(job.key) if one.pod is not None)))
                 return [one.pod for one in self._places(pods, attempt_budget(self._deadlines), now, until)]
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
             self._reporter.failed(Phase.ALLOCATE, error, ())
             return []
-        finally:
-            cluster.holds.put(*lifted)
 
     def _places(self, pods: Sequence[Pod], budget: SearchBudget, now: float, until: float) -> Sequence[Assignment]:
         cluster, preemption = self._cluster, self._preemption

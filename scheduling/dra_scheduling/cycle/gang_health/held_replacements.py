@@ -158,7 +158,6 @@ class HeldReplacements(LoopPart):
 
     def stays(self, uid: str) -> None:
         """Take note that a victim was not evicted after all."""
-        self._evicted.discard(uid)
         self._changed.update(JobKey(*one.beneficiary) for one in self._book.of_kind(REPLACEMENT) if uid in one.awaited)
 
     def reviewed(self, key: JobKey) -> list[Hold]:
@@ -205,8 +204,7 @@ class HeldReplacements(LoopPart):
             if (job := jobs.get(gang.job)) is not None:
                 leaves = {jobs.leaf_of(job, pod) for pod in gang.pods}
                 is_all = all(pod.metadata.uid in self._evicted for pod in jobs.placed(job))
-                ended = () if gang.preemptor else self._holds_of(gang.job)
-                self._end(one for one in ended if is_all or one.subgroup in leaves)
+                self._end(one for one in self._holds_of(gang.job) if is_all or one.subgroup in leaves)
         return decisions
 
     def _claim_changed(self, before: ResourceClaim, after: ResourceClaim | None) -> ClusterEvent | None:

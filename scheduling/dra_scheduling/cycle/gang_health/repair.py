@@ -4,17 +4,17 @@
 `blocked`, and `gang_moves` looks for new places for all of it. This file decides when each search runs: periodically,
 and at once when room may have become free, so that no other job takes that room first.
 
-A replacement may not exist yet, so no BindRequest can carry a promise. The loop therefore evicts by itself, and holds
-the places. A replacement that comes while the victims terminate is promised its held place.
-
-These evictions have no dry run. A move launches no node and evicts no other job for the members that move.
+The places are held, and `spare_promises` has the victims evicted. A replacement that comes while they terminate is
+promised its held place. A move launches no node and evicts no other job for the members that move.
 """
 
 import math
 from collections.abc import Container, Iterable, Iterator, Mapping
 from functools import partial
-from itertools import groupby
 
+from msgspec.structs import replace
+
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
@@ -24,6 +24,7 @@ from dra_scheduling.cycle.evictions.preempt import MAY_EVICT
 from dra_scheduling.cycle.gang_health.combined_moves import CombinedMove, repaired_member
 from dra_scheduling.cycle.gang_health.gang_moves import find_move, may_move, move_holds, move_request
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
+from dra_scheduling.cycle.gang_health.spare_promises import SparePromise, SparePromises
 from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
 from dra_scheduling.cycle.holds.held_moves import is_moving, needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
@@ -35,10 +36,8 @@ from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import MOVE
-from dra_scheduling.model.eviction_events import EvictionCause, preempted_for_spare
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
-from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, is_leaving
 from dra_scheduling.victims.search.victim_search import Victims
 
 VICTIMS_SECONDS = 5.0
@@ -47,8 +46,6 @@ MOST_PROMPT_MEMBERS = 64
 """A gang that has lost more members is not searched for between these times: each search places them all."""
 DELETION_SECONDS = 1.0
 """Nobody is evicted for so long after a user has deleted a member: the whole workload may be following it."""
-EVICTION_SECONDS = 10.0
-"""A victim that has not begun to terminate after this time counts as refused."""
 MOVE_SECONDS = 10.0
 """Between two searches for the move of one gang if nothing is released, and after the last check has refused."""
 MOVE_RETRY_SECONDS = 120.0
@@ -59,10 +56,11 @@ MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CHAR
 
 
 class SpareState(Value, frozen=True):
-    """By gang, when victims are sought next; by UID, until when a pod counts as a victim."""
+    """By gang, when victims are sought next."""
 
     due: tuple[tuple[JobKey, float], ...] = ()
     evicting: tuple[tuple[str, float], ...] = ()
+    """Only the recordings of earlier releases have these victims without a promise."""
     is_stirred: bool = False
     """Whether a spare may have become free since the last search."""
 
@@ -87,6 +85,7 @@ class GangRepair(LoopPart):
         grace: float | None,
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
+        promised: Iterable[SparePromise] = (),
     ) -> None:
         self._cluster, self._replacements, self._search, self._evictions = cluster, replacements, search, evictions
         self._preemption, self._grace, self._reporter = search.preemption, grace, reporter
@@ -94,25 +93,23 @@ class GangRepair(LoopPart):
         spares, moves = state
         self._victims_due, self._is_dirty = dict(spares.due), spares.is_stirred
         self._moves_due = {key: (due, earliest) for key, due, earliest in moves.times}
-        self._evicting: dict[str, float] = {}
-        for uid, until in spares.evicting:
-            self._count_as_victim(uid, until)
+        self.promises = SparePromises(cluster, search.preemption.promises, replacements.stays, promised)
         cluster.holds.wake_watchers.append(self._mark_dirty)
         cluster.repairs.watchers.append(self._blocked)
 
     def saved(self) -> Mapping[str, object]:
-        """Return the times of searches and evictions."""
-        due, evicting = tuple(sorted(self._victims_due.items())), tuple(sorted(self._evicting.items()))
+        """Return the times of searches."""
+        spares = SpareState(tuple(sorted(self._victims_due.items())), is_stirred=self._is_dirty)
         moves = tuple((key, *times) for key, times in self._moves_due.items())
-        return {"spares": SpareState(due, evicting, self._is_dirty), "gang_moves": GangMoveState(moves)}
+        return {"spares": spares, "gang_moves": GangMoveState(moves)}
 
     def next_time(self) -> float | None:
-        """Return when a gang is searched for, or an eviction should have begun."""
+        """Return when a gang is searched for."""
         wanting = self._replacements.wanting
-        if not (wanting or self._evicting or self._moves_due):
+        if not (wanting or self._moves_due):
             return None
         spares = (0.0 if self._is_dirty else self._victims_due.get(key, 0.0) for key in wanting)
-        return min((*spares, *self._evicting.values(), *(due for due, _ in self._moves_due.values())))
+        return min((*spares, *(due for due, _ in self._moves_due.values())))
 
     @hears(wakes=True)
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
@@ -123,44 +120,32 @@ class GangRepair(LoopPart):
             self._moves_due = {key: (earliest, earliest) for key, (_, earliest) in self._moves_due.items()}
 
     def set_leading(self, now: float, *, is_leading: bool) -> None:  # noqa: ARG002  part of the protocol
-        """Leave the evictions that have not begun to the next leader."""
+        """Forget the times of searches for victims."""
         self._victims_due.clear()
-        for uid in list(self._evicting):
-            self._count_as_victim(uid, None)
-
-    def advance(self, now: float) -> None:
-        """Give up on the victims that still run, so that others are chosen."""
-        at = self._cluster.placements
-        for uid in [uid for uid, until in self._evicting.items() if until <= now] if self._evicting else ():
-            self._count_as_victim(uid, None)
-            if at.takes_room(uid) and not is_leaving(self._cluster, uid):
-                self._cluster.refused_evictions.note(uid, "it has not begun to terminate", now)
-                self._replacements.stays(uid)
 
     @property
     def has_work(self) -> bool:
         """Whether any gang is under repair or moving, or was so at the last call."""
-        has_timers = self._victims_due or self._moves_due or self._is_dirty
+        has_timers = self._victims_due or self._moves_due or self._is_dirty or self.promises.next_time() is not None
         return bool(self._replacements.wanting or has_timers or self._cluster.holds.count_of(MOVE))
 
     def decide(self, now: float) -> Decisions:
-        """Hold spares, and return the evictions that this takes; if there are none, those of the gangs that move."""
-        decisions = self._seek_spares(now)
+        """Hold spares, and return the promises that this takes; if there are none, the evictions of moving gangs."""
+        self._seek_spares(now)
+        # After the search, which takes over the victims of a promise whose holds were lost in a crash.
+        self.promises.update(now)
+        decisions = self._preemption.promises.added_to(NO_DECISIONS)
         return self._seek_moves(now) if decisions.is_empty else decisions
 
-    def _seek_spares(self, now: float) -> Decisions:
-        is_dirty, self._is_dirty = self._is_dirty, False
-        if not (wanting := self._replacements.wanting) and not self._victims_due:
-            return NO_DECISIONS
+    def _seek_spares(self, now: float) -> None:
+        is_dirty, self._is_dirty, wanting = self._is_dirty, False, self._replacements.wanting
         self._victims_due = {key: when for key, when in self._victims_due.items() if key in wanting}
-        evictions: list[EvictionRequest] = []
         for job in self._by_rank(key for key in wanting if is_dirty or self._victims_due.get(key, 0.0) <= now):
             try:
-                evictions += self._hold_spares(job, now)
+                self._hold_spares(job, now)
             except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
                 self._victims_due[job.key] = now + VICTIMS_SECONDS
                 self._reporter.failed(Phase.ALLOCATE, error, ())
-        return self._preemption.promises.added_to(Decisions(stale=tuple(evictions)))
 
     def _seek_moves(self, now: float) -> Decisions:
         cluster = self._cluster
@@ -182,39 +167,29 @@ class GangRepair(LoopPart):
     def _by_rank(self, gangs: Iterable[JobKey]) -> list[Job]:
         return sorted(filter(None, map(self._cluster.jobs.get, gangs)), key=lambda one: one.rank)
 
-    def _hold_spares(self, job: Job, now: float) -> list[EvictionRequest]:
+    def _hold_spares(self, job: Job, now: float) -> None:
         cluster, holds = self._cluster, self._replacements.reviewed(job.key)
         if may_evict := self._victims_due.get(job.key, 0.0) <= now:
             is_new = job.key not in self._victims_due
             may_evict = not (is_new and any(_was_deleted(former_of(cluster, one)) for one in holds))
             self._victims_due[job.key] = now + (VICTIMS_SECONDS if may_evict else DELETION_SECONDS)
         elif len(holds) > MOST_PROMPT_MEMBERS:
-            return []
+            return
         if job.key not in self._replacements.wanting:
-            return []
+            return
         spares, found = self._search.find(job, holds, self._budget, now, may_evict=may_evict)
-        evictions: list[EvictionRequest] = []
         if found is not None:
             member = min(one.former_pod for one in holds if one.former_pod)
-            evictions += self._evict_for_spares(member, {one.id for one in holds}, found, now)
+            self._promise(member, {one.id for one in holds}, found, now)
         # With places for only some members, the gang is searched for again, and finds those that it has.
         if any(cluster.holds.get(one.key) != one for one in spares):
             self._replacements.move(job.key, spares)
-        return evictions
 
-    def _evict_for_spares(
-        self, member: ObjectKey, lost: Container[str], found: Victims, now: float, message: str = ""
-    ) -> Iterator[EvictionRequest]:
-        cluster = self._cluster
+    def _promise(self, member: ObjectKey, own: Container[str], found: Victims, now: float) -> None:
+        """Promise the victims' place to the member's replacement. The gang's `own` pods leave in other ways."""
         cleared = self._preemption.promises.clear_way(found, now).pods
-        running = [one for one in cleared if one.pod.spec.node_name and not is_leaving(cluster, one.uid)]
-        running = sorted((one for one in running if one.uid not in lost), key=lambda one: (one.job.key, one.pod.key))
-        for one in running:
-            self._count_as_victim(one.uid, now + EVICTION_SECONDS + len(running) // EVICTIONS_A_SECOND)
+        self.promises.make(member, replace(found, pods=[one for one in cleared if one.uid not in own]), now)
         self._preemption.follow(found, now)
-        message = message or preempted_for_spare(member, found.reason)
-        for key, same in groupby(running, key=lambda one: one.job.key):
-            yield EvictionRequest(key, tuple(one.pod for one in same), message, EvictionCause(found.reason), member)
 
     def _move(self, job: Job, now: float) -> Iterator[EvictionRequest]:
         cluster, size = self._cluster, self._cluster.jobs.size(job)
@@ -229,8 +204,7 @@ class GangRepair(LoopPart):
             if self._evictions.passes(request := move_request(cluster, job, found), now):
                 if isinstance(found, CombinedMove):
                     own = {pod.metadata.uid for pod in found.pods}
-                    member, message = repaired_member(cluster, job, found)
-                    yield from self._evict_for_spares(member, own, found.victims, now, message)
+                    self._promise(repaired_member(cluster, job, found)[0], own, found.victims, now)
                 cluster.holds.put(*move_holds(cluster, job, found, now))
                 yield request
 
@@ -244,15 +218,12 @@ class GangRepair(LoopPart):
     def _has_staleness(self, job: Job) -> bool:
         return self._grace is not None and grace_of(job, self._grace) < math.inf
 
-    def _count_as_victim(self, uid: str, until: float | None) -> None:
-        was = self._evicting.pop(uid, None)
-        if until is not None:
-            self._evicting[uid] = until
-        self._cluster.placements.plans.count_victim(uid, (until is not None) - (was is not None))
-
 
 def _was_deleted(pod: Pod | None) -> bool:
     """Whether the pod terminates although it was neither evicted nor has failed."""
     if pod is None or not pod.metadata.is_deleting or pod.is_finished:
         return False
     return not any(one.type == DISRUPTION_TARGET for one in pod.status.conditions)
+
+
+keep_old_names(__name__)

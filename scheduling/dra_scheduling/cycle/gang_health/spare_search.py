@@ -3,8 +3,7 @@
 Victims are a last resort. None are sought while the loss or its replacement is uncertain, while real replacements can
 preempt by themselves, or while a new node or the end of an abandoned bind would do. `repair` decides when this runs.
 
-The scheduler itself evicts for a replacement that does not exist yet: a promise needs a pod, and waiting for one would
-add two grace periods. The replacement's hold covers the victims' place.
+Victims go before the replacement exists, since waiting for it would add two grace periods.
 """
 
 from collections import Counter
@@ -18,7 +17,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of, only_devices
 from dra_scheduling.cluster.pod_placement import NodeHints
-from dra_scheduling.cluster.statement import EVICTED_AT, EvictedAs
+from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import NewBudget
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.gangs.job_placement import place_job
@@ -69,7 +68,7 @@ class SpareTrial:
         return [one for one in found.refusals if isinstance(one, Refused)]
 
     def members_leaving(self) -> AbstractContextManager[None]:
-        """Let the members that still run be terminating within the block. No statement may be open."""
+        """Let the members that still run be terminating within the block."""
         return terminating(self._cluster, list(filter(is_alive, self._formers)))
 
     def holds_at(self, places: Iterable[Assignment], awaited: Iterable[str]) -> list[Hold]:
@@ -98,37 +97,28 @@ class SpareTrial:
 @contextmanager
 def spare_trial(cluster: Cluster, job: Job, holds: Sequence[Hold], now: float) -> Iterator[SpareTrial]:
     """Let a pending stand-in take the place of each of these holds within the block."""
-    booked = [one for one in holds if cluster.holds.get(one.key) is not None]
     created = time_of(now)
     lost = [
         Pod(replace(one.pod.metadata, creation_timestamp=created), replace(one.pod.spec, volumes=one.volumes))
         for one in holds
         if one.pod
     ]
-    cluster.holds.lift(booked)
-    try:
-        with standing_in(cluster, lost) as pods:
-            yield SpareTrial(cluster, job, holds, pods)
-    finally:
-        cluster.holds.put(*booked)
+    with standing_in(cluster, lost) as pods, cluster.statement():
+        cluster.holds.lift(holds)
+        yield SpareTrial(cluster, job, holds, pods)
 
 
 @contextmanager
 def terminating(cluster: Cluster, running: Sequence[Pod]) -> Iterator[None]:
-    """Let these pods be terminating within the block. No statement may be open."""
-    at = cluster.placements
-    for pod in running:
-        leaving = replace(pod, metadata=replace(pod.metadata, deletion_timestamp=EVICTED_AT))
-        at.put(leaving, at.plan_of(pod.metadata.uid))
-    try:
-        yield
-    finally:
+    """Let these pods be terminating, in a statement around the block."""
+    with cluster.statement() as trial:
         for pod in running:
-            at.put(pod, at.plan_of(pod.metadata.uid))
+            trial.evict(pod, EvictedAs.TERMINATING)
+        yield
 
 
-def _needs_binder(found: Victims) -> bool:
-    """Whether it goes past a budget or takes claims from a group. Only the binder may, for a real replacement."""
+def _needs_real_pod(found: Victims) -> bool:
+    """Whether it goes past a budget or takes claims from a group. Only a real replacement may do that."""
     return bool(found.violating) or any(claim.reserving_group for one in found.pods for claim in one.claims)
 
 
@@ -170,7 +160,7 @@ class SpareSearch:
             return None
         preemptor = waiting_preemptor(cluster, [*pending, *successors])
         found = None if preemptor is None else self.preemption.checked(preemptor, now, budget.is_late).victims
-        return None if found is None or _needs_binder(found) else found
+        return None if found is None or _needs_real_pod(found) else found
 
     @property
     def _prefers_node(self) -> bool:
@@ -206,7 +196,7 @@ class SpareSearch:
             result = None if preemptor is None else preemption.checked(preemptor, now, budget.is_late)
         if preemptor is not None and result is not None:
             if (found := result.victims) is not None:
-                return None if _needs_binder(found) else found
+                return None if _needs_real_pod(found) else found
             is_final &= not (result.searched or result.is_delayed)
         if is_final and trial.is_conclusive:
             cluster.repairs.set_blocked(trial.job.key, is_blocked=True)

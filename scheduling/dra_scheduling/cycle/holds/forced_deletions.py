@@ -17,6 +17,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
@@ -218,21 +219,6 @@ class CooldownHolds(LoopPart):
             self._by_node = None
 
 
-class ForcedDeletions(CooldownHolds):
-    """Cool-downs with their own clock, for a cluster without a loop. In a loop, `HoldEnds` ends them."""
-
-    def advance(self, now: float) -> ClusterEvent:
-        """Free the devices whose cool-down is over, with all other holds whose time is up."""
-        if not self._book:
-            return ClusterEvent.NOTHING
-        self._book.expire(now)
-        return self._book.take_freed()
-
-    def next_time(self) -> float | None:
-        """Return when the next hold ends, None if there is none."""
-        return self._book.next_time()
-
-
 def _why(pod: ObjectKey) -> str:
     return f"pod {pod} was deleted while its containers were running"
 
@@ -261,3 +247,6 @@ def _cooldown_of(hold: Hold) -> PodCooldown:
         group=hold.former_group,
         allocations=hold.allocations,
     )
+
+
+keep_old_names(__name__)

@@ -1,6 +1,6 @@
 """Holds the place that consolidation found for a moved pod, until its controller has replaced it."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 
 from msgspec.structs import replace
 
@@ -8,7 +8,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, controller_of, place_hold
-from dra_scheduling.cycle.holds.lent_holds import places_for, take_back
+from dra_scheduling.cycle.holds.old_methods import OldHeldMoves
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.members.membership import GroupSource
 from dra_scheduling.model.base import ObjectMeta, Value
@@ -28,8 +28,8 @@ class HeldMove(Value, frozen=True):
     until: float
 
 
-class HeldMoves:
-    """The holds of moves. `lend`, `take_back` and `expire` serve only programs that have no loop."""
+class HeldMoves(OldHeldMoves):
+    """The holds of moves. `expire` serves only programs that have no loop."""
 
     def __init__(self, cluster: Cluster, state: Iterable[HeldMove] = ()) -> None:
         self._cluster, self._book = cluster, cluster.holds
@@ -48,16 +48,6 @@ class HeldMoves:
     def hold(self, moves: Iterable[HeldMove]) -> None:
         """Keep these places from other pods."""
         self._book.put(*map(self._hold_of, moves))
-
-    def lend(self, pods: Sequence[Pod]) -> list[Hold]:
-        """Free the places that are held for these pods, and return them for `take_back` after the pods' attempt."""
-        lent = list(places_for(self._cluster, pods).values())
-        self._book.lift(lent)
-        return lent
-
-    def take_back(self, moves: Sequence[Hold], pods: Sequence[Pod]) -> bool:
-        """Hold the places again, but one for each pod that has a place now; return whether any was used up."""
-        return take_back(self._cluster, moves, pods)
 
     def expire(self, now: float) -> bool:
         """Free the places whose time is up or whose victims stay after all; return whether there were any."""

@@ -71,8 +71,8 @@ def remark_on_reservation(cluster: Cluster, outcomes: Sequence[Outcome]) -> Refu
     for hold in (one for key in sorted(reserved.terms) for one in reserved.holds_of(key)):
         state = cluster.nodes.get(hold.node)
         if state and (refusal := first_refusal(checks, state)) is not None and refusal.reason == NODE_RESERVED:
-            whole = f"node {hold.node} is {refusal.message}"
-            return worded(RemarkKind.HELD, whole.removesuffix(refusal.facts.optional), whole, topic=Topic.RESERVED_NODE)
+            forms = f"node {hold.node} is reserved {hold.reason}", f"node {hold.node} is {refusal.message}"
+            return worded(RemarkKind.HELD, *forms, topic=Topic.RESERVED_NODE)
     return None
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, S
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of, controller_of
@@ -106,9 +107,7 @@ def passing_reservations(cluster: Cluster, pods: Sequence[Pod], lent: Collection
 @contextmanager
 def lent_by_trial(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[None]:
     """Let the places of these pods, of any jobs, be free within the block; none is used up."""
-    by_job: dict[tuple[str, str, str], list[Pod]] = {}
-    for pod in pods if cluster.holds else ():
-        by_job.setdefault(cluster.jobs.job_of(pod).key, []).append(pod)
+    by_job = grouped_by(pods if cluster.holds else (), lambda pod: cluster.jobs.job_of(pod).key)
     lent: list[Hold] = []
     for some in by_job.values():
         places = list(places_for(cluster, some).values())
@@ -123,9 +122,7 @@ def lent_by_trial(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[None]:
 def take_back(cluster: Cluster, lent: Sequence[Hold], pods: Sequence[Pod]) -> bool:
     """Hold the places again, but one for each pod that has a place now; return whether any was used up."""
     left = {hold.key: hold for hold in lent}
-    on_node: dict[str, list[Hold]] = {}
-    for hold in lent:
-        on_node.setdefault(hold.node, []).append(hold)
+    on_node = grouped_by(lent, lambda hold: hold.node)
     plans = [plan.assignment for pod in pods if (plan := cluster.placements.plan_of(pod.metadata.uid))]
     if len(plans) >= len(lent):
         cluster.holds.end(*lent)

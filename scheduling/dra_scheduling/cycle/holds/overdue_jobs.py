@@ -7,6 +7,8 @@ from hashlib import sha256
 from msgspec import json
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of
@@ -20,7 +22,6 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.victims.search.later_attempt import LaterPlace
 
 FIRST_PAUSE, LONGEST_PAUSE = 30.0, 900.0
-SPARE_ENTRIES = 100
 
 
 class RefusedPod(Value, frozen=True, kw_only=True):
@@ -44,8 +45,8 @@ class OverduePods:
     def __init__(self, cluster: Cluster, seconds: float, state: Iterable[RefusedPod] = ()) -> None:
         self._cluster, self._seconds = cluster, seconds
         self.pods: dict[str, RefusedPod] = {}
-        self._timers: list[tuple[float, str]] = []
-        self._heaps: dict[str, list[tuple[JobSortKey, str]]] = {}
+        self._timers: KeyedHeap[str, float] = KeyedHeap()
+        self._heaps: dict[str, KeyedHeap[str, JobSortKey]] = {}
         for one in state:
             self._set(one)
 
@@ -72,6 +73,7 @@ class OverduePods:
     def drop(self, uid: str) -> bool:
         """Forget a pod; return whether it was overdue."""
         known = self.pods.pop(uid, None)
+        self._take_out(known)
         return known is not None and known.turn is not None
 
     def pause(self, uids: Iterable[str], now: float) -> None:
@@ -82,16 +84,13 @@ class OverduePods:
 
     def next_time(self) -> float | None:
         """Return when the next pod is overdue."""
-        timers = self._timers
-        while timers and ((one := self.pods.get(timers[0][1])) is None or one.turn or one.due != timers[0][0]):
-            heapq.heappop(timers)
-        return timers[0][0] if timers else None
+        return self._timers.peek()[0] if self._timers else None
 
     def advance(self, now: float) -> bool:
         """Sort in the pods that are due; return whether the first of a class has changed."""
         positions, is_changed = None, False
         while (due := self.next_time()) is not None and due <= now:
-            one = self.pods[heapq.heappop(self._timers)[1]]
+            one = self.pods[self._timers.pop()]
             if (pod := self.pending(one)) is None:
                 del self.pods[one.uid]
                 continue
@@ -108,15 +107,10 @@ class OverduePods:
 
     def first(self, line: str) -> RefusedPod | None:
         """Return the pod of a class that is first in queue order."""
-        heap = self._heaps.get(line, [])
-        while heap:
-            turn, uid = heap[0]
-            one = self.pods.get(uid)
-            if one is not None and one.turn == turn and one.line == line:
-                if self.pending(one):
-                    return one
-                del self.pods[uid]
-            heapq.heappop(heap)
+        while heap := self._heaps.get(line):
+            if self.pending(one := self.pods[heap.peek()[1]]):
+                return one
+            self.drop(one.uid)
         self._heaps.pop(line, None)
         return None
 
@@ -125,17 +119,16 @@ class OverduePods:
         return list(filter(None, map(self.first, list(self._heaps))))
 
     def _set(self, one: RefusedPod) -> None:
+        self._take_out(self.pods.get(one.uid))
         self.pods[one.uid] = one
-        most = 2 * len(self.pods) + SPARE_ENTRIES
         if one.turn is None:
-            heapq.heappush(self._timers, (one.due, one.uid))
-            if len(self._timers) > most:
-                self._timers = sorted((each.due, uid) for uid, each in self.pods.items() if each.turn is None)
-            return
-        heap = self._heaps.setdefault(one.line, [])
-        heapq.heappush(heap, (one.turn, one.uid))
-        if len(heap) > most:
-            heap[:] = sorted({each for each in heap if each[1] in self.pods})
+            self._timers.push(one.uid, one.due)
+        else:
+            self._heaps.setdefault(one.line, KeyedHeap()).push(one.uid, one.turn)
+
+    def _take_out(self, one: RefusedPod | None) -> None:
+        if one is not None:
+            (self._timers if one.turn is None else self._heaps[one.line]).discard(one.uid)
 
 
 class ReviewOrder:
@@ -185,3 +178,6 @@ def reservation_class(cluster: Cluster, pod: Pod) -> str:
     queue = cluster.jobs.job_of(pod).queue if cluster.queues else ""
     criteria = queue, spec.node_selector, spec.affinity.node_affinity, spec.tolerations, sorted(devices), extended
     return sha256(json.encode(criteria, order="sorted")).hexdigest()[:16]
+
+
+keep_old_names(__name__)

@@ -2,23 +2,96 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import count
 from math import inf
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
+from dra_scheduling.cycle.holds.reservation_record import NO_NODES, JobClaims, ReservationRecord, ReservationState
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.holds import (
+    QUOTA,
     RESERVATION,
     Beneficiary,
     Hold,
     ReservationTerms,
+    ReservedQuota,
     ReservedRoom,
+    whole_amounts,
 )
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_state import charge_of
+from dra_scheduling.victims.actions import ineligible
+from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.room_times import FreeRoom, PodEnd
+
+
+def store_claims(
+    cluster: Cluster, preemptor: Preemptor, record: ReservationRecord, claims: JobClaims, now: float
+) -> ReservationTerms:
+    """Make the job's holds equal to its claims, and wake the pods that may pass now; return the terms."""
+    book, reserved, key = cluster.holds, cluster.reservations, record.job
+    former, before = reserved.terms.get(key), {hold.node: hold for hold in reserved.holds_of(key)}
+    # No eviction frees the limits of a NodePool.
+    lends = record.state is not ReservationState.NOT_LENDING and not any(one.node_claims for one in claims.node_pools)
+    takes_back = lends and reserved.may_evict and ineligible(preemptor, now) is None
+    terms = replace(_terms(cluster, preemptor, claims), takes_back=takes_back)
+    book.end(*(hold for node, hold in before.items() if node not in claims.nodes.pods))
+    holds = holds_for(key, claims.nodes, terms, before, record.passers)
+    book.put(*(hold for hold in holds if hold != before.get(hold.node)))
+    _store_quota(cluster, record, claims, terms)
+    if former is not None and is_more_open(terms, former):
+        book.wake(ClusterEvent.NODE)
+    return terms
+
+
+def _terms(cluster: Cluster, preemptor: Preemptor, claims: JobClaims) -> ReservationTerms:
+    job, reserved = preemptor.job, cluster.reservations
+    own, used = reserved.terms.get(job.key), {terms.number for key, terms in reserved.terms.items() if key != job.key}
+    # Without a trial, the job is as it was.
+    demand = own.demand if own and not claims.fit.assignments else reserved.demand_of(job, preemptor.pods[0])
+    awaited = claims.quota.awaited if claims.nodes is NO_NODES else claims.nodes.ends
+    ending = [end.occupant.pod for end in awaited if end.occupant.job.queue == job.queue] if demand else []
+    terms = ReservationTerms(
+        number=own.number if own and own.number not in used else next(n for n in count() if n not in used),
+        queue=job.queue,
+        priority=job.priority,
+        demand=dict(demand),
+        is_in_quota=claims.quota.is_in_quota,
+        may_reclaim=reserved.fits_quota(job.queue, whole_amounts(dict(demand)), ending),
+    )
+    return lent_until_end_of(terms, awaited)
+
+
+def _store_quota(cluster: Cluster, record: ReservationRecord, claims: JobClaims, terms: ReservationTerms) -> None:
+    """Store the claims on queues and NodePools in one hold. Its node only names the HoldSet that it is written to."""
+    key, claim, before = record.job, claims.quota, cluster.reservations.quotas.get(record.job)
+    node = before.node if before else ""
+    node = node if node in cluster.nodes else min(claims.fit.pods or cluster.nodes, default=node)
+    if not node or not (claim.ceilings or claims.node_pools):
+        cluster.holds.end(*filter(None, (before,)))
+        return
+    awaited = tuple(sorted(end.occupant.uid for end in claim.awaited))
+    old = before.quota.awaited if before and before.quota else ()
+    quota = ReservedQuota(
+        terms=terms,
+        # The end of a pod is not worth a write.
+        awaited=old if tuple(filter(cluster.placements.takes_room, old)) == awaited else awaited,
+        ceilings=claim.ceilings,
+        node_pools=claims.node_pools,
+        passers=() if claims.nodes.pods else record.passers,
+    )
+    job = Beneficiary(*key)
+    hold = Hold(kind=QUOTA, id=f"{key.kind} {key.name}", node=node, reason=f"for {key}", beneficiary=job, quota=quota)
+    if hold != before:
+        cluster.holds.put(hold)
+        if before is not None:
+            cluster.holds.wake(ClusterEvent.CHARGES)
 
 
 def lent_until_end_of(terms: ReservationTerms, awaited: Iterable[PodEnd]) -> ReservationTerms:
@@ -32,9 +105,7 @@ def holds_for(
     key: JobKey, room: FreeRoom, terms: ReservationTerms, before: Mapping[str, Hold], passers: tuple[str, ...] = ()
 ) -> Iterator[Hold]:
     """Yield a hold for each node. Without assignments, the job takes what it took `before`."""
-    placed: dict[str, list[Assignment]] = {}
-    for one in room.assignments:
-        placed.setdefault(one.node, []).append(one)
+    placed = grouped_by(room.assignments, lambda one: one.node)
     job, first = Beneficiary(*key), min(room.awaited, default="")
     for node, ends in room.awaited.items():
         awaited = tuple(sorted(one.occupant.uid for one in ends))

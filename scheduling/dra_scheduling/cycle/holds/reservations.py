@@ -1,15 +1,11 @@
 """Reserves room for jobs that have waited long, as in EASY backfilling. A reservation gives no right to evict.
 
-Overdue jobs are classed by queue and kind of hardware. After each change that matters, the job of each class that is
-first in queue order is reviewed: it gets a hold on each node of the room that will be free soonest. Jobs that end
-earlier may still use that room (`fit/backfill.py`). Another hold keeps room in the limits of its queues, and is the
-only one while these are short for longer than the nodes. A reservation that no review renews ends, so none can leak.
+After each change that matters, the first overdue job of each queue and kind of hardware is reviewed. A reservation that
+no review renews ends, so none can leak. docs/develop/reservations.md states the guarantee and the purpose of each rule.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from enum import Enum, auto
 from functools import partial
-from itertools import chain, count
 from math import inf
 
 import msgspec
@@ -21,35 +17,28 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
-from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open, lent_until_end_of
-from dra_scheduling.cycle.holds.room_choice import KeptRoom, NoRoom, ReservingJob, RoomChoice, RoomMeans, is_tried
+from dra_scheduling.cycle.holds.reservation_holds import store_claims
+from dra_scheduling.cycle.holds.reservation_record import JobClaims, ReservationRecord, ReservationState
+from dra_scheduling.cycle.holds.room_choice import ClaimChoice, NoRoom, RoomMeans, is_tried
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.search_policy import REVIEW_STEPS, next_review
+from dra_scheduling.fit.backfill import BRIEF_SECONDS
+from dra_scheduling.fit.plugins.other_schedulers import is_yielding
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.run_times import end_of
+from dra_scheduling.jobs.run_times import end_of, start_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.crds.holds import (
-    COOLDOWN,
-    QUOTA,
-    Beneficiary,
-    Hold,
-    ReservationTerms,
-    ReservedCeiling,
-    ReservedQuota,
-    whole_amounts,
-)
+from dra_scheduling.model.crds.holds import COOLDOWN, RESERVATION, ReservationTerms, ReservedCeiling
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.provisioning import nominated_nodeclaim
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
-from dra_scheduling.victims.actions import ineligible
 from dra_scheduling.victims.borrowers import is_protected
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
-from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTimes
+from dra_scheduling.victims.room_times import OVERDUE_SECONDS, RoomTimes
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 
 MOST_RESERVATIONS, MOST_WITH_QUEUES = 8, 32
@@ -59,7 +48,7 @@ STALL_SECONDS = 12 * 3_600.0
 RELEASE_SECONDS = 120.0
 """For so long a review waits for the devices of a pod that has ended."""
 MOST_PASSES = 3
-"""After so many pods of other queues have delayed a job, it does not wait for such pods alone."""
+"""After a job has been passed so often, it does not wait for the passing pods alone."""
 JOB_STEPS = 100
 _NO_EVICTION = EvictionSettings(mode=EvictionMode.OFF)
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
@@ -70,19 +59,12 @@ class ReserveState(Value, frozen=True, kw_only=True):
     """Everything that is remembered, for a snapshot."""
 
     refused: tuple[RefusedPod, ...] = ()
-    jobs: tuple[ReservingJob, ...] = ()
+    jobs: tuple[ReservationRecord, ...] = ()
     staying: tuple[str, ...] = ()
     called: dict[str, bool] = msgspec.field(default_factory=dict)
     due: float | None = None
     busy_until: float = 0.0
     is_starting: bool = False
-
-
-class _Review(Enum):
-    RESERVED = auto()
-    WAITS = auto()
-    """The job is about to start, or the room that it needs is reserved for an earlier one. It keeps its position."""
-    CANNOT = auto()
 
 
 class _Round(msgspec.Struct):
@@ -114,11 +96,11 @@ class Reservations(LoopPart):
         eviction: EvictionSettings = _NO_EVICTION,
         removes_nodes: bool = False,
     ) -> None:
-        """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
-        self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
+        """`outdate_plans` is not called. It is None if no nodes are made."""
+        self._is_starting = state.is_starting
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
-        self._overdue = OverduePods(cluster, seconds, state.refused)
+        self._overdue, self._reserved.wait_seconds = OverduePods(cluster, seconds, state.refused), seconds
         self._jobs = {one.job: one for one in state.jobs}
         self._staying = frozenset(state.staying)
         """The UIDs of the pods that a reservation has awaited for too long."""
@@ -208,25 +190,22 @@ class Reservations(LoopPart):
                 self._due = 0.0
             if uid in self._called:
                 self._called[uid] = True
-            self._note_refusal(outcome.pod)
+            if (record := self._record_of(outcome.pod)) and record.state is ReservationState.TAKING_BACK:
+                self._jobs[record.job], self._due = replace(record, state=ReservationState.REFUSED), 0.0
         elif self._overdue.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
 
-    def _note_refusal(self, pod: Pod) -> None:
-        """Have a review judge a refused attempt to take room back. Another job may have passed just before it."""
-        known = self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
-        if known is not None and known.is_refused is False:
-            self._jobs[known.job], self._due = replace(known, is_refused=True), 0.0
+    def _record_of(self, pod: Pod) -> ReservationRecord | None:
+        return self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
 
     def _keeps_room(self, pod: Pod) -> bool:
         """Whether the pod's job has reserved room that it needs besides new nodes, for as long as these take."""
-        known = self._jobs.get(self._cluster.jobs.job_of(pod).key) if self._jobs else None
-        if known is None or not self._cluster.is_pending(pod):
+        if (record := self._record_of(pod)) is None or not self._cluster.is_pending(pod):
             return False
-        hold = self._reserved.quotas.get(known.job)
+        hold = self._reserved.quotas.get(record.job)
         has_limit = hold and hold.quota and not all(one.is_quota for one in hold.quota.ceilings)
         # Until it is bound the job is not charged, so pods on present nodes would take its queue's room.
-        return known.needs_new_nodes or bool(has_limit and nominated_nodeclaim(self._cluster, pod))
+        return record.needs_new_nodes or bool(has_limit and nominated_nodeclaim(self._cluster, pod))
 
     def before_attempt(self, pod: Pod, now: float) -> None:
         """Let the next job reserve as soon as one has started, before later jobs take the room that is free."""
@@ -239,6 +218,19 @@ class Reservations(LoopPart):
         if self._reserved.terms and self._cluster.queues:
             # The shares are not to be read during a trial.
             self._reserved.closed_to(pod)
+
+    def reserves_at_once(self, outcome: Outcome | None, now: float) -> bool:
+        """Whether the pod has just been refused and need not wait to reserve. The attempts then stop for a review."""
+        if self._reserved.wait_seconds or not isinstance(outcome, Unschedulable) or is_yielding(outcome):
+            return False
+        if self._has_no_place(outcome.pod):
+            self._overdue.refused(outcome.pod, now)
+        if is_first := self._overdue.advance(now):
+            self._due = 0.0
+        return is_first
+
+    def _has_no_place(self, pod: Pod) -> bool:
+        return not (self._cluster.placements.promise_of(pod.metadata.uid) or nominated_nodeclaim(self._cluster, pod))
 
     def stop_reviews(self) -> None:
         """Neither make nor move reservations any more. This is for a simulation that gives only some jobs a turn."""
@@ -261,7 +253,10 @@ class Reservations(LoopPart):
         if not self.has_work:
             return
         if self._is_starting:
-            self._find_refused(now)
+            # The pods that an earlier leader has refused reserve before any pod is placed.
+            self._is_starting = False
+            for pod in filter(self._has_no_place, filter(was_refused, self._cluster.pending())):
+                self._overdue.refused(pod, now)
         self._adopt(now)
         if self._overdue.advance(now):
             self._due = 0.0
@@ -278,13 +273,6 @@ class Reservations(LoopPart):
             self._end(self._jobs.keys() - current.kept)
         self._busy_until = next_review(self._busy_until, now, current.steps)
 
-    def _find_refused(self, now: float) -> None:
-        """Take over the pods that an earlier leader has refused, so that they reserve before any pod is placed."""
-        cluster, self._is_starting = self._cluster, False
-        for pod in filter(was_refused, cluster.pending()):
-            if cluster.placements.promise_of(pod.metadata.uid) is None and not nominated_nodeclaim(cluster, pod):
-                self._overdue.refused(pod, now)
-
     def _adopt(self, now: float) -> None:
         """Take over the reservations of an earlier leader, whose jobs have waited long enough already."""
         for key in sorted(JobKey(*one) for one in self._reserved.terms.keys() - self._jobs.keys()):
@@ -294,32 +282,41 @@ class Reservations(LoopPart):
             for pod in pods:
                 self._overdue.drop(pod.metadata.uid)
                 self._overdue.refused(pod, now, is_due=True)
-            rooms = filter(None, (one.reservation for one in self._reserved.holds_of(key)))
+            rooms = (room for one in self._book.held_for(key) if (room := one.reservation or one.quota))
             passers = tuple(dict.fromkeys(uid for room in rooms for uid in room.passers))
-            self._jobs[key], self._due = ReservingJob(job=key, pod="", progress=now, passers=passers), 0.0
+            self._jobs[key], self._due = ReservationRecord(job=key, pod="", progress=now, passers=passers), 0.0
 
     def _placed(self, placed: Assignment, now: float) -> None:
-        """Follow a pod that takes a reserved node, or the quota with which a job would take lent room back."""
-        hold, pod, jobs = self._reserved.on(placed.node), placed.pod, self._cluster.jobs
-        if any(one.may_reclaim and one.queue == jobs.job_of(pod).queue for one in self._reserved.terms.values()):
-            self._due = 0.0
-        if hold is None or (room := hold.reservation) is None or not (job := self._jobs.get(JobKey(*hold.beneficiary))):
+        """Follow a pod that takes reserved room."""
+        hold, pod, job = self._reserved.on(placed.node), placed.pod, self._cluster.jobs.job_of(placed.pod)
+        if hold and (room := hold.reservation) and (record := self._jobs.get(JobKey(*hold.beneficiary))):
+            if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
+                self._jobs[record.job] = replace(record, counted={})
+            self._count_pass(record.job, pod, room.terms, now)
+        for key, hold in self._reserved.quotas.items():
+            is_only_claim = key in self._jobs and not self._book.has_kind_for(key, RESERVATION)
+            if is_only_claim and hold.quota and hold.quota.terms.queue == job.queue:
+                self._count_pass(JobKey(*key), pod, hold.quota.terms, now)
+
+    def _count_pass(self, key: JobKey, pod: Pod, terms: ReservationTerms, now: float) -> None:
+        """Record a placed pod that delays the job. A burst of higher priorities, such as a gang, counts once."""
+        jobs, placements, record = self._cluster.jobs, self._cluster.placements, self._jobs[key]
+        if self._has_priority(pod, terms):
+            last = placements.pod_with(record.passers[-1]) if record.passers else None
+            is_pass = last is None or last.is_finished or start_of(last, now) + BRIEF_SECONDS <= now
+        else:
+            is_pass = bool(self._cluster.queues) and jobs.job_of(pod).queue != terms.queue
+        if not is_pass or pod.metadata.uid in record.passers or jobs.is_needed_by_running_job(pod):
             return
-        terms, end = room.terms, end_of(jobs, pod, now)
-        if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
-            job = replace(job, counted={})
-        is_late = end is None or terms.lent_until is None or terms.lent_until < end.time
-        is_foreign = self._cluster.queues and jobs.job_of(pod).queue != terms.queue
-        is_foreign = is_foreign and not jobs.is_needed_by_running_job(pod)
-        if (
-            is_late
-            and is_foreign
-            and pod.metadata.uid not in job.passers
-            and not self._reserved.is_borrower(pod, terms)
-        ):
-            older = filter(self._cluster.placements.takes_room, job.passers[:-MOST_PASSES])
-            job = replace(job, passers=(*older, *job.passers[-MOST_PASSES:], pod.metadata.uid))
-        self._jobs[job.job] = job
+        end = end_of(jobs, pod, now)
+        if (end is None or end.time > (terms.lent_until or -inf)) and not self._reserved.is_borrower(pod, terms):
+            older = filter(placements.takes_room, record.passers[:-MOST_PASSES])
+            self._jobs[key] = replace(record, passers=(*older, *record.passers[-MOST_PASSES:], pod.metadata.uid))
+            self._due = 0.0
+
+    def _has_priority(self, pod: Pod, terms: ReservationTerms) -> bool:
+        job = self._cluster.jobs.job_of(pod)
+        return job.priority > terms.priority and (job.queue == terms.queue or not self._cluster.queues)
 
     def _drop(self, uid: str) -> None:
         self._called.pop(uid, None)
@@ -356,11 +353,11 @@ class Reservations(LoopPart):
             pods, before = (pod, *other_members(self._cluster, pod)), current.steps
             current.steps += JOB_STEPS + len(pods)
             try:
-                review = self._review(first, pods, current)
+                keeps_turn = self._review(first, pods, current)
             except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
                 self._reporter.failed(Phase.ALLOCATE, error, (pod,))
-                review = _Review.CANNOT
-            if review is _Review.CANNOT:
+                keeps_turn = False
+            if not keeps_turn:
                 failed_steps += current.steps - before
                 self._overdue.pause((one.metadata.uid for one in pods), current.now)
                 self._called.pop(first.uid, None)
@@ -368,51 +365,47 @@ class Reservations(LoopPart):
                     order.add(following)
         return True
 
-    def _review(self, first: RefusedPod, pods: Sequence[Pod], current: _Round) -> _Review:
-        cluster, now = self._cluster, current.now
-        job = cluster.jobs.job_of(pods[0])
+    def _review(self, first: RefusedPod, pods: Sequence[Pod], current: _Round) -> bool:
+        """Review a job; return whether it stays first: it has reserved, is about to start, or awaits an earlier one."""
+        job, now = self._cluster.jobs.job_of(pods[0]), current.now
         if job.key in current.kept:
-            return _Review.WAITS
-        if (preemptor := waiting_preemptor(cluster, pods)) is None:
-            return _Review.CANNOT
-        if (known := self._jobs.get(job.key)) is not None:
-            if now < (until := self._awaits_devices_until(known)):
-                return self._keep(job.key, current, until)
-            if self._give_up_on_pods(known, first, now) is _Review.CANNOT:
-                return _Review.CANNOT
+            return True
+        if (preemptor := waiting_preemptor(self._cluster, pods)) is None:
+            return False
+        if (record := self._jobs.get(job.key)) is not None:
+            if now < (until := self._awaits_devices_until(record)):
+                self._keep(job.key, current, until)
+                return True
+            if not self._give_up_on_pods(record, first, now):
+                return False
         times = RoomTimes(self._occupants(), preemptor, now, self._staying, first.since)
         times.assume_evicted(first.place.victims if first.place and is_tried(first, now) else ())
-        try:
-            if any(queue == job.queue and node in times.nodes for node, queue in current.taken.items()):
-                return _Review.WAITS
-            return self._choose(first, preemptor, times, current)
-        finally:
-            current.steps += times.steps
+        is_behind = any(queue == job.queue and node in times.nodes for node, queue in current.taken.items())
+        lack: NoRoom | None = NoRoom.NODES_TAKEN if is_behind else NoRoom.COUNT_AGAIN
+        while lack is NoRoom.COUNT_AGAIN:
+            lack = self._choose(self._overdue.pods[first.uid], preemptor, times, current)
+        current.steps += times.steps
+        return lack not in {NoRoom.NO_NODES, NoRoom.OVER_LIMIT}
 
-    def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Review:
-        known, now = self._jobs.get(key := preemptor.job.key), current.now
-        choice = RoomChoice(self._occupants(), preemptor, times, known, self._means)
-        lack = choice.count(self._closed(first, preemptor, current), current.ceilings)
-        if lack is None:
+    def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> NoRoom | None:
+        """Reserve the job's room, or give it an attempt if that seems free; return why neither was possible."""
+        record = self._jobs.get(preemptor.job.key)
+        choice = ClaimChoice(self._occupants(), preemptor, times, record, self._means)
+        if (lack := choice.count(self._closed(first, preemptor, current), current.ceilings)) is None:
             if not choice.is_free:
                 self._called.pop(first.uid, None)
             elif not self._called.get(first.uid):
                 # Its attempt costs less than a trial, and usually ends the matter.
                 self._called[first.uid] = False
-                self._queue.retry(preemptor.pods[:1], now)
-                return self._keep(key, current, now + OVERDUE_SECONDS) if known else _Review.WAITS
+                self._queue.retry(preemptor.pods[:1], current.now)
+                if record:
+                    self._keep(record.job, current, current.now + OVERDUE_SECONDS)
+                return None
         found = choice.with_later_place(lack or choice.confirm(), first, self._overdue)
-        match found:
-            case KeptRoom():
-                return self._reserve(first, preemptor, found, current)
-            case NoRoom.COUNT_AGAIN:
-                return self._choose(self._overdue.pods[first.uid], preemptor, times, current)
-            case NoRoom.NODES_COMING:
-                return self._keep(key, current, now + OVERDUE_SECONDS)
-            case NoRoom.NODES_TAKEN | NoRoom.LIMIT_TAKEN:
-                return _Review.WAITS
-            case NoRoom.NO_NODES | NoRoom.OVER_LIMIT:
-                return _Review.CANNOT
+        if isinstance(found, NoRoom):
+            return found
+        self._reserve(first, preemptor, found, current)
+        return None
 
     def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
         """Return the nodes of the reservations that the job does not displace."""
@@ -426,128 +419,68 @@ class Reservations(LoopPart):
                 closed.update(one.node for one in self._reserved.holds_of(key))
         return closed
 
-    def _awaits_devices_until(self, job: ReservingJob) -> float:
+    def _awaits_devices_until(self, job: ReservationRecord) -> float:
         """Return until when the devices of pods that have left are waited for. They would seem taken for good."""
         claims = filter(None, map(self._cluster.claims.get, job.releasing))
         released = job.released + RELEASE_SECONDS if any(one.status.allocation for one in claims) else 0.0
         own = {one.node for one in self._reserved.holds_of(job.job)}
         return max([released, *(one.until or 0.0 for one in self._book.of_kind(COOLDOWN) if one.node in own)])
 
-    def _lapses_at(self, job: ReservingJob, first: RefusedPod) -> float:
+    def _lapses_at(self, job: ReservationRecord, first: RefusedPod) -> float:
         terms = self._reserved.terms.get(job.job)
         start = max(job.progress, (terms and terms.lent_until) or 0.0)
         return start + max(STALL_SECONDS, job.progress - first.since)
 
-    def _give_up_on_pods(self, job: ReservingJob, first: RefusedPod, now: float) -> _Review | None:
-        """Count the awaited pods as staying once they have stalled for too long, or all have passed the job."""
-        is_stalled = now >= self._lapses_at(job, first)
-        if not is_stalled and (len(job.passers) < MOST_PASSES or self._reserved.keeps_quota(job.job)):
-            return None
-        rooms = (one.reservation or one.quota for one in self._book.held_for(job.job))
-        awaited = {uid for room in rooms if room for uid in room.awaited if self._cluster.placements.takes_room(uid)}
-        if terms := self._reserved.terms.get(job.job):
-            pods = filter(None, map(self._cluster.placements.pod_with, awaited))
-            awaited = {pod.metadata.uid for pod in pods if not self._reserved.is_borrower(pod, terms)}
-        if not is_stalled and not (awaited and awaited.issubset(job.passers)):
-            return None
-        self._staying |= awaited
+    def _give_up_on_pods(self, job: ReservationRecord, first: RefusedPod, now: float) -> bool:
+        """Count the awaited pods as staying if they stall or all have passed the job; False if it stalls on no pod."""
+        is_stalled, placements = now >= self._lapses_at(job, first), self._cluster.placements
+        if not is_stalled and len(job.passers) < MOST_PASSES:
+            return True
+        terms = self._reserved.terms.get(job.job, ReservationTerms())
+        rooms = (room for one in self._book.held_for(job.job) if (room := one.reservation or one.quota))
+        pods = (placements.pod_with(uid) for room in rooms for uid in room.awaited if placements.takes_room(uid))
+        awaited = {pod.metadata.uid: pod for pod in pods if pod and not self._reserved.is_borrower(pod, terms)}
+        # A kept quota will stop other queues, but no higher priority.
+        passers = () if self._reserved.keeps_quota(job.job) else job.passers
+        later = {
+            uid for uid, pod in awaited.items() if self._has_priority(pod, terms) and start_of(pod, now) > first.since
+        }
+        if not is_stalled and not (awaited and later.union(passers).issuperset(awaited)):
+            return True
+        self._staying = self._staying.union(awaited)
         self._jobs[job.job] = replace(job, progress=now)
-        return None if awaited else _Review.CANNOT
+        return bool(awaited)
 
-    def _keep(self, key: JobKey, current: _Round, until: float) -> _Review:
+    def _keep(self, key: JobKey, current: _Round, until: float) -> None:
         current.kept[key] = self._reserved.terms.get(key, ReservationTerms()).queue
         holds = self._reserved.holds_of(key)
         current.taken |= {one.node: one.reservation.terms.queue for one in holds if one.reservation}
         if (hold := self._reserved.quotas.get(key)) and hold.quota:
             current.ceilings += hold.quota.ceilings
         self._due = min(self._due, until)
-        return _Review.RESERVED
 
-    def _reserve(self, first: RefusedPod, preemptor: Preemptor, kept: KeptRoom, current: _Round) -> _Review:
-        key, now = preemptor.job.key, current.now
-        room = kept.room if kept.has_nodes else FreeRoom({}, {})
-        before = {one.node: one for one in self._reserved.holds_of(key)}
-        displaced = {one.beneficiary for one in filter(None, map(self._reserved.on, room.pods))} - {key}
-        self._end(JobKey(*one) for one in displaced)
-        former, terms = self._reserved.terms.get(key), self._terms(preemptor, kept)
+    def _reserve(self, first: RefusedPod, preemptor: Preemptor, claims: JobClaims, current: _Round) -> None:
+        """Store the claims and the job's next state, and give the job an attempt if that can change its outcome."""
+        key, now, nodes = preemptor.job.key, current.now, claims.nodes.pods
+        self._end({JobKey(*hold.beneficiary) for hold in map(self._reserved.on, nodes) if hold} - {key})
         last = self._jobs.get(key)
-        must_evict = last is not None and last.lends and _must_evict(last, preemptor, kept, now)
-        lends = last is None or (last.lends and not (must_evict and last.is_refused))
-        may_evict = self._reserved.may_evict and not (
-            kept.has_nodes and any(one.node_claims for one in kept.node_pools)
-        )
-        terms = replace(terms, takes_back=lends and may_evict and ineligible(preemptor, now) is None)
-        self._book.end(*(one for node, one in before.items() if node not in room.pods))
-        passers = last.passers if last else ()
-        holds = holds_for(key, room, terms, before, passers)
-        self._book.put(*(one for one in holds if one != before.get(one.node)))
-        self._keep_quota(key, kept, lent_until_end_of(terms, kept.awaited) if kept.is_quota_first else terms)
-        if former is not None and is_more_open(terms, former):
-            self._book.wake(ClusterEvent.NODE)
-        known, is_moved = self._jobs.get(key), before.keys() != room.pods.keys()
-        progress = now if known is None or is_moved else known.progress
-        counted = dict(kept.room.pods) if kept.room.is_counted else {}
-        is_short = 0 < sum(room.pods.values()) < preemptor.count
-        job = self._jobs[key] = ReservingJob(
+        stays = last is not None and nodes.keys() == {hold.node for hold in self._reserved.holds_of(key)}
+        is_short = 0 < sum(nodes.values()) < preemptor.count
+        before = last.state if last else ReservationState.LENDING
+        record = self._jobs[key] = ReservationRecord(
             job=key,
             pod=first.uid,
-            progress=progress,
-            counted=counted,
-            needs_new_nodes=is_short or kept.may_launch,
-            passers=passers,
-            lends=lends,
-            is_refused=False if must_evict and lends else None,
+            state=before.after_review(must_evict=last is not None and _must_evict(last, preemptor, claims, now)),
+            progress=last.progress if last and stays else now,
+            counted=dict(claims.fit.pods) if claims.fit.is_counted else {},
+            needs_new_nodes=is_short or claims.may_launch,
+            passers=last.passers if last else (),
         )
-        # A plan's refusal is kept however much room comes free.
-        if (is_due := is_short and room.time == -inf and former != terms) and self._outdate_plans:
-            self._outdate_plans(ClusterEvent.SUPPLY)
-        if is_moved or is_due or known is None or (must_evict and known.is_refused is None):
+        terms = store_claims(self._cluster, preemptor, record, claims, now)
+        if not stays or (before, record.state) == (ReservationState.LENDING, ReservationState.TAKING_BACK):
             self._queue.retry(preemptor.pods[:1], now)
-        is_ahead = terms.lent_until is not None and now < terms.lent_until
-        again = (terms.lent_until if is_ahead and terms.lent_until else now) + OVERDUE_SECONDS + 1
-        return self._keep(key, current, min(again, self._lapses_at(job, first)))
-
-    def _keep_quota(self, key: JobKey, kept: KeptRoom, terms: ReservationTerms) -> None:
-        before = self._reserved.quotas.get(key)
-        pools = kept.node_pools if kept.has_nodes else ()
-        if not kept.ceilings and not pools:
-            self._book.end(*filter(None, (before,)))
-            return
-        awaited = tuple(sorted(one.occupant.uid for one in kept.awaited))
-        old = before.quota.awaited if before and before.quota else ()
-        # The end of a pod is not worth a write.
-        awaited = old if tuple(filter(self._cluster.placements.takes_room, old)) == awaited else awaited
-        nodes = kept.room.pods
-        hold = Hold(
-            kind=QUOTA,
-            id=f"{key.kind} {key.name}",
-            node=before.node if before and (before.node in self._cluster.nodes or not nodes) else min(nodes),
-            reason=f"for {key}",
-            beneficiary=Beneficiary(*key),
-            quota=ReservedQuota(terms=terms, awaited=awaited, ceilings=kept.ceilings, node_pools=pools),
-        )
-        if hold != before:
-            self._book.put(hold)
-        if before is not None and hold != before:
-            self._book.wake(ClusterEvent.CHARGES)
-
-    def _terms(self, preemptor: Preemptor, kept: KeptRoom) -> ReservationTerms:
-        job, room = preemptor.job, kept.room
-        used = {terms.number for key, terms in self._reserved.terms.items() if key != job.key}
-        own = self._reserved.terms.get(job.key)
-        # Without a trial, the job is as it was.
-        demand = own.demand if own and not room.assignments else self._reserved.demand_of(job, preemptor.pods[0])
-        awaited = list(chain(*room.awaited.values()) if kept.has_nodes else kept.awaited)
-        ending = [one.occupant.pod for one in awaited if one.occupant.job.queue == job.queue] if demand else []
-        terms = ReservationTerms(
-            number=own.number if own and own.number not in used else next(n for n in count() if n not in used),
-            queue=job.queue,
-            priority=job.priority,
-            demand=dict(demand),
-            is_in_quota=kept.is_in_quota,
-            may_reclaim=self._reserved.fits_quota(job.queue, whole_amounts(dict(demand)), ending),
-        )
-        return lent_until_end_of(terms, awaited)
+        again = max(terms.lent_until or now, now) + OVERDUE_SECONDS + 1
+        self._keep(key, current, min(again, self._lapses_at(record, first)))
 
     def _end(self, keys: Iterable[JobKey]) -> None:
         for key in sorted(keys):
@@ -560,8 +493,9 @@ def may_add_reservation(queue: str, reserving: Collection[str]) -> bool:
     return len(reserving) < (MOST_RESERVATIONS if queue in reserving else MOST_WITH_QUEUES)
 
 
-def _must_evict(job: ReservingJob, preemptor: Preemptor, kept: KeptRoom, now: float) -> bool:
+def _must_evict(job: ReservationRecord, preemptor: Preemptor, claims: JobClaims, now: float) -> bool:
     """Whether borrowers or victims are in the job's way, and nothing else. New nodes get the time to come."""
-    is_due = sum(kept.room.pods.values()) >= preemptor.count or now >= job.progress + OVERDUE_SECONDS
-    ends = [*chain(*kept.room.awaited.values()), *kept.awaited]
+    needs_nodes = sum(claims.fit.pods.values()) < preemptor.count and (claims.fit.pods or claims.may_launch)
+    is_due = not needs_nodes or now >= job.progress + OVERDUE_SECONDS
+    ends = [*claims.fit.ends, *claims.quota.awaited]
     return is_due and all(one.time == -inf for one in ends) and any(one.occupant.hold is None for one in ends)

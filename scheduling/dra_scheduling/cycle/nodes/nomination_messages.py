@@ -5,18 +5,20 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, FoldedReason, ReasonFacts, without_repeated_hints
+from dra_scheduling.basics.refusals import NO_FACTS, ClusterEvent, FoldedReason, ReasonFacts, joined
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
+from dra_scheduling.provisioning.result import NO_NEW_NODE_LEAD
 from dra_scheduling.state.assignments import Nominated, Refused, RemarkKind, Unschedulable, remarked
 
 NOMINATED = "Nominated"
 R = TypeVar("R", bound=Refused)
 TIED_TO_PLAN = "WaitingForPlannedPods"
+_OF_OTHER_PODS = ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
 
 
 class WaitFor(Enum):
@@ -35,35 +37,27 @@ def stored_nomination(message: str) -> WaitFor | None:
 
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
     """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
-    facts = ReasonFacts(optional=f" ({_pool_and_types(claim)})")
-    message = f"{WaitFor.NODE_CLAIM.value} {claim.name}{facts.optional}"
-    if answer := launch_answer(claim):
-        message += f", which is not launched yet: {answer}"
-    wake, place = _events_for(pod), place_in(claim, pod)
-    reasons = (_reason(message, facts=facts),)
-    return Nominated(pod=pod, message=message, reasons=reasons, wake=wake, node_claim=claim.name, place=place)
+    lead, answer = f"{WaitFor.NODE_CLAIM.value} {claim.name}", launch_answer(claim)
+    pool, end = f" ({_pool_and_types(claim)})", answer and f", which is not launched yet: {answer}"
+    message, facts = lead + pool + end, ReasonFacts(wordings=(lead + end,), optional=pool)
+    return replace(_nominated(pod, message, facts=facts), node_claim=claim.name, place=place_in(claim, pod))
 
 
 def nominated_to_node(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that waits until terminating pods have left a node."""
     message = f"{WaitFor.TERMINATING_PODS.value} {node}"
-    wake = _events_for(pod) | ClusterEvent.NODE
-    reason = _reason(message, facts=ReasonFacts(awaits_deletions=True))
-    return Nominated(pod=pod, message=message, reasons=(reason,), wake=wake, node=node)
+    return _nominated(pod, message, node, ClusterEvent.NODE, ReasonFacts(awaits_deletions=True))
 
 
 def nominated_behind_others(pod: Pod, node: str) -> Nominated:
     """Return the message for a pod that a node takes once other pods have come or gone."""
     when = "once planned pods are bound and terminating pods are gone"
-    message = f"{WaitFor.OTHER_PODS.value} {node}, which takes it {when}"
-    wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
-    return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
+    return _nominated(pod, f"{WaitFor.OTHER_PODS.value} {node}, which takes it {when}", node, _OF_OTHER_PODS)
 
 
 def nominated_with_gang(pod: Pod, node: str, gang: JobKey) -> Nominated:
     """Return the message for a member that has room on a node, while others of its gang wait for theirs."""
-    message = f"{WaitFor.NODES_OF_GANG.value} {gang} are ready"
-    return replace(nominated_behind_others(pod, node), message=message, reasons=(_reason(message),))
+    return _nominated(pod, f"{WaitFor.NODES_OF_GANG.value} {gang} are ready", node, _OF_OTHER_PODS)
 
 
 def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:
@@ -89,7 +83,8 @@ def not_launched(pod: Pod, claim: NodeClaim) -> Unschedulable:
     """Return the message for a pod whose NodeClaim could not be launched, until another one is made."""
     why = launch_answer(claim)
     message = f"no new node: NodeClaim {claim.name} was not launched, another one is made after a pause"
-    return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message, ReasonFacts(answer=why))
+    facts = ReasonFacts(answer=why, lead=NO_NEW_NODE_LEAD)
+    return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message, facts)
 
 
 def plan_failed(pod: Pod) -> Unschedulable:
@@ -99,16 +94,20 @@ def plan_failed(pod: Pod) -> Unschedulable:
 
 def combine(outcome: R, refused: Refused) -> R:
     """Return the refusal of the nodes followed by the refusal of the plan for a new one."""
-    both = remarked(outcome, RemarkKind.NEW_NODE, refused.message, refused.reasons)
-    return replace(both, message=without_repeated_hints(both.message, both.reasons), wake=outcome.wake | refused.wake)
+    has_asides = any(reason.asides for reason in refused.reasons)
+    text = NO_NEW_NODE_LEAD + joined(refused.reasons, outcome.reasons) if has_asides else refused.message
+    return replace(remarked(outcome, RemarkKind.NEW_NODE, text, refused.reasons), wake=outcome.wake | refused.wake)
 
 
-def _reason(message: str, reason: str = NOMINATED, facts: ReasonFacts = NO_FACTS) -> FoldedReason:
-    return FoldedReason(reason=reason, message=message, nodes=0, facts=facts)
+def _nominated(
+    pod: Pod, message: str, node: str = "", wake: ClusterEvent = ClusterEvent.NOTHING, facts: ReasonFacts = NO_FACTS
+) -> Nominated:
+    reasons = (FoldedReason(reason=NOMINATED, message=message, nodes=0, facts=facts),)
+    return Nominated(pod=pod, message=message, reasons=reasons, wake=_events_for(pod) | wake, node=node)
 
 
 def _without_node(pod: Pod, reason: str, message: str, facts: ReasonFacts = NO_FACTS) -> Unschedulable:
-    reasons = (_reason(message, reason, facts),)
+    reasons = (FoldedReason(reason=reason, message=message, nodes=0, facts=facts),)
     return Unschedulable(pod=pod, message=message, reasons=reasons, wake=ClusterEvent.SUPPLY)
 
 

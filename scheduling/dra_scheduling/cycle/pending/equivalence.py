@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Sequence
-from functools import partial
 
 from msgspec.structs import replace
 
@@ -21,7 +20,6 @@ from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
-from dra_scheduling.state.gang_refusals import stored_text_of_equal
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.victims.borrowers import is_protected
 
@@ -57,13 +55,11 @@ def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Equiv
 def refusal_of_equal(
     outcome: Unschedulable, job: Job, pods: Sequence[Pod], other: tuple[Job, Sequence[Pod]]
 ) -> Unschedulable:
-    """Return the refusal of a gang with the names of another one, which is equal to it."""
+    """Return the refusal of a job for an equal one. Only that of a gang has names in it."""
+    if not job.is_gang or outcome.gang is None:
+        return outcome
     pairs = zip(sorted(pods, key=member_rank), sorted(other[1], key=member_rank), strict=True)
     names = {own.metadata.name: new.metadata.name for own, new in pairs}
-    if outcome.gang is None:
-        renamed = partial(stored_text_of_equal, job=str(job.key), other=str(other[0].key), members=names)
-        reasons = tuple(replace(one, message=renamed(one.message)) for one in outcome.reasons)
-        return replace(outcome, message=renamed(outcome.message), reasons=reasons)
     gang, (first, *of_nodes) = outcome.gang.of_equal(str(other[0].key), names), outcome.reasons
     text, remarks = gang.text(), outcome.message[len(first.message) :]
     return replace(outcome, message=text + remarks, reasons=(replace(first, message=text), *of_nodes), gang=gang)

@@ -4,12 +4,12 @@ Every decision changes a queue's dominant share, so pods are handed out one at a
 A cluster without Queues and groups needs none of this, and is served in batches from the scheduling queue.
 """
 
-import heapq
 from collections.abc import Container, Generator, Iterable, Iterator
 
+from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
-from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.cycle.pending.scheduling_queue import JobHeap, SchedulingQueue
 from dra_scheduling.cycle.pending.sort_keys import NO_QUEUE, JobPositions, JobSortKey, SortKey, sort_key_of, sorted_pods
 from dra_scheduling.jobs.job import GUEST_QUEUE
 from dra_scheduling.model.pods import Pod
@@ -19,8 +19,8 @@ from dra_scheduling.queues.queue_order import ServingOrder
 
 EARLY_REFUSALS = 20
 """After so many pods were tried ahead of their time and refused, one `take` tries no more of them."""
-
-_Heap = list[tuple[JobSortKey, int, QueueEntry]]
+_Head = tuple[JobSortKey, str]
+"""The sort key and the UID of the first pod of a heap."""
 
 
 class JobOrder:
@@ -33,8 +33,7 @@ class JobOrder:
     def __init__(self, cluster: Cluster, queue: SchedulingQueue) -> None:
         self._cluster = cluster
         self._queue = queue
-        self._ready: dict[str, _Heap] = {}
-        self._delayed: dict[str, _Heap] = {}
+        self._ready, self._delayed = queue.ready_by_queue, queue.delayed_by_queue
         self._positions = JobPositions(cluster)
         self._refused_early: set[str] = set()
         self._steady: set[int] = set()
@@ -44,7 +43,7 @@ class JobOrder:
         self._serving: ServingOrder | None = None
         self._tree_revision = self._mark = 0
         self.pods_left = 0
-        """What the last `take` has left of its limit. The pod at which it was closed is not counted."""
+        """How many pods the last `take` has left of its limit."""
 
     def take(self, now: float, limit: int, decided: Container[str]) -> Generator[Pod]:
         """Yield up to `limit` pods; decide each before asking for the next, and close the generator to stop early.
@@ -62,10 +61,10 @@ class JobOrder:
         self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), set()
         self._steady.clear()
         self._sort_in(now)
-        for heap in self._heaps_in_order(decided):
-            sort_key, _, entry = heapq.heappop(heap)
+        for sort_key, uid in self._heads_in_order(decided):
+            entry = self._queue[uid]
             is_early = entry.state is EntryState.WAITING
-            yield from self._queue.take_waiting((entry.pod.metadata.uid,))
+            yield from self._queue.pop_these((uid,))
             self._positions.decided(entry.pod)
             self._sort_in(now)
             if is_early and self._cluster.is_pending(entry.pod):
@@ -77,7 +76,7 @@ class JobOrder:
 
     def _in_batch(self, now: float) -> Iterator[Pod]:
         queue = self._queue
-        batch = sorted_pods(self._cluster, queue.take(now, self.pods_left), queue.arrival)[::-1]
+        batch = sorted_pods(self._cluster, queue.pop(now, self.pods_left), queue.arrival_or_zero)[::-1]
         try:
             while batch and self.pods_left:
                 ready = queue.ready
@@ -85,50 +84,46 @@ class JobOrder:
                 self.pods_left -= 1
                 if queue.ready > ready:
                     # The next of a set of equal jobs may rank before the rest.
-                    batch += queue.take(now, queue.ready - ready)
-                    batch = sorted_pods(self._cluster, batch, queue.arrival)[::-1]
+                    batch += queue.pop(now, queue.ready - ready)
+                    batch = sorted_pods(self._cluster, batch, queue.arrival_or_zero)[::-1]
         finally:
-            queue.put_back(reversed(batch), now)
+            queue.requeue(reversed(batch), now)
 
     def _sort_in(self, now: float) -> None:
-        for entry in self._queue.hand_over(now):
+        for entry in self._queue.drain(now):
             self._push(entry, entry.job_turn or self._positions.sort_key(entry.pod, entry.arrived))
 
     def _push(self, entry: QueueEntry, sort_key: JobSortKey) -> None:
         entry.job_turn = sort_key
         self._touched.add(sort_key.queue)
         heaps = self._ready if entry.state is EntryState.READY else self._delayed
-        heap = heaps.setdefault(sort_key.queue, [])
-        heapq.heappush(heap, (sort_key, entry.ticket, entry))
-        if len(heap) > 2 * len(self._queue):
-            heap[:] = sorted(one for one in heap if self._queue.is_current(one[1], one[2].pod.metadata.uid))
+        heaps.setdefault(sort_key.queue, KeyedHeap()).push(entry.uid, sort_key)
 
-    def _heaps_in_order(self, decided: Container[str]) -> Iterator[_Heap]:
-        """Yield the heap whose first pod is next. A guest has no share, so it is compared with the queues' next pod."""
-        for heap in self._heaps_of_queues(decided):
-            has_guests = GUEST_QUEUE in self._ready or GUEST_QUEUE in self._delayed
-            guests = self._next_of(GUEST_QUEUE, decided) if has_guests else []
-            yield guests if guests and _plain_rank(guests) < _plain_rank(heap) else heap
-        while self._queue.ready and (guests := self._next_of(GUEST_QUEUE, decided)):
-            yield guests
+    def _heads_in_order(self, decided: Container[str]) -> Iterator[_Head]:
+        """Yield the next pod each time. A guest has no share, so it is compared with the queues' next pod."""
+        for head in self._heads_of_queues(decided):
+            guest = self._next_of(GUEST_QUEUE, decided)
+            yield guest if guest and self._plain_rank(guest) < self._plain_rank(head) else head
+        while self._queue.ready and (guest := self._next_of(GUEST_QUEUE, decided)):
+            yield guest
 
-    def _heaps_of_queues(self, decided: Container[str]) -> Iterator[_Heap]:
-        while heap := self._settled(self._ready, NO_QUEUE, decided):
-            yield heap
+    def _heads_of_queues(self, decided: Container[str]) -> Iterator[_Head]:
+        while head := self._head(self._ready, NO_QUEUE, decided):
+            yield head
         if not self._queue.ready or not self._ready:
             return
         if len(self._ready) == 1 and self._delayed.keys() <= self._ready.keys():
             (only,) = self._ready
-            while heap := self._next_of(only, decided):
-                yield heap
+            while head := self._next_of(only, decided):
+                yield head
             return
         table = self._cluster.shares.current()
         serving = self._serving_order(table, decided)
         while (queue := serving.first()) is not None:
             # Also if it is passed over, which holds for this call only.
             self._touched.add(queue)
-            if heap := self._next_of(queue, decided):
-                yield heap
+            if head := self._next_of(queue, decided):
+                yield head
             serving.update(table, {queue: self._next_demand(queue, decided)})
 
     def _serving_order(self, table: ShareTable, decided: Container[str]) -> ServingOrder:
@@ -143,41 +138,39 @@ class JobOrder:
         return self._serving
 
     def _next_demand(self, queue: str, decided: Container[str]) -> Amounts | None:
-        heap = [] if queue == GUEST_QUEUE else self._next_of(queue, decided)
-        return self._cluster.charges.demand(self._positions.next_pods(heap[0][2].pod)) if heap else None
+        head = None if queue == GUEST_QUEUE else self._next_of(queue, decided)
+        return self._cluster.charges.demand(self._positions.next_pods(self._queue[head[1]].pod)) if head else None
 
-    def _next_of(self, queue: str, decided: Container[str]) -> _Heap:
-        ready = self._settled(self._ready, queue, decided)
+    def _next_of(self, queue: str, decided: Container[str]) -> _Head | None:
+        ready = self._head(self._ready, queue, decided)
         if queue not in self._delayed or queue in self._refused_early or len(self._refused_early) >= EARLY_REFUSALS:
             return ready
-        delayed = self._settled(self._delayed, queue, decided)
-        return delayed if delayed and (not ready or delayed[0] < ready[0]) else ready
+        delayed = self._head(self._delayed, queue, decided)
+        return delayed if delayed and (not ready or delayed < ready) else ready
 
-    def _settled(self, heaps: dict[str, _Heap], queue: str, decided: Container[str]) -> _Heap:
-        """Return a queue's heap once its first pod is still to be decided, and still belongs there."""
-        heap = heaps.get(queue, [])
-        while heap:
-            sort_key, ticket, entry = heap[0]
-            uid = entry.pod.metadata.uid
-            is_open = self._queue.is_current(ticket, uid) and uid not in decided
-            if is_open and ticket in self._steady:
-                return heap
-            current = self._positions.sort_key(entry.pod, entry.arrived) if is_open else None
-            if current == sort_key:
+    def _head(self, heaps: dict[str, JobHeap], queue: str, decided: Container[str]) -> _Head | None:
+        """Return the first undecided pod of a queue. Pods whose sort key has changed are sorted in again."""
+        while heap := heaps.get(queue):
+            sort_key, uid = head = heap.peek()
+            entry = self._queue[uid]
+            if uid in decided:
+                heap.discard(uid)
+            elif entry.ticket in self._steady:
+                return head
+            elif (current := self._positions.sort_key(entry.pod, entry.arrived)) == sort_key:
                 if self._cluster.jobs.group_of(entry.pod) is None:
-                    self._steady.add(ticket)
-                return heap
-            heapq.heappop(heap)
-            if current is not None:
+                    self._steady.add(entry.ticket)
+                return head
+            else:
+                heap.discard(uid)
                 self._push(entry, current)
         heaps.pop(queue, None)
-        return heap
+        return None
 
-
-def _plain_rank(heap: _Heap) -> tuple[bool, SortKey]:
-    """Return the rank of the first pod by its own priority: a guest does not get the default class of queued jobs."""
-    key, _, entry = heap[0]
-    return not key.is_repair, sort_key_of(entry.pod, None if key.is_unplanned else key.place, entry.arrived)
+    def _plain_rank(self, head: _Head) -> tuple[bool, SortKey]:
+        """Return the rank of a pod by its own priority: a guest does not get the default class of queued jobs."""
+        key, entry = head[0], self._queue[head[1]]
+        return not key.is_repair, sort_key_of(entry.pod, None if key.is_unplanned else key.place, entry.arrived)
 
 
 def in_job_order(cluster: Cluster, pods: Iterable[Pod], decided: Container[str] = ()) -> Iterator[Pod]:
@@ -187,7 +180,7 @@ def in_job_order(cluster: Cluster, pods: Iterable[Pod], decided: Container[str] 
         return
     queue = SchedulingQueue()
     for pod in pods:
-        queue.offer(pod, 0.0)
+        queue.push_or_update(pod, 0.0)
     yield from JobOrder(cluster, queue).take(0.0, len(queue), decided)
 
 

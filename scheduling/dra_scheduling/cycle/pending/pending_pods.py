@@ -3,12 +3,16 @@
 from collections.abc import Callable, Iterable, Mapping
 
 from msgspec import field
+from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_volume_binds import with_failure
-from dra_scheduling.cycle.events import BindRequestWrite, Event
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
+from dra_scheduling.cycle.old_methods import OldPendingPods
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
 from dra_scheduling.cycle.pending.queue_state import QueueState
 from dra_scheduling.cycle.pending.scheduling_queue import MOST_FAILURES, SchedulingQueue
@@ -20,7 +24,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.state.refused_evictions import RefusedEviction
-from dra_scheduling.wire import KubernetesObject
 
 FIRST_EVICTION_PAUSE = 60.0
 LONGEST_EVICTION_PAUSE = 3_600.0
@@ -33,9 +36,11 @@ class PendingState(Value, frozen=True, kw_only=True):
     in_flight: tuple[str, ...] = ()
     failed_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)
     refused_evictions: dict[str, RefusedEviction] = field(default_factory=dict)
+    next_decision: int = 1
+    last_decisions: dict[str, int] = field(default_factory=dict)
 
 
-class PendingPods(LoopPart):
+class PendingPods(LoopPart, OldPendingPods):
     """The queue of a cluster's pending pods, and the pods that are decided and not written yet (`in_flight`)."""
 
     def __init__(self, cluster: Cluster, forget: Callable[[str], None], state: PendingState | None = None) -> None:
@@ -45,6 +50,8 @@ class PendingPods(LoopPart):
         self._also_forget = forget
         self.queue = SchedulingQueue(known.queue)
         self.in_flight = set(known.in_flight)
+        self._next_decision, self._last_decisions = known.next_decision, dict(known.last_decisions)
+        """By pod UID, the number of its last decision, until the write of that has ended."""
         self.failed_nodes = dict(known.failed_nodes)
         """By pod UID, the nodes on which a bind with volumes failed, oldest failure first."""
         self._failed: dict[ObjectKey, BindRequest] = {}
@@ -61,6 +68,8 @@ class PendingPods(LoopPart):
             in_flight=tuple(sorted(self.in_flight)),
             failed_nodes=dict(self.failed_nodes),
             refused_evictions=dict(self._cluster.refused_evictions.state),
+            next_decision=self._next_decision,
+            last_decisions=dict(self._last_decisions),
         )
 
     def saved(self) -> Mapping[str, object]:
@@ -74,59 +83,50 @@ class PendingPods(LoopPart):
     @hears(Pod, foreign=False)
     def before_change(self, change: ObservedChange) -> None:
         """Forget a pod that is removed, or whose name another one takes."""
-        if change.is_removed and isinstance(change.value, Pod):
-            self.forget(change.value.metadata.uid)
-        elif change.before is not None:
-            self.replaced(change.value)
+        uid = change.value.metadata.uid
+        if change.is_removed:
+            self.forget(uid)
+        elif change.before is not None and change.before.metadata.uid != uid:
+            self.forget(change.before.metadata.uid)
 
     @hears(Pod, BindRequest, foreign=False)
-    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
         """Keep the queue true to the cluster."""
-        (self.removed if change.is_removed else self.changed)(change.value, change.now)
+        value, now = change.value, change.now
+        self.after_other_change(change, wake)
+        if isinstance(value, BindRequest):
+            if change.is_removed:
+                self._failed.pop(value.pod_key, None)
+            else:
+                if (refused := value.refused_victim) and (victim := self._cluster.pod(refused[0])):
+                    self._cluster.refused_evictions.note(victim.metadata.uid, refused[1], now)
+                self._remember(value)
+                self._note_failure(value.pod_key, now)
+            self._reconcile(value.pod_key, now)
+        elif isinstance(value, Pod) and not change.is_removed:
+            self._note_failure(value.key, now)
+            self._reconcile(value.key, now)
 
     def after_other_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Retry the pods whose job has changed."""
-        self._retry_regrouped(change.now)
+        if self._regrouped:
+            self.queue.retry(self._regrouped, change.now)
+            self._regrouped.clear()
 
     def observe_event(self, event: Event, now: float) -> None:
         """Follow the writes of decisions about pods."""
         if isinstance(event, BindRequestWrite):
             if event.has_failed:
                 self.not_written(event.pod, event.uid, now)
-            else:
+            elif event.result is WriteResult.DONE and self.is_last_decision(event):
                 self.written(event.uid)
+            else:
+                self.in_flight.discard(event.uid)
 
     def restore(self, requests: Iterable[BindRequest]) -> None:
         """Take note of the BindRequests that were there when the state was kept."""
         for request in requests:
             self._remember(request)
-
-    def replaced(self, value: KubernetesObject) -> Pod | None:
-        """Return the pod that had the object's name before; it is forgotten if it was another one."""
-        before = self._cluster.pod(value.key) if isinstance(value, Pod) else None
-        if before is not None and before.metadata.uid != value.metadata.uid:
-            self.forget(before.metadata.uid)
-        return before
-
-    def changed(self, value: KubernetesObject, now: float) -> None:
-        """Take note of a pod or BindRequest that the cluster has taken in."""
-        self._retry_regrouped(now)
-        if isinstance(value, BindRequest):
-            if (refused := value.refused_victim) and (victim := self._cluster.pod(refused[0])):
-                self._cluster.refused_evictions.note(victim.metadata.uid, refused[1], now)
-            self._remember(value)
-            self._note_failure(value.pod_key, now)
-            self._reconcile(value.pod_key, now)
-        elif isinstance(value, Pod):
-            self._note_failure(value.key, now)
-            self._reconcile(value.key, now)
-
-    def removed(self, value: KubernetesObject, now: float) -> None:
-        """Take note of an object that the cluster has removed."""
-        self._retry_regrouped(now)
-        if isinstance(value, BindRequest):
-            self._failed.pop(value.pod_key, None)
-            self._reconcile(value.pod_key, now)
 
     def forget(self, uid: str) -> None:
         """Forget a pod that is bound, or gone."""
@@ -136,19 +136,34 @@ class PendingPods(LoopPart):
 
     def settle(self, outcome: Outcome | Nominated, now: float) -> None:
         """Put the pod where its outcome says."""
-        self.queue.settle(outcome, now)
+        self.queue.done(outcome, now)
         if (entry := self.queue.entry(outcome.pod)) is not None:
             self.queue.assign(entry, *self._tenant_of(entry.pod))
         if isinstance(outcome, Assignment):
-            self.in_flight.add(outcome.pod.metadata.uid)
+            self.begin_write(outcome.pod.metadata.uid)
+
+    def begin_write(self, uid: str) -> None:
+        """Take note that the next decisions have a place or a promise for the pod."""
+        self.in_flight.add(uid)
+        self._last_decisions[uid] = self._next_decision
+
+    def numbered(self, decisions: Decisions) -> Decisions:
+        """Return the decisions with the next number."""
+        self._next_decision += 1
+        return replace(decisions, number=self._next_decision - 1)
+
+    def is_last_decision(self, write: BindRequestWrite) -> bool:
+        """Whether the pod has had no decision since the one that was written."""
+        return write.decision in {0, self._last_decisions.get(write.uid)}
 
     def written(self, uid: str) -> None:
-        """Take note that the decision about a pod is in the API."""
+        """Take note that the write of the last decision about a pod has ended."""
+        self._last_decisions.pop(uid, None)
         self.in_flight.discard(uid)
 
     def not_written(self, key: ObjectKey, uid: str, now: float) -> None:
         """Take a decision back that could not be written: the pod pauses, what it took is free for others."""
-        self.in_flight.discard(uid)
+        self.written(uid)
         self.pause(key, uid, now)
         wake = self._cluster.forget(uid)
         self._reconcile(key, now)
@@ -157,7 +172,7 @@ class PendingPods(LoopPart):
     def pause(self, key: ObjectKey, uid: str, now: float) -> None:
         """Let a pod back off whose decision could not be written, if it is still there."""
         if self._is_there(key, uid):
-            self.queue.failed(uid, 1, now)
+            self.queue.back_off(uid, 1, now)
 
     def evicts_from(self, pod: Pod) -> float:
         """Return from when on the pod may evict. Each bind that fails lets its victims back in, to be evicted again."""
@@ -178,16 +193,8 @@ class PendingPods(LoopPart):
         has_queue = cluster.queues and not job.manager and job.queue != DEFAULT_QUEUE
         return f"/{job.queue}" if has_queue else pod.metadata.namespace, job.priority
 
-    def _retry_regrouped(self, now: float) -> None:
-        if self._regrouped:
-            self.queue.retry(self._regrouped, now)
-            self._regrouped.clear()
-
     def _remember(self, request: BindRequest) -> None:
-        if request.phase == FAILED:
-            self._failed[request.pod_key] = request
-        else:
-            self._failed.pop(request.pod_key, None)
+        exchange(self._failed, request.pod_key, request if request.phase == FAILED else None)
 
     def _note_failure(self, key: ObjectKey, now: float) -> None:
         """Let the pod of a failed BindRequest back off, whichever of the two was seen first."""
@@ -197,7 +204,7 @@ class PendingPods(LoopPart):
             most = 1 if request.refused_victim else MOST_FAILURES
             # Not later than now, whatever the binder's clock says.
             when = min(now, seconds_of(request.status.last_attempt_time) or now)
-            self.queue.failed(request.pod_uid, request.status.failed_attempts, when, most)
+            self.queue.back_off(request.pod_uid, request.status.failed_attempts, when, most)
             if request.spec.volume_bindings:
                 before = self.failed_nodes.get(request.pod_uid, ())
                 self.failed_nodes[request.pod_uid] = with_failure(before, request.spec.selected_node)
@@ -212,8 +219,8 @@ class PendingPods(LoopPart):
         if pod is None:
             return
         if self._cluster.is_pending(pod):
-            self.queue.offer(pod, now, *self._tenant_of(pod))
+            self.queue.push_or_update(pod, now, *self._tenant_of(pod))
         elif pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
             self.forget(pod.metadata.uid)
         else:
-            self.queue.withdraw(pod.metadata.uid)
+            self.queue.delete(pod.metadata.uid)

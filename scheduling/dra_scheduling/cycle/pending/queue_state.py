@@ -94,7 +94,7 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     job_turn: JobSortKey | None = None
     """Where `JobOrder` has sorted it in since it last became ready."""
     ticket: int = 0
-    """What lies in a heap counts only while it carries the entry's present ticket."""
+    """The serial number of its last change of state."""
     seat: SetSeat | None = None
     tenant: str = ""
     """Its queue or namespace; empty for a pod that is never rate limited."""
@@ -133,3 +133,5 @@ class QueueState(Value, frozen=True, kw_only=True):
     """What has happened since the sets were last looked at."""
     new_terms: ClusterEvent = ClusterEvent.NOTHING
     pacing: RateLimitState = RateLimitState()
+    tried_in_round: tuple[str, ...] = ()
+    sitting_out: dict[str, int] = msgspec.field(default_factory=dict)

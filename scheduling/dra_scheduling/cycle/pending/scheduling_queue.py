@@ -6,23 +6,27 @@ that change state. Pods with a seat among equal jobs (`sets`) are woken by `equa
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
-import heapq
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from math import inf
-from typing import TypeVar
+from operator import attrgetter
 
 import msgspec
 
-from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.keyed_heap import KeyedHeap
+from dra_scheduling.basics.mappings import remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
+from dra_scheduling.cycle.old_methods import OldSchedulingQueue
 from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
-from dra_scheduling.cycle.pending.sort_keys import SortKey
+from dra_scheduling.cycle.pending.sort_keys import JobSortKey, SortKey
 from dra_scheduling.cycle.pending.tenant_rate_limit import TenantRateLimiter
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSets
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.membership import named_membership
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import time_terms
@@ -37,7 +41,6 @@ FIRST_BACKOFF = 1.0
 LONGEST_BACKOFF = 300.0
 MOST_FAILURES = 2**31
 SAFETY_NET = 300.0
-SPARE_PLACES = 1_000
 # A pod whose circumstances keep changing to no avail is tried at once so often, and then at this interval.
 PROMPT_TRIES = 5
 RETRY_INTERVAL = 1.0
@@ -45,7 +48,7 @@ RETRY_INTERVAL = 1.0
 NOMINATED_INTERVAL = 5.0
 FREES_ROOM = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.NODE
 _DUE = EntryState.READY, EntryState.PACED
-K = TypeVar("K")
+JobHeap = KeyedHeap[str, JobSortKey]
 Claim = ResourceClaim | PersistentVolumeClaim
 
 
@@ -62,27 +65,29 @@ class Depth(msgspec.Struct, frozen=True, kw_only=True):
     held: int
 
 
-class SchedulingQueue:
+class SchedulingQueue(OldSchedulingQueue):
     """The pending pods of one scheduler, by UID."""
-
-    admit_paced = OldAttribute("admit_limited")
-    count_turn = OldAttribute("count_attempt")
-    pace = OldAttribute("rate_limit")
-    pacing = OldAttribute("rate_limiter")
 
     def __init__(self, state: QueueState = QueueState()) -> None:  # noqa: B008  it is frozen
         self._entries: dict[str, QueueEntry] = {}
         self._failures = dict(state.failures)
-        self._ready: list[tuple[SortKey, int, str]] = []
-        self._delayed: list[tuple[int, str]] = []
-        self._timers: list[tuple[float, int, str]] = []
+        self._ready: KeyedHeap[str, SortKey] = KeyedHeap()
+        self._delayed: dict[str, None] = {}
+        self._timers: KeyedHeap[str, tuple[float, int]] = KeyedHeap()
         self._by_wake: dict[ClusterEvent, dict[str, None]] = {}
         self._by_claim: dict[ObjectKey, dict[str, None]] = {}
         self._by_node_claim: dict[str, dict[str, None]] = {}
         self._counts = dict.fromkeys(EntryState, 0)
         self._tickets = 0
+        self.ready_by_queue: dict[str, JobHeap] = {}
+        self.delayed_by_queue: dict[str, JobHeap] = {}
+        """`JobOrder` sorts the drained pods into these two. A pod leaves its heap when its state changes."""
         self.touched_queues: set[str] = set()
-        """The Queues of the entries that have changed state since `hand_over`. Its caller clears this."""
+        """The Queues of the entries that have changed state since `drain`. Its caller clears this."""
+        self.tried_in_round = set(state.tried_in_round)
+        """The UIDs of the pods that have had an attempt since a call of `decide` last left no pod ready."""
+        self.sitting_out = Counter(state.sitting_out)
+        """By UID, how many calls have refused a pod and then run out of time for retries. Changes wake it later."""
         self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
         self.rate_limiter = TenantRateLimiter(state.pacing)
         self._restore(state)
@@ -91,6 +96,9 @@ class SchedulingQueue:
 
     def __len__(self) -> int:
         return len(self._entries)
+
+    def __getitem__(self, uid: str) -> QueueEntry:
+        return self._entries[uid]
 
     def __contains__(self, uid: object) -> bool:
         return uid in self._entries
@@ -121,15 +129,27 @@ class SchedulingQueue:
         entry = self._entries.get(uid)
         return None if entry is None else entry.state
 
-    def arrived_by(self, time: float) -> Iterator[Pod]:
-        """Yield the pods that have been pending since then or for longer, in no order."""
-        return (one.pod for one in self._entries.values() if one.arrived <= time)
+    def arrived_by(self, time: float, job_of: Callable[[Pod], Job] | None = None, jobs: int = 0) -> Iterator[Pod]:
+        """Yield the pods that have been pending since then; with `job_of`, only those of each tenant's first `jobs`."""
+        lines = defaultdict[str, list[QueueEntry]](list)
+        for entry in self._entries.values():
+            if entry.arrived <= time:
+                lines[entry.tenant].append(entry)
+        for tenant, line in lines.items():
+            line.sort(key=attrgetter("pod.metadata.creation_timestamp", "pod.metadata.namespace", "pod.metadata.name"))
+            seen: set[JobKey] = set()
+            for entry in sorted(line, key=attrgetter("priority"), reverse=True):
+                if job_of and tenant:
+                    seen.add(job_of(entry.pod).key)
+                if len(seen) > jobs:
+                    break
+                yield entry.pod
 
     def pods_of(self, uids: Iterable[str]) -> list[Pod]:
         """Return those of the pods that are in the queue."""
         return [entry.pod for entry in filter(None, map(self._entries.get, uids))]
 
-    def offer(self, pod: Pod, now: float, tenant: str = "", priority: int = 0) -> None:
+    def push_or_update(self, pod: Pod, now: float, tenant: str = "", priority: int = 0) -> None:
         """Take note of a pending pod. It is ready unless it is known and has not changed in what a decision reads."""
         uid = pod.metadata.uid
         entry = self._entries.get(uid)
@@ -140,14 +160,14 @@ class SchedulingQueue:
         else:
             before, entry.pod = entry.pod, pod
             if entry.state in _DUE and before.rank != pod.rank:
-                self._enter(uid, entry, EntryState.TAKEN)
+                self._enter(entry, EntryState.TAKEN)
             elif entry.state is not EntryState.TAKEN and _read_by_decisions(before) == _read_by_decisions(pod):
                 return
             entry.tries = 0
             self._single_out(entry)
         if entry.state is not EntryState.PACED:
             self.assign(entry, tenant, priority)
-        self._make_ready(uid, entry, now)
+        self._make_ready(entry, now)
 
     def assign(self, entry: QueueEntry, tenant: str, priority: int) -> None:
         """Set the tenant of a pod that is not rate limited, and the priority of its job."""
@@ -160,14 +180,14 @@ class SchedulingQueue:
         """Make the rate-limited pods ready whose time has come, and return them."""
         if self.rate_limiter.is_idle:
             return []
-        self._ring(now)
+        self._flush_timers(now)
         return [self._admit(entry) for entry in self.rate_limiter.due_pods(now, are_others_ready=self.ready > 0)]
 
     def rate_limit(self, entries: Iterable[QueueEntry]) -> None:
         """Take those of these pods out of the order that are ready, and whose tenant floods."""
         for entry in entries:
             if entry.state is EntryState.READY and self._is_limited(entry) and entry.uid in self._entries:
-                self._enter(entry.uid, entry, EntryState.PACED)
+                self._enter(entry, EntryState.PACED)
                 self.rate_limiter.add(entry)
 
     def count_attempt(self, tenant: str, placed_kind: str | None, now: float) -> list[QueueEntry]:
@@ -177,7 +197,6 @@ class SchedulingQueue:
         is_costly = limiter.after_attempt(tenant, placed_kind)
         if limiter.floods(tenant) and not flooded:
             self.rate_limit([entry for entry in self._entries.values() if entry.tenant == tenant])
-            self._ready = sorted(one for one in self._ready if self.is_current(one[1], one[2]))
             for entry in self._entries.values():
                 if entry.state in {EntryState.READY, EntryState.TAKEN}:
                     limiter.note_other(entry, now)
@@ -190,15 +209,14 @@ class SchedulingQueue:
         return []
 
     def suspend(self, pods: Iterable[Pod], now: float) -> None:
-        """Let pods wait for `resume`, and for no change. The attempt that they had is that of the next equal job."""
+        """Let pods wait for `activate`, and for no change. The attempt that they had is that of the next equal job."""
         for entry in filter(None, map(self.entry, pods)):
             self._single_out(entry)
             if entry.state is not EntryState.HELD and not entry.node_claim:
-                self._enter(entry.uid, entry, EntryState.WAITING)
                 self._wait_for(entry, ClusterEvent.NOTHING)
-                self._set_timer(now + SAFETY_NET, entry.uid, entry)
+                self._set_timer(now + SAFETY_NET, entry)
 
-    def resume(self, uids: Iterable[str]) -> bool:
+    def activate(self, uids: Iterable[str]) -> bool:
         """Make those of the pods ready that wait, ahead of their tenant's flood; return whether any is ready."""
         entries = list(filter(None, map(self._entries.get, uids)))
         for entry in entries:
@@ -206,17 +224,19 @@ class SchedulingQueue:
                 self._admit(entry)
         return any(entry.state is EntryState.READY for entry in entries)
 
-    def withdraw(self, uid: str) -> None:
+    def delete(self, uid: str) -> None:
         """Take a pod out that is not pending at present; its failures are remembered."""
         if (entry := self._entries.pop(uid, None)) is not None:
             self._single_out(entry)
-            self._leave(uid, entry)
+            self._leave(entry)
+            self.tried_in_round.discard(uid)
+            del self.sitting_out[uid]
             self._counts[entry.state] -= 1
             self.rate_limiter.count(entry.tenant, -1)
 
     def forget(self, uid: str) -> None:
         """Take a pod out for good: it is bound or gone."""
-        self.withdraw(uid)
+        self.delete(uid)
         self._failures.pop(uid, None)
 
     def wake(self, change: ClusterEvent, now: float, *states: object) -> None:
@@ -237,11 +257,11 @@ class SchedulingQueue:
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
                 self._single_out(self._entries[uid])
-                self._let_try(uid, self._entries[uid], now)
+                self._activate_or_delay(self._entries[uid], now)
         self.sets.note(change, is_of_object=bool(states))
         for mask in [mask for mask in self._by_wake if mask & change]:
             for uid in list(self._by_wake[mask]):
-                self._let_try(uid, self._entries[uid], now)
+                self._activate_or_delay(self._entries[uid], now)
 
     def has_waiting(self, change: ClusterEvent) -> bool:
         """Whether any pod waits for a change of these kinds, or may do so once its search has ended."""
@@ -252,31 +272,29 @@ class SchedulingQueue:
         for uid in list(self._by_node_claim.get(node_claim, ())):
             # The node's devices may be seen after it, and a pause then would leave them to another pod.
             self._entries[uid].tries = 0
-            self._make_ready(uid, self._entries[uid], now)
+            self._make_ready(self._entries[uid], now)
 
     def retry(self, pods: Iterable[Pod], now: float) -> None:
         """Make those of the pods ready that wait for a change."""
-        for pod in pods:
-            if (entry := self._entries.get(pod.metadata.uid)) is not None:
-                self._single_out(entry)
-                if entry.state is EntryState.WAITING:
-                    self._let_try(pod.metadata.uid, entry, now)
+        for entry in filter(None, map(self.entry, pods)):
+            self._single_out(entry)
+            self.activate_entry(entry, now, at_once=False)
 
-    def rouse(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
-        """Give the first pod of a set an attempt, if it waits. It keeps its seat."""
+    def activate_entry(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
+        """Make a waiting pod ready, `at_once` or after its retry interval. It stays in its set of equal jobs."""
         if entry.state is EntryState.WAITING:
-            (self._make_ready if at_once else self._let_try)(entry.uid, entry, now)
+            # A job that sits out is woken for room that seems to fit, unless that has been in vain before.
+            (self._make_ready if at_once and self.sitting_out[entry.uid] <= 1 else self._activate_or_delay)(entry, now)
 
-    def lull(self, entry: QueueEntry) -> None:
-        """Let a pod with a seat wait on without the attempt that it was to have."""
-        self._enter(entry.uid, entry, EntryState.WAITING)
+    def deactivate(self, entry: QueueEntry) -> None:
+        """Return a pod of a set of equal jobs to waiting, without an attempt."""
         self._wait_for(entry, entry.wake)
 
-    def unseat(self, entry: QueueEntry) -> None:
+    def leave_set(self, entry: QueueEntry) -> None:
         """Take the pod's job out of its set. Nothing else would wake its pods, so they are due an attempt."""
         for one in self.sets.leave(entry.seat) if entry.seat is not None else ():
             if one.state is EntryState.WAITING:
-                self._set_timer(one.settled + RETRY_INTERVAL if one.tries >= PROMPT_TRIES else 0.0, one.uid, one)
+                self._set_timer(one.settled + RETRY_INTERVAL if one.tries >= PROMPT_TRIES else 0.0, one)
 
     def retry_at(self, uid: str, when: float) -> None:
         """Make a pod that waits for a change ready at that time at the latest."""
@@ -284,11 +302,7 @@ class SchedulingQueue:
         if entry is not None and (equal := self.sets.of(entry)) is not None:
             equal.terms.due = min(equal.terms.due, when)
         elif entry is not None and entry.state is EntryState.WAITING:
-            self._set_timer(when, uid, entry)
-
-    def arrival(self, pod: Pod) -> float:
-        """Return when a pod of the queue entered it."""
-        return self._entries[pod.metadata.uid].arrived
+            self._set_timer(when, entry)
 
     def arrival_or_zero(self, pod: Pod) -> float:
         """Return when a pod entered the queue, 0 if it is not there."""
@@ -300,7 +314,7 @@ class SchedulingQueue:
         entry = self._entries.get(pod.metadata.uid)
         return entry is not None and entry.state is not EntryState.HELD
 
-    def failed(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES) -> None:
+    def back_off(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES) -> None:
         """Record that a bind of the pod failed for the `attempts`-th time at that moment; `most` failures count.
 
         A failure reported twice counts once. Attempts start again at 1 with a new BindRequest; the pause does not.
@@ -313,106 +327,98 @@ class SchedulingQueue:
         failures = self._failures[uid] = BindFailures(count=count, first=first, last=at, until=at + backoff(count))
         entry = self._entries.get(uid)
         if entry is not None:
-            self._hold(uid, entry, failures.until)
+            self._back_off_until(entry, failures.until)
 
     def failures_of(self, uid: str) -> BindFailures:
         """Return how often the binds of the pod have failed."""
         return self._failures.get(uid, NO_FAILURES)
 
-    def settle(self, outcome: Outcome | Nominated, now: float) -> None:
-        """Put a pod that was taken where its outcome says."""
+    def done(self, outcome: Outcome | Nominated, now: float) -> None:
+        """End the attempt of a pod: delete it if it was placed, else let it wait for the events that could help."""
         uid = outcome.pod.metadata.uid
         entry = self._entries.get(uid)
         if entry is None:
             return
         if isinstance(outcome, Assignment):
-            self.withdraw(uid)
+            self.delete(uid)
             return
         if not isinstance(outcome, Unschedulable) and not is_yielding(outcome):
             self._single_out(entry)
-        # First, since a member of a gang may still be listed under what it waited for.
-        self._enter(uid, entry, EntryState.WAITING)
         entry.settled = now
         entry.tries += 1
         entry.overruns = entry.overruns + 1 if isinstance(outcome, OutOfBudget) else 0
         pause = backoff(entry.overruns) if entry.overruns else SAFETY_NET
-        entry.node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
-        entry.is_nominated = bool(entry.node_claim)
+        node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
+        entry.is_nominated = bool(node_claim)
         entry.place = outcome.place if isinstance(outcome, Nominated) else 0
+        self._wait_for(entry, outcome.wake if entry.seat is None else outcome.wake & ClusterEvent.CLAIMS, node_claim)
         if entry.seat is None:
-            self._wait_for(entry, outcome.wake)
-            self._set_timer(now + pause, uid, entry)
+            self._set_timer(now + pause, entry)
+
+    def end_call(self, tried: Iterable[str], now: float) -> None:
+        """Add these pods to the round, or end the round if no pod is ready."""
+        if self.depth.ready:
+            self.tried_in_round.update(uid for uid in tried if uid in self._entries)
         else:
-            self._wait_for(entry, outcome.wake & ClusterEvent.CLAIMS)
+            self.tried_in_round.clear()
+        if self.sitting_out and not self.ready:
+            entries, self.sitting_out = filter(None, map(self._entries.get, sorted(self.sitting_out))), Counter()
+            for entry in [one for one in entries if one.state is EntryState.WAITING and one.is_due]:
+                self._make_ready(entry, now)
 
-    def take(self, now: float, limit: int) -> tuple[Pod, ...]:
-        """Return at most `limit` ready pods in the order in which they are to be decided; each must be settled."""
-        self._ring(now)
-        taken: list[Pod] = []
-        while limit and self._ready:
-            _, ticket, uid = heapq.heappop(self._ready)
-            if self.is_current(ticket, uid):
-                entry = self._entries[uid]
-                self._enter(uid, entry, EntryState.TAKEN)
-                limit -= 1
-                taken.append(entry.pod)
-        return tuple(taken)
+    def pop(self, now: float, limit: int) -> tuple[Pod, ...]:
+        """Return at most `limit` ready pods, the most important first; each needs a call of `done`."""
+        self._flush_timers(now)
+        return self.pop_these([self._ready.pop() for _ in range(min(limit, len(self._ready)))])
 
-    def hand_over(self, now: float) -> list[QueueEntry]:
+    def drain(self, now: float) -> list[QueueEntry]:
         """Return the entries that have become ready since the last call, or whose next try is only delayed.
 
-        This is instead of `take`, for a caller that keeps its own order. It takes pods by `take_waiting`.
+        This is instead of `pop`, for a caller that keeps its own order. It takes pods by `pop_these`.
         """
-        self._ring(now)
+        self._flush_timers(now)
         if not (self._ready or self._delayed):
             return []
-        found = [*(one[1:] for one in self._ready), *self._delayed]
-        self._ready, self._delayed = [], []
-        return [self._entries[uid] for ticket, uid in found if self.is_current(ticket, uid)]
+        uids = [*(uid for _, uid in self._ready), *self._delayed]
+        self._ready, self._delayed = KeyedHeap(), {}
+        return [self._entries[uid] for uid in uids]
 
-    def is_current(self, ticket: int, uid: str) -> bool:
-        """Whether the pod is still in the state for which it got the ticket."""
-        entry = self._entries.get(uid)
-        return entry is not None and entry.ticket == ticket
+    def requeue(self, pods: Iterable[Pod], now: float) -> None:
+        """Make pods ready again that were popped and not decided; one that has left the queue since stays away."""
+        for entry in filter(None, map(self.entry, pods)):
+            if entry.state is EntryState.TAKEN:
+                self._make_ready(entry, now)
 
-    def put_back(self, pods: Iterable[Pod], now: float) -> None:
-        """Make pods ready again that were taken and not decided; one that has left the queue since stays away."""
-        for pod in pods:
-            entry = self._entries.get(pod.metadata.uid)
-            if entry is not None and entry.state is EntryState.TAKEN:
-                self._make_ready(pod.metadata.uid, entry, now)
-
-    def take_waiting(self, uids: Iterable[str]) -> tuple[Pod, ...]:
-        """Return those of these pods that are ready or wait for a change, as they are now; each must be settled."""
+    def pop_these(self, uids: Iterable[str]) -> tuple[Pod, ...]:
+        """Return those of these pods that are ready or wait for a change; each needs a call of `done`."""
         taken = []
         for uid in uids:
             entry = self._entries.get(uid)
             if entry is not None and entry.state in {EntryState.READY, EntryState.WAITING, EntryState.PACED}:
-                self._enter(uid, entry, EntryState.TAKEN)
+                self._enter(entry, EntryState.TAKEN)
                 taken.append(entry.pod)
         return tuple(taken)
 
     @property
     def state(self) -> QueueState:
-        """The state from which another one can be made; not while pods are taken and not settled."""
-        timers = ((when, uid) for when, ticket, uid in self._timers if self.is_current(ticket, uid))
+        """The state from which another one can be made; not while pods are popped and not done."""
         return QueueState(
             entries=tuple(map(copy, self._entries.values())),
-            timers=tuple(sorted(timers)),
+            timers=tuple(sorted((when, uid) for (when, _), uid in self._timers)),
             failures=dict(self._failures),
             sets=self.sets.state,
             change=self.sets.change,
             new_terms=self.sets.new_terms,
             pacing=self.rate_limiter.state,
+            tried_in_round=tuple(sorted(self.tried_in_round)),
+            sitting_out=dict(self.sitting_out),
         )
 
     def next_time(self) -> float | None:
         """Return when the next pod becomes ready by itself; 0.0 if one is, None if none ever will."""
-        if self._counts[EntryState.READY]:
+        if self._counts[EntryState.READY] or self.sitting_out:
             return 0.0
-        while self._timers and not self.is_current(self._timers[0][1], self._timers[0][2]):
-            heapq.heappop(self._timers)
-        first = min(self._timers[0][0] if self._timers else inf, self.sets.next_time(), self.rate_limiter.next_time())
+        first = min(self._next_timer(), self.sets.next_time(), self.rate_limiter.next_time())
         return first if first < inf else None
 
     def _restore(self, state: QueueState) -> None:
@@ -423,41 +429,44 @@ class SchedulingQueue:
             self._entries[uid] = entry
             self._counts[entry.state] += 1
             if entry.state is EntryState.READY:
-                heapq.heappush(self._ready, (entry.turn, entry.ticket, uid))
+                self._ready.push(uid, entry.turn)
             elif entry.state is EntryState.WAITING:
-                self._list(uid, entry)
-                self._note_delay(uid, entry)
+                self._index_waiting(entry)
+                self._note_delay(entry)
         for entry in sorted(self._entries.values(), key=lambda one: one.ticket):
             self.rate_limiter.count(entry.tenant, 1)
             if entry.state is EntryState.PACED:
                 self.rate_limiter.add(entry)
         for when, uid in state.timers:
-            heapq.heappush(self._timers, (when, self._entries[uid].ticket, uid))
+            self._set_timer(when, self._entries[uid])
 
     def _single_out(self, entry: QueueEntry) -> None:
         """Take a job out of its set because of a change of its own. Its attempt passes to the next job."""
         if entry.seat is not None:
-            self.unseat(entry)
+            self.leave_set(entry)
             self.sets.note(ClusterEvent.VICTIMS)
 
-    def _wait_for(self, entry: QueueEntry, wake: ClusterEvent) -> None:
-        entry.wake, entry.is_due = wake, False
+    def _wait_for(self, entry: QueueEntry, wake: ClusterEvent, node_claim: str = "") -> None:
+        self._enter(entry, EntryState.WAITING)
+        entry.wake, entry.node_claim, entry.is_due = wake, node_claim, False
         entry.claims = _claims_of(entry.pod) if wake & ClusterEvent.CLAIMS else ()
-        self._list(entry.uid, entry)
+        self._index_waiting(entry)
 
-    def _list(self, uid: str, entry: QueueEntry) -> None:
+    def _index_waiting(self, entry: QueueEntry) -> None:
         """Let the changes that a waiting pod waits for find it."""
+        uid = entry.uid
         self._by_wake.setdefault(entry.wake, {})[uid] = None
         for key in entry.claims:
             self._by_claim.setdefault(key, {})[uid] = None
         if entry.node_claim:
             self._by_node_claim.setdefault(entry.node_claim, {})[uid] = None
 
-    def _ring(self, now: float) -> None:
-        while self._timers and self._timers[0][0] <= now:
-            _, ticket, uid = heapq.heappop(self._timers)
-            if self.is_current(ticket, uid):
-                self._make_ready(uid, self._entries[uid], now)
+    def _next_timer(self) -> float:
+        return self._timers.peek()[0][0] if self._timers else inf
+
+    def _flush_timers(self, now: float) -> None:
+        while self._timers and self._next_timer() <= now:
+            self._make_ready(self._entries[self._timers.pop()], now)
 
     def _concerned_by(self, claim: Claim) -> Iterator[str]:
         """Yield the pods that wait for a change of this claim: by its name, or as the owner of a special claim."""
@@ -467,31 +476,32 @@ class SchedulingQueue:
         if entry is not None and entry.state is EntryState.WAITING and entry.wake & ClusterEvent.CLAIMS:
             yield owner
 
-    def _let_try(self, uid: str, entry: QueueEntry, now: float) -> None:
+    def _activate_or_delay(self, entry: QueueEntry, now: float) -> None:
         """Make a waiting pod ready, at once unless it was tried so often that it may wait a moment."""
-        is_repair = entry.job_turn is not None and entry.job_turn.is_repair
-        is_prompt = (entry.tries < PROMPT_TRIES or is_repair) and not entry.node_claim
+        is_prompt = (entry.tries < PROMPT_TRIES or self.is_repair(entry.pod)) and not entry.node_claim
         again = entry.settled + (NOMINATED_INTERVAL if entry.node_claim else RETRY_INTERVAL)
-        if is_prompt or again <= now:
-            self._make_ready(uid, entry, now)
+        if self.sitting_out and entry.uid in self.sitting_out and not self.is_repair(entry.pod):
+            entry.is_due = True
+        elif is_prompt or again <= now:
+            self._make_ready(entry, now)
         elif not entry.is_due:
             entry.is_due = True
-            self._set_timer(again, uid, entry)
-            self._note_delay(uid, entry)
+            self._set_timer(again, entry)
+            self._note_delay(entry)
 
-    def _note_delay(self, uid: str, entry: QueueEntry) -> None:
-        is_in_queue = entry.job_turn is not None and entry.job_turn.queue
+    def _note_delay(self, entry: QueueEntry) -> None:
+        is_in_queue = entry.job_turn is not None and entry.job_turn.queue and entry.uid not in self.sitting_out
         if entry.is_due and is_in_queue and not entry.node_claim and not self._is_limited(entry):
-            self._delayed.append((entry.ticket, uid))
+            self._delayed[entry.uid] = None
 
-    def _make_ready(self, uid: str, entry: QueueEntry, now: float) -> None:
-        failures = self._failures.get(uid)
+    def _make_ready(self, entry: QueueEntry, now: float) -> None:
+        failures = self._failures.get(entry.pod.metadata.uid)
         if failures is not None and failures.until > now:
-            self._hold(uid, entry, failures.until)
+            self._back_off_until(entry, failures.until)
         elif entry.state in _DUE:
             return
         elif self._is_limited(entry):
-            self._enter(uid, entry, EntryState.PACED)
+            self._enter(entry, EntryState.PACED)
             self.rate_limiter.add(entry)
         else:
             self.rate_limiter.note_other(entry, now)
@@ -502,45 +512,43 @@ class SchedulingQueue:
         return self.rate_limiter.floods(entry.tenant) and entry.seat is None and not entry.is_nominated
 
     def _admit(self, entry: QueueEntry) -> QueueEntry:
-        self._enter(entry.uid, entry, EntryState.READY)
+        self._enter(entry, EntryState.READY)
         entry.job_turn = None
-        heapq.heappush(self._ready, (entry.turn, entry.ticket, entry.uid))
-        # A replica that only stands by never takes any, while pods come and go.
-        if len(self._ready) > SPARE_PLACES + 2 * len(self._entries):
-            self._ready = [ready for ready in self._ready if self.is_current(ready[1], ready[2])]
-            heapq.heapify(self._ready)
+        self._ready.push(entry.uid, entry.turn)
         return entry
 
-    def _hold(self, uid: str, entry: QueueEntry, until: float) -> None:
+    def _back_off_until(self, entry: QueueEntry, until: float) -> None:
         self._single_out(entry)
-        self._enter(uid, entry, EntryState.HELD)
-        self._set_timer(until, uid, entry)
+        self._enter(entry, EntryState.HELD)
+        self._set_timer(until, entry)
 
-    def _set_timer(self, when: float, uid: str, entry: QueueEntry) -> None:
-        heapq.heappush(self._timers, (when, entry.ticket, uid))
-        if len(self._timers) > SPARE_PLACES + 2 * len(self._entries):
-            self._timers = [timer for timer in self._timers if self.is_current(timer[1], timer[2])]
-            heapq.heapify(self._timers)
+    def _set_timer(self, when: float, entry: QueueEntry) -> None:
+        self._timers.push(entry.uid, (when, entry.ticket), keep_lower=True)
 
-    def _enter(self, uid: str, entry: QueueEntry, state: EntryState) -> None:
-        self._leave(uid, entry)
+    def _enter(self, entry: QueueEntry, state: EntryState) -> None:
+        self._leave(entry)
         self._counts[entry.state] -= 1
         self._counts[state] += 1
         entry.state = state
         self._tickets += 1
         entry.ticket = self._tickets
 
-    def _leave(self, uid: str, entry: QueueEntry) -> None:
+    def _leave(self, entry: QueueEntry) -> None:
+        uid, is_ready = entry.pod.metadata.uid, entry.state is EntryState.READY
+        (self._ready if is_ready else self._timers).discard(uid)
         if entry.job_turn is not None:
-            self.touched_queues.add(entry.job_turn.queue)
+            self.touched_queues.add(queue := entry.job_turn.queue)
+            if heap := (self.ready_by_queue if is_ready else self.delayed_by_queue).get(queue):
+                heap.discard(uid)
         if entry.state is EntryState.PACED:
             self.rate_limiter.remove(entry)
         elif entry.state is EntryState.WAITING:
-            _take_out(self._by_wake, entry.wake, uid)
+            self._delayed.pop(uid, None)
+            remove_member(self._by_wake, entry.wake, uid)
             for key in entry.claims:
-                _take_out(self._by_claim, key, uid)
+                remove_member(self._by_claim, key, uid)
             if entry.node_claim:
-                _take_out(self._by_node_claim, entry.node_claim, uid)
+                remove_member(self._by_node_claim, entry.node_claim, uid)
             entry.claims, entry.node_claim = (), ""
 
 
@@ -549,14 +557,11 @@ def _claims_of(pod: Pod) -> tuple[ObjectKey, ...]:
     return tuple(sorted({*claim_keys(pod).values(), *(one.key for one in volume_claims(pod))}))
 
 
-def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:
-    del groups[key][uid]
-    if not groups[key]:
-        del groups[key]
-
-
 def _read_by_decisions(pod: Pod) -> object:
     meta, status = pod.metadata, pod.status
     claims = status.resource_claim_statuses, status.extended_resource_claim_status
     terms = named_membership(meta), OwnerTerms.of(meta), time_terms(meta.annotations).estimate, is_guest(pod)
     return pod.spec, meta.labels, terms, claims
+
+
+keep_old_names(__name__)

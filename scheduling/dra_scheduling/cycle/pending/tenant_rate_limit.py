@@ -8,7 +8,6 @@ freed, its first pod is tried at once. A pod that fits but ranks behind thousand
 tenants. Repairs, pods with a promise or a new node, system pods and the first of a set of equal jobs are never limited.
 """
 
-import heapq
 from collections.abc import Iterator
 from copy import copy
 from math import inf
@@ -16,6 +15,8 @@ from math import inf
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.basics.keyed_heap import KeyedHeap
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.cycle import search_policy as policy
 from dra_scheduling.cycle.pending.queue_state import QueueEntry, RateLimitState
 from dra_scheduling.cycle.pending.sort_keys import SortKey
@@ -27,7 +28,7 @@ class _Flood(msgspec.Struct):
 
     terms: FloodTerms
     paced: dict[str, QueueEntry] = {}
-    heap: list[tuple[int, SortKey, int, str]] = []
+    heap: KeyedHeap[str, tuple[int, SortKey]] = msgspec.field(default_factory=KeyedHeap)
 
 
 class TenantRateLimiter:
@@ -59,9 +60,7 @@ class TenantRateLimiter:
 
     def count(self, tenant: str, more: int) -> None:
         """Count pods that enter or leave the queue."""
-        pods = self._pods[tenant] = self._pods.get(tenant, 0) + more
-        if not pods:
-            del self._pods[tenant]
+        if not add_count(self._pods, tenant, more):
             self._crowds.pop(tenant, None)
 
     def is_crowded(self, tenant: str) -> bool:
@@ -99,13 +98,12 @@ class TenantRateLimiter:
         """Take in a pod that has entered the state `PACED`."""
         crowd = self._crowds[entry.tenant]
         crowd.paced[entry.uid] = entry
-        heapq.heappush(crowd.heap, (-entry.priority, entry.turn, entry.ticket, entry.uid))
-        if len(crowd.heap) > policy.BATCH + 2 * len(crowd.paced):
-            crowd.heap = sorted(one for one in crowd.heap if _is_current(crowd, one[2], one[3]))
+        crowd.heap.push(entry.uid, (-entry.priority, entry.turn))
 
     def remove(self, entry: QueueEntry) -> None:
         """Forget a pod that leaves that state."""
         del self._crowds[entry.tenant].paced[entry.uid]
+        self._crowds[entry.tenant].heap.discard(entry.uid)
 
     def hurry(self) -> None:
         """End the pause, because room is free: the first pods of floods have their attempt in order with all others."""
@@ -114,11 +112,7 @@ class TenantRateLimiter:
     def first(self, tenant: str) -> QueueEntry | None:
         """Return the tenant's rate-limited pod that ranks first."""
         crowd = self._crowds.get(tenant)
-        while crowd is not None and crowd.heap:
-            if _is_current(crowd, *crowd.heap[0][2:]):
-                return crowd.paced[crowd.heap[0][3]]
-            heapq.heappop(crowd.heap)
-        return None
+        return crowd.paced[crowd.heap.peek()[1]] if crowd is not None and crowd.paced else None
 
     def paced(self, tenant: str) -> list[QueueEntry]:
         """Return all rate-limited pods of the tenant."""
@@ -149,7 +143,3 @@ class TenantRateLimiter:
                 least = crowd.terms.least_priority if number else None
                 crowd.terms.least_priority = entry.priority if least is None else min(entry.priority, least)
                 yield entry
-
-
-def _is_current(crowd: _Flood, ticket: int, uid: str) -> bool:
-    return uid in crowd.paced and crowd.paced[uid].ticket == ticket

@@ -4,11 +4,12 @@ Only the first has attempts, and a release wakes it only if counting finds room 
 waiting job would make the cost grow with the square of the backlog.
 """
 
-import heapq
 from collections.abc import Iterator, Sequence
 from math import inf
 
 from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.queue_state import EquivalenceKey, QueueEntry, SetSeat, SetTerms
@@ -17,7 +18,6 @@ from dra_scheduling.jobs.members.membership import member_rank
 
 MOST_SETS = 256
 """Every release costs a look at each set. Jobs of further kinds wait by themselves."""
-SPARE_PLACES = 16
 _HELPS_ANY_JOB = ~(ClusterEvent.POD | ClusterEvent.MEMBERS | ClusterEvent.CLAIMS | ClusterEvent.VOLUMES)
 _NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES | ClusterEvent.SUPPLY
 
@@ -25,30 +25,22 @@ _NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | Cl
 class WaitingSet:
     """Equal jobs that wait as one. `jobs` has the entries of each by the UID of its first pod."""
 
-    __slots__ = ("_heap", "jobs", "likeness", "terms")
+    __slots__ = ("jobs", "likeness", "order", "terms")
 
     def __init__(self, likeness: EquivalenceKey, terms: SetTerms) -> None:
         self.likeness, self.terms = likeness, terms
         self.jobs: dict[str, list[QueueEntry]] = {}
-        self._heap: list[tuple[JobSortKey, str]] = []
+        self.order: KeyedHeap[str, JobSortKey] = KeyedHeap()
 
     @property
     def first(self) -> list[QueueEntry]:
         """The entries of the job that is first in the order of the loop."""
-        while not self._is_current(*self._heap[0]):
-            heapq.heappop(self._heap)
-        return self.jobs[self._heap[0][1]]
+        return self.jobs[self.order.peek()[1]]
 
     def add(self, seat: SetSeat, entries: list[QueueEntry]) -> None:
         """Take in a job."""
         self.jobs[seat.first] = entries
-        heapq.heappush(self._heap, (seat.turn, seat.first))
-        if len(self._heap) > SPARE_PLACES + 2 * len(self.jobs):
-            self._heap = sorted({one for one in self._heap if self._is_current(*one)})
-
-    def _is_current(self, sort_key: JobSortKey, uid: str) -> bool:
-        entries = self.jobs.get(uid)
-        return entries is not None and entries[0].seat is not None and entries[0].seat.turn == sort_key
+        self.order.push(seat.first, seat.turn)
 
 
 class WaitingSets:
@@ -129,6 +121,7 @@ class WaitingSets:
         """Take a job out of its set, and return its entries."""
         found = self._sets[seat.likeness]
         entries = found.jobs.pop(seat.first)
+        found.order.discard(seat.first)
         for entry in entries:
             entry.seat = None
         for owner in seat.owners:
@@ -136,3 +129,6 @@ class WaitingSets:
         if not found.jobs:
             del self._sets[seat.likeness]
         return entries
+
+
+keep_old_names(__name__)

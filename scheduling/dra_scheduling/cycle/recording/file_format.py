@@ -32,7 +32,7 @@ from dra_scheduling.wire.faults import fault_of, missing_field
 FORMAT = "dra-scheduler/recording/v1"
 WORD = re.compile(r"[\w.:/+-]{0,253}")
 """What an annotation of a pod must be to be recorded: decisions read names, numbers and durations only."""
-_OF_REASON = ("reason", "message", "nodes", "asides")
+_OF_REASON = ("reason", "message", "nodes")
 _LEFT_OUT = frozenset({LAST_APPLIED_ANNOTATION, *UNRECORDED})
 
 Json = dict[str, Any]
@@ -49,7 +49,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class DecideCall(msgspec.Struct, frozen=True, kw_only=True):
-    """A call of `decide` and its result, as bytes that can be compared. `late` are searches that a clock has ended."""
+    """A call of `decide` and its result, as JSON. `late` are searches that a clock has ended."""
 
     steps: int
     late: tuple[LateCall, ...]
@@ -106,7 +106,9 @@ def read_line(line: bytes) -> KubernetesObject | RecordedMoment:
     try:
         if "object" in found and "event" not in found:
             return read(found["object"])
-        return RecordedMoment(at=float(found["at"]), content=_call(line) if "decide" in found else _event(found))
+        return RecordedMoment(
+            at=float(found["at"]), content=_call(found["decide"]) if "decide" in found else _event(found)
+        )
     except (KeyError, ValueError, TypeError) as error:
         raise InvalidRecordingError(_with_problem("expected an object, an event or a decision", error)) from error
 
@@ -205,7 +207,9 @@ def _plain_event(event: Event) -> Json:
 READERS: Mapping[str, Callable[[Json], Event]] = {
     "ObjectChanged": lambda found: ObjectChanged(read(found["object"])),
     "ObjectRemoved": lambda found: ObjectRemoved(read(found["object"])),
-    "BindRequestWrite": lambda found: events.BindRequestWrite(ObjectKey(*found["pod"]), found["uid"], _result(found)),
+    "BindRequestWrite": lambda found: events.BindRequestWrite(
+        ObjectKey(*found["pod"]), found["uid"], _result(found), int(found.get("decision", 0))
+    ),
     "NodeClaimWrite": lambda found: events.NodeClaimWrite(found["name"], _result(found)),
     "DisruptionWrites": lambda found: events.DisruptionWrites(frozenset(found["created"]), _result(found)),
     "LeadershipChanged": lambda found: events.LeadershipChanged(is_leading=bool(found["isLeading"])),
@@ -227,19 +231,12 @@ def _result(found: Json) -> WriteResult:
     return WriteResult(found["result"])
 
 
-class _Call(msgspec.Struct):
-    steps: int
-    late: tuple[LateCall, ...]
-    decisions: msgspec.Raw
-
-
 class _CallLine(msgspec.Struct):
-    decide: _Call
+    decide: DecideCall
 
 
-def _call(line: bytes) -> DecideCall:
-    call = msgspec.json.decode(line, type=_CallLine).decide
-    return DecideCall(steps=call.steps, late=call.late, decisions=bytes(call.decisions))
+def _call(call: Json) -> DecideCall:
+    return msgspec.convert({"decide": call | {"decisions": _encoded(call["decisions"])}}, _CallLine).decide
 
 
 def _read(line: bytes) -> Json:

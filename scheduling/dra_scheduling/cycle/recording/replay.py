@@ -1,20 +1,26 @@
 """Plays a recording again: the same loop, the same events at the same times, and the decisions side by side."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from itertools import chain, starmap
 
 import msgspec
 
 from dra_scheduling.allocation.search_budget import IsLate
+from dra_scheduling.basics.refusals import FoldedReason
 from dra_scheduling.cycle.recording import file_format
 from dra_scheduling.cycle.recording.file_format import DecideCall, InvalidRecordingError, LateCall, RecordedMoment
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.model.metadata.format_versions import NOMINATED_PODS_VERSION, VERSION_KEY
+from dra_scheduling.model.metadata.format_versions import JSON_OBJECTS, NOMINATED_PODS_VERSION, VERSION_KEY
 from dra_scheduling.wire import KubernetesObject
+
+_NOT_COMPARED = frozenset({"message", "notice", VERSION_KEY, NOMINATED_PODS_VERSION})
+"""Any release may reword its messages, and the first ones wrote no format versions."""
 
 
 class Divergence(msgspec.Struct, frozen=True, kw_only=True):
-    """Where a replay parts from its recording: the line, the time, and both decisions as JSON."""
+    """Where a replay parts from its recording: the line, the time, and what is compared of both decisions, as JSON."""
 
     line: int
     at: float
@@ -23,7 +29,7 @@ class Divergence(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Replayed(msgspec.Struct, frozen=True, kw_only=True):
-    """The figures of a replay; `divergence` is None where every decision was the same to the byte."""
+    """The figures of a replay; `divergence` is None where every decision was the same, in whatever words."""
 
     objects: int = 0
     events: int = 0
@@ -70,17 +76,30 @@ def replay(lines: Iterable[bytes]) -> Replayed:
             continue
         calls += 1
         late += len(moment.content.late)
-        if made != moment.content.decisions and _first_version_unsaid(made) != moment.content.decisions:
-            divergence = Divergence(line=number, at=moment.at, recorded=moment.content.decisions, replayed=made)
+        recorded, replayed = _compared(moment.content.decisions), _compared(made)
+        if recorded != replayed:
+            divergence = Divergence(line=number, at=moment.at, recorded=recorded, replayed=replayed)
             break
     return Replayed(objects=found.objects, events=events, decisions=calls, late=late, divergence=divergence)
 
 
-def _first_version_unsaid(decisions: bytes) -> bytes:
-    """Return decisions as the releases wrote them whose annotations had no format version."""
-    for said in (rf"\"{VERSION_KEY}\":1,", f',"{NOMINATED_PODS_VERSION}":"1"'):
-        decisions = decisions.replace(said.encode(), b"")
-    return decisions
+def _compared(decisions: bytes) -> bytes:
+    return msgspec.json.encode(_without_wording(msgspec.json.decode(decisions)), order="deterministic")
+
+
+def _without_wording(value: object, key: str = "") -> object:
+    """Return the JSON value of a key without messages, and reasons as the number of nodes for each code."""
+    with suppress(msgspec.DecodeError):  # A damaged value is compared as it is.
+        if key == "reasons":
+            nodes: Counter[str] = Counter()
+            for reason in msgspec.convert(value, list[FoldedReason]):
+                nodes[reason.reason] += reason.nodes
+            return nodes
+        if key in JSON_OBJECTS:
+            value = msgspec.json.decode(str(value))
+    if isinstance(value, dict):
+        return {name: _without_wording(part, name) for name, part in value.items() if name not in _NOT_COMPARED}
+    return list(map(_without_wording, value)) if isinstance(value, list) else value
 
 
 def with_decisions_of_now(lines: Sequence[bytes]) -> list[bytes]:

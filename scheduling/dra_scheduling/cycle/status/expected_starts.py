@@ -18,6 +18,7 @@ from typing import NamedTuple
 
 from dra_deprecated.old_members import OldAttribute, old_arguments
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -357,10 +358,8 @@ class ForecastAttempts:
             if (attempt := self.attempt(job, pods)) is not None:
                 place = positions.sort_key(pods[0], 0.0)
                 found.append((place if is_first else place._replace(fullness=Fullness.ABOVE_MINIMUM), attempt))
-        queues: dict[str, list[ForecastAttempt]] = {}
-        for _, attempt in sorted(found, key=lambda one: one[0][1:]):
-            queues.setdefault(ordering_queue(self._cluster, attempt.job), []).append(attempt)
-        return queues
+        ordered = sorted(found, key=lambda one: one[0][1:])
+        return grouped((ordering_queue(self._cluster, attempt.job), attempt) for _, attempt in ordered)
 
     def attempt(self, job: Job, pods: Sequence[Pod]) -> ForecastAttempt | None:
         """Return the attempt of these pods; None if they wait for something that the end of no pod brings."""

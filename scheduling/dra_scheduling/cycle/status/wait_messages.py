@@ -1,7 +1,7 @@
 """The message of a waiting pod, for people: the cause, when it will start, and what would help, in 250 characters.
 
 It is made of the facts and forms that the writers of reasons and remarks give, with no search. The outcome's own
-`message` has all details, for `dra explain` and recordings.
+`message` has all details, for `dra explain`.
 A remedy is named only if it is sure to remove the cause. An expected start is given only
 where the scheduler has committed to one: a forecast changes all the time, and would rewrite every pod. Nothing says how
 long a new node takes.
@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation import refusals
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, one_line, without_repeated_hints, without_steps
+from dra_scheduling.basics.refusals import SHOWN_REASONS, FoldedReason, Wording, in_words, one_line, with_asides_once
 from dra_scheduling.basics.short_texts import LONGEST_CLAUSE, SHORTEST_PART, Clause, Form, beginnings, fitted, shortened
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
@@ -51,6 +51,7 @@ from dra_scheduling.state.assignments import (
 from dra_scheduling.state.gang_refusals import ObstacleKind
 
 LONGEST_MESSAGE = 250
+_LONGEST_CAUSE = 120
 OtherShardOf = Callable[[str], QueueInOtherShard | None]
 _OF_DEVICES = (refusals.NOT_ENOUGH, refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL)
 _OF_ROOM = dict.fromkeys((*_OF_DEVICES, NODE_RESERVED), 2) | {"InsufficientResource": 1, "TooManyPods": 1}
@@ -135,11 +136,11 @@ def wait_message(
         until = _awaited_until(cluster, outcome)
         text, start = named(_of_template(cluster, outcome)), until and f"; {_EXPECTED} {until}"
         room = LONGEST_MESSAGE - len(start)
-        if len(text) > room and outcome.reasons:
-            text = text.replace(outcome.reasons[0].facts.optional, "", 1)
+        if len(text) > room and outcome.reasons and outcome.reasons[0].facts.wordings:
+            text = in_words(outcome.reasons[0], Wording.BRIEF)
         return shortened(text, room) + start
-    clauses = _with_room_for_the_end(list(_clauses(cluster, _reworded(outcome, named), counted)))
-    return fitted(clauses, LONGEST_MESSAGE, partial(without_repeated_hints, reasons=outcome.reasons))
+    clauses = list(_clauses(cluster, _with_names(outcome, named), counted))
+    return fitted(_with_room_for_the_end(clauses), LONGEST_MESSAGE)
 
 
 def in_other_shard(cluster: Cluster, pod: Pod, other_shard: OtherShardOf) -> QueueInOtherShard | None:
@@ -173,26 +174,18 @@ def _of_template(cluster: Cluster, outcome: PodCondition) -> str:
         f"ResourceClaimTemplate {facts.templates[0].name} exists, but its claim is not made yet: "
         "see the pod's Events, and check that kube-controller-manager runs"
     )
-    return outcome.message.replace(facts.optional, str(text))
+    return f"{facts.lead}{text}"
 
 
-def _reworded(outcome: Refused, named: Callable[[str], str]) -> Refused:
-    """Return the outcome in the user's names and without steps. That comes first: a text that is cut hides them."""
+def _with_names(outcome: Refused, named: Callable[[str], str]) -> Refused:
+    """Return the outcome with the user's names for jobs. That comes first, since a cut may go through a name."""
 
-    def plain(text: str) -> str:
-        return named(without_steps(text, outcome.reasons))
+    def of_remark(remark: RefusalRemark) -> RefusalRemark:
+        parts = (replace(part, forms=tuple(map(named, part.forms))) for part in parts_of(remark.text, remark.parts))
+        return replace(remark, parts=tuple(parts))
 
-    def reworded(remark: RefusalRemark) -> RefusalRemark:
-        parts = (replace(one, forms=tuple(map(plain, one.forms))) for one in parts_of(remark.text, remark.parts))
-        return replace(remark, text=plain(remark.text), parts=tuple(parts))
-
-    gang = outcome.gang and outcome.gang.without_steps()
-    return replace(
-        outcome,
-        reasons=tuple(replace(one, message=plain(one.message)) for one in outcome.reasons),
-        remarks=tuple(map(reworded, outcome.remarks)),
-        gang=gang and replace(gang, obstacle=replace(gang.obstacle, detail=plain(gang.obstacle.detail))),
-    )
+    reasons = tuple(replace(reason, message=named(reason.message)) for reason in with_asides_once(outcome.reasons))
+    return replace(outcome, reasons=reasons, remarks=tuple(map(of_remark, outcome.remarks)))
 
 
 def _clauses(cluster: Cluster, outcome: Refused, counted: KnownRoom | None) -> Iterator[Clause]:
@@ -225,7 +218,8 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
     lead, gang = f"{_AT_ITS_LIMIT}: " if isinstance(outcome, OutOfBudget) else "", outcome.gang
     if gang is not None:
         job = cluster.jobs.name_of(cluster.jobs.job_of(outcome.pod).key).short
-        gang, reasons = replace(gang, job=job), reasons[1:]
+        obstacle = replace(gang.obstacle, detail=cluster.jobs.named(gang.obstacle.detail, outcome.pod.key.namespace))
+        gang, reasons = replace(gang.without_steps(), job=job, obstacle=obstacle), reasons[1:]
         if not reasons or gang.obstacle.kind is not ObstacleKind.NODES:
             yield Clause([*_in_part(gang.brief(), Keep.ESSENTIAL), Form(Keep.FIGURES, gang.text())])
             return
@@ -237,11 +231,12 @@ def _causes(cluster: Cluster, outcome: Refused, reasons: Sequence[FoldedReason])
         yield from (Clause(_forms(one, Keep.ESSENTIAL), lead) for one in reasons)
     else:
         lead += f"0/{len(cluster.nodes)} nodes fit: "
-        nearest = max(reasons, key=lambda one: _NEARNESS.get(one.reason, 0))
+        nearest = max(reasons, key=lambda one: (_NEARNESS.get(one.reason, 0), one.is_lasting and bool(one.facts.cause)))
         has_devices = any(one.reason in _OF_DEVICES for one in reasons)
         for place, one in sorted(enumerate(reasons), key=lambda one: _order(one[1], has_devices=has_devices)):
             if one is nearest or place < SHOWN_REASONS:
-                yield _on_nodes(one, Keep.ESSENTIAL if one is nearest else _rank_of_other(one, place), lead)
+                rank = Keep.FIGURES if one.facts.cause and not has_devices else _rank_of_other(one, place)
+                yield _on_nodes(one, Keep.ESSENTIAL if one is nearest else rank, lead)
 
 
 def _order(reason: FoldedReason, *, has_devices: bool) -> tuple[bool, bool]:
@@ -297,13 +292,7 @@ def _of_new_nodes(text: str, reasons: Sequence[FoldedReason]) -> Iterator[Clause
     main = next((one for one in reasons if one.reason != NOT_PLANNED), reasons[-1] if reasons else None)
     for one in reasons:
         lead = "" if one.message == text else NO_NEW_NODE_LEAD
-        if one is main and (answer := one.facts.answer):
-            # It ends the text, which a cut would lose, and nothing else says what to mend.
-            brief = f"{'' if lead else NO_NEW_NODE_LEAD}a launch failed: {answer}"
-            cut = Form(Keep.CAUSE, shortened(brief, LONGEST_CLAUSE)), Form(Keep.CAUSE, brief, may_cut=True)
-            yield Clause([*cut, Form(Keep.DETAIL, one.message)], lead)
-        else:
-            yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
+        yield Clause(_forms(one, Keep.CAUSE if one is main else Keep.OTHER_NODES), lead)
 
 
 def _of_victims(part: RemarkPart) -> Clause:
@@ -326,15 +315,19 @@ def _start(cluster: Cluster, pod: Pod) -> Iterator[Form]:
 
 
 def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
-    """Return a reason without and with the claim, class and selector that it is about."""
-    if reason.reason in NOT_WANTED:
-        # The pod's own terms give way, as to why it gets no new node.
-        return [
-            Form(rank, reason.message.replace(reason.facts.optional, "", 1)),
-            Form(max(rank, Keep.FIGURES), reason.message, may_cut=rank is Keep.ESSENTIAL),
-        ]
-    bare, without_selector = refusals.shorter_texts(reason.message, reason.asides)
-    return [*_in_part(bare, rank), Form(max(rank, Keep.WORDING), without_selector), Form(Keep.REST, reason.message)]
+    """Return the wordings of a reason, the shortest first. If it has a cause, all of them keep that."""
+    whole, facts = reason.message, reason.facts
+    cause = f"{facts.lead}a launch failed: {facts.answer}" if facts.answer else facts.cause
+    brief, next_rank = in_words(reason, Wording.BRIEF), max(rank, Keep.FIGURES)
+    if reason.reason in NOT_WANTED and not cause:
+        # The pod's own terms matter less than why it gets no new node.
+        return [Form(rank, brief), Form(next_rank, whole, may_cut=rank is Keep.ESSENTIAL)]
+    forms = _in_part(brief, rank)
+    if cause:
+        least = shortened(cause, _LONGEST_CAUSE)
+        forms = [Form(rank, least), Form(next_rank if rank is Keep.ESSENTIAL else rank, cause, may_cut=True)]
+        forms += (Form(next_rank, text) for text in beginnings(brief) if least in text or text == brief)
+    return [*forms, Form(max(rank, Keep.WORDING), in_words(reason, Wording.NO_SELECTOR)), Form(Keep.REST, whole)]
 
 
 def _in_part(text: str, rank: Keep) -> list[Form]:

@@ -3,6 +3,7 @@
 from functools import lru_cache
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
@@ -75,9 +76,7 @@ def wanted_attachments(book: VolumeBook, pod: Pod) -> WantedAttachments | None:
     """Return the pod's attachable volumes by driver, None if it has none."""
     if not pod.has_storage:
         return None
-    by_driver: dict[str, list[Attachable]] = {}
-    for volume in book.mounts_of(pod).attachables:
-        by_driver.setdefault(volume.driver, []).append(volume)
+    by_driver = grouped_by(book.mounts_of(pod).attachables, lambda volume: volume.driver)
     drivers = tuple(
         DriverVolumes(
             driver,

@@ -1,7 +1,7 @@
 """Keeps pods off the room that is reserved for a job which has waited long, unless they end before it is free.
 
 A reservation takes no room, since lending a held place would change nodes in every attempt and void their cached
-answers. A pod's class has only the numbers of the reservations that are closed to it, whatever its run time.
+answers. A pod's class has only the numbers of the reservations that are closed or lent to it, whatever its run time.
 """
 
 from collections.abc import Iterable
@@ -12,11 +12,12 @@ from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.basics.refusals import ClusterEvent, ReasonFacts, Refusal
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.devices.ledger import Ledger
-from dra_scheduling.fit.backfill import ReservedNodes
+from dra_scheduling.fit.backfill import ReservedAccess, ReservedNodes
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.reserved_devices import left_over
 from dra_scheduling.fit.rule import Check, Rule, RuleView, Wanted
+from dra_scheduling.fit.scoring.profiles import Normalization, RuleScore
 from dra_scheduling.model.crds.holds import Hold, ReservedRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.node_state import NodeState
@@ -24,49 +25,64 @@ from dra_scheduling.state.node_state import NodeState
 NODE_RESERVED = "NodeReserved"
 MAY_PASS = ClusterEvent.NODE | ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.CHARGES
 """The end of a reservation counts as a change of its nodes. A job also passes once it is within its queue's share."""
+BORROWING_WEIGHT = 10_000
+"""To be evicted costs a pod more than any other score can gain it."""
 
 
-class _Closed(NamedTuple):
-    """The reservations that keep such pods out, by number."""
-
+class _Prepared(NamedTuple):
     nodes: ReservedNodes
-    numbers: frozenset[int]
+    access: ReservedAccess
     wanted: Wanted
 
 
-class Reservation(Rule[_Closed]):
+class Reservation(Rule[_Prepared]):
     """Refuses reserved nodes. A pod that does not pass may still have what the job leaves over."""
 
     name = "Reservation"
     part_of = "NodeResourcesFit"
-    holds_for_group = True  # It refuses only nodes that are a group of their own.
+    holds_for_group = True  # It refuses and avoids only nodes that are a group of their own.
     follows_room = True
 
-    def signature(self, pod: Pod, view: RuleView) -> list[int] | None:
-        """Return the numbers of the reservations that keep the pod out. They are reused, and so are the classes."""
+    def signature(self, pod: Pod, view: RuleView) -> ReservedAccess | None:
+        """Return the reservations that the pod does not simply pass. Their numbers are reused, and so are classes."""
         nodes = view.reservations
-        return (nodes.closed_to(pod) or None) if nodes is not None and nodes.terms else None
+        return access if nodes is not None and nodes.terms and any(access := nodes.access_of(pod)) else None
 
-    def prepare(self, wanted: Wanted, view: RuleView) -> _Closed | None:
-        """Return the live reservations and those that are closed to such pods, None if there are none."""
-        numbers = self.signature(wanted.pod, view)
-        return _Closed(view.reservations, frozenset(numbers), wanted) if numbers and view.reservations else None
+    def prepare(self, wanted: Wanted, view: RuleView) -> _Prepared | None:
+        """Return the live reservations and the access of such pods, None if they pass all."""
+        access = self.signature(wanted.pod, view)
+        return _Prepared(view.reservations, access, wanted) if access and view.reservations else None
 
-    def filter(self, prepared: _Closed, host: Host) -> Refusal | None:
+    def filter(self, prepared: _Prepared, host: Host) -> Refusal | None:
         """Return the refusal of a node on which the pod could delay the reserving job."""
-        nodes, name = prepared.nodes, host.node.name
-        hold = nodes.on(name)
-        if hold is None or (room := hold.reservation) is None or room.terms.number not in prepared.numbers:
+        return _conflict(prepared, prepared.access.closed, host.node.name)
+
+    def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:
+        """Return a score that puts those nodes last from which the reserving job would evict the pod."""
+        if (prepared := self.prepare(wanted, view)) is None or not (lent := prepared.access.lent):
             return None
-        state = nodes.sources.nodes.get(name)
-        need = state and prepared.wanted.needs.on(state.offered, nodes.sources.classes)
-        if state is None or not isinstance(need, ExtendedNeed):
-            return None
-        if room.is_emptied or (room.has_ports and prepared.wanted.ports):
-            return reserved_refusal(hold, room, MAY_PASS)
-        if _shares_pool(nodes, need, room, state) and not _has_devices_left(nodes, need, room, state):
-            return reserved_refusal(hold, room, MAY_PASS | ClusterEvent.DEVICES)
-        return None if _is_left_over(need, room, state) else reserved_refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
+        return RuleScore(
+            count=lambda node: 1 if _conflict(prepared, lent, node.state.place.name) else 0,
+            weight=BORROWING_WEIGHT,
+            normalization=Normalization(is_reversed=True),
+            is_first=True,
+        )
+
+
+def _conflict(prepared: _Prepared, numbers: list[int], node: str) -> Refusal | None:
+    """Return a refusal if one of these reservations has the node, and leaves too little of it for the pod."""
+    nodes, hold = prepared.nodes, prepared.nodes.on(node)
+    if hold is None or (room := hold.reservation) is None or room.terms.number not in numbers:
+        return None
+    state = nodes.sources.nodes.get(node)
+    need = state and prepared.wanted.needs.on(state.offered, nodes.sources.classes)
+    if state is None or not isinstance(need, ExtendedNeed):
+        return None
+    if room.is_emptied or (room.has_ports and prepared.wanted.ports):
+        return reserved_refusal(hold, room, MAY_PASS)
+    if _shares_pool(nodes, need, room, state) and not _has_devices_left(nodes, need, room, state):
+        return reserved_refusal(hold, room, MAY_PASS | ClusterEvent.DEVICES)
+    return None if _is_left_over(need, room, state) else reserved_refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
 
 
 def _shares_pool(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
@@ -85,9 +101,11 @@ def _has_devices_left(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRo
 
 def ledger_for(checks: Iterable[Check], node: str, ledger: Ledger) -> Ledger:
     """Return the ledger from which pods with these checks get their devices on a node."""
-    for _, closed in checks:
-        if type(closed) is _Closed and (hold := closed.nodes.on(node)) and (room := hold.reservation):
-            return left_over(closed.nodes, room, ledger) if room.terms.number in closed.numbers else ledger
+    for _, prepared in checks:
+        if type(prepared) is _Prepared and (hold := prepared.nodes.on(node)) and (room := hold.reservation):
+            (closed, lent), number = prepared.access, room.terms.number
+            if number in closed or (number in lent and not _conflict(prepared, lent, node)):
+                return left_over(prepared.nodes, room, ledger)
     return ledger
 
 
@@ -105,9 +123,8 @@ def reserved_refusal(hold: Hold, room: ReservedRoom, wake: ClusterEvent) -> Refu
     """Return the refusal of a node that this hold reserves."""
     until = room.terms.lent_until
     lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
-    return Refusal(
-        reason=NODE_RESERVED, message=f"reserved {hold.reason}{lent}", wake=wake, facts=ReasonFacts(optional=lent)
-    )
+    facts = ReasonFacts(optional=lent)
+    return Refusal(reason=NODE_RESERVED, message=f"reserved {hold.reason}{lent}", wake=wake, facts=facts)
 
 
 def is_stored_reservation(message: str) -> bool:

@@ -15,7 +15,7 @@ import msgspec
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal, fold, wake_of
 from dra_scheduling.fit.scoring.profiles import AS_THEY_ARE, Score, ScoreOrder
 from dra_scheduling.state.change_log import ChangeLog, Everything, LogMark
 
@@ -237,9 +237,7 @@ class Ranking:
             counted, skipped = tally.counted(), self._node_count - len(self)
             if self._only is not None and skipped:
                 counted.append((self._only.refusal, skipped))
-            wake = ClusterEvent.NODE
-            for each in {refusal.wake for refusal, _ in counted}:
-                wake |= each
+            wake = ClusterEvent.NODE | wake_of(refusal for refusal, _ in counted)
             self._summary = Summary(fold((), counted), sum([nodes for _, nodes in counted]), wake, tally.unknown > 0)
         return self._summary
 

@@ -11,6 +11,7 @@ from weakref import WeakKeyDictionary
 
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.bit_planes import BitPlanes
+from dra_scheduling.basics.mappings import keep_bounded
 from dra_scheduling.devices.device_criteria import DeviceCriteria
 from dra_scheduling.devices.equivalent_nodes import DeviceState, DeviceStates
 from dra_scheduling.fit.node_host import ClaimDevices
@@ -157,9 +158,7 @@ class SignatureIndex:
         """Return what each group has left of a resource."""
         planes = self._free.get(resource)
         if planes is None:
-            if len(self._free) >= MOST_READ:
-                self._free.clear()
-            planes = self._free[resource] = BitPlanes()
+            planes = keep_bounded(self._free, resource, BitPlanes(), MOST_READ)
             for group in self._by_key.values():
                 planes.put(group.slot, max(group.first(self.nodes).free.get(resource, 0), 0))
         return planes

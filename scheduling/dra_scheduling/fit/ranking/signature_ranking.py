@@ -13,7 +13,7 @@ from dra_scheduling.allocation.allocator import survey
 from dra_scheduling.allocation.claims.query import MAX_KEPT_ANSWERS, ClaimQuery
 from dra_scheduling.allocation.outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, fold, wake_of
 from dra_scheduling.devices.bits import members
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import PodClass
@@ -105,9 +105,7 @@ class SignatureRanking:
             if left and need.query is not None:
                 refusals = self._answers(need.query, left).refusals
                 said += [(refusal, mask & left) for refusal, mask in refusals.items() if mask & left]
-        wake = ClusterEvent.NODE
-        for each in {refusal.wake for refusal, _ in said}:
-            wake |= each
+        wake = ClusterEvent.NODE | wake_of(refusal for refusal, _ in said)
         counted = [(refusal, index.sizes.total(mask)) for refusal, mask in said]
         return Summary(fold((), counted), len(index.nodes), wake, is_unknown=False)
 

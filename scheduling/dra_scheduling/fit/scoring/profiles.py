@@ -46,6 +46,8 @@ class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
     """Whether pods get it without stating a preference. In tiers, it then counts less than the packing of devices."""
     is_charge: bool = False
     """Whether it is what the pod is charged. In tiers, it then comes just before the packing of devices."""
+    is_first: bool = False
+    """Whether it comes before all other tiers."""
 
     def as_tier(self) -> Term:
         """Return the count as a term whose smallest value is the best."""
@@ -148,7 +150,8 @@ class Tiers(msgspec.Struct, frozen=True):
         defaults = [(name, score.as_tier()) for name, score in scores.items() if score.is_default]
         charges = [(name, score.as_tier()) for name, score in scores.items() if score.is_charge]
         fixed = [[*charges, term] if term[0] == DEVICE_WASTE else [term] for term in self.terms.items()]
-        groups = self.with_tiers(fixed, own, defaults)
+        first = [one for one in own if scores[one[0]].is_first]
+        groups = (first, *self.with_tiers(fixed, [one for one in own if one not in first], defaults))
         tiers = {name: term if self.weights.get(name, 1) else _switched_off for group in groups for name, term in group}
         before, after = self.before_rules + len(own), self.after_defaults + len(defaults)
         return replace(self, terms=tiers, before_rules=before, after_defaults=after)

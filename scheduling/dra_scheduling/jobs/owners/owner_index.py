@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.basics.mappings import move_member, remove_member
 from dra_scheduling.jobs.families.built_in import DEPLOYMENT
 from dra_scheduling.jobs.families.family import TRAIN, GroupedBy, OwnerKind
 from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
@@ -188,9 +188,7 @@ class OwnerIndex:
         if was_known:
             name, uid = self._relayed.pop(key)
             names.add(name)
-            del self._relays[name][uid]
-            if not self._relays[name]:
-                del self._relays[name]
+            remove_member(self._relays, name, uid)
         if meta is not None:
             owner = meta.owner_references[0]
             name = OwnerKey(*group_and_kind(owner), key.namespace, owner.name)

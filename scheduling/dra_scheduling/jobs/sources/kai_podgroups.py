@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.family import GangShape
@@ -130,10 +131,7 @@ def _reaches_root(name: str, parents: Mapping[str, str]) -> bool:
 
 
 def _children(spec: PodGroupSpec) -> dict[str, list[SubGroup]]:
-    found: dict[str, list[SubGroup]] = {}
-    for one in spec.sub_groups:
-        found.setdefault(one.parent, []).append(one)
-    return found
+    return grouped_by(spec.sub_groups, lambda one: one.parent)
 
 
 def _tree(name: str, group: PodGroupSpec | SubGroup, children: Mapping[str, Sequence[SubGroup]]) -> MemberGroup:

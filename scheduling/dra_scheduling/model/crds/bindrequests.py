@@ -96,6 +96,8 @@ class BindPromise(Value, frozen=True, kw_only=True):
     awaited: tuple[str, ...] = ()
     destinations: tuple[str, ...] = ()
     expires: str = ""
+    spare_for: str = ""
+    """The name of the gang member that gets a spare. The request then names no pod that exists, and holds no place."""
 
 
 class BindGang(Value, frozen=True):
@@ -172,6 +174,12 @@ class BindRequest(Value, frozen=True):
         """The UID of the pod that was decided about: from the spec, else of the owner (KAI's way), else empty."""
         owners = (owner.uid for owner in self.metadata.owner_references if owner.kind == "Pod")
         return self.spec.pod_uid or next(owners, "")
+
+    @property
+    def spare_for(self) -> ObjectKey | None:
+        """The gang member, if the request only evicts for its spare."""
+        name = self.spec.promise.spare_for if self.spec.promise else ""
+        return ObjectKey(self.metadata.namespace, name) if name else None
 
     @property
     def phase(self) -> str:

@@ -84,7 +84,7 @@ class ReservedRoom(Value, frozen=True, kw_only=True):
     devices: dict[str, StoredAmounts] = {}
     """By `driver/pool/device`, the capacity of its shares, or nothing for the whole device. If empty, all `pools`."""
     passers: tuple[str, ...] = ()
-    """The UIDs of the pods of other queues that have delayed the job on any node. Only its first node lists them."""
+    """The UIDs of the pods that have passed and delayed the job on any node. Only its first node lists them."""
     is_emptied: bool = False
     """Whether the whole node is kept, to be removed once it is empty: the job needs its part of a NodePool's limits."""
 
@@ -116,6 +116,8 @@ class ReservedQuota(Value, frozen=True, kw_only=True):
     awaited: tuple[str, ...] = ()
     ceilings: tuple[ReservedCeiling, ...] = ()
     node_pools: tuple[ReservedPool, ...] = ()
+    passers: tuple[str, ...] = ()
+    """As in `ReservedRoom`, for a job that reserves no nodes."""
 
 
 class Hold(Value, frozen=True, kw_only=True):

@@ -35,6 +35,7 @@ _UNSUPPORTED = re.compile(
     r"(?:nvidia\.com|kai\.scheduler)/container\..+\.gpu-memory\.(?:portion\.)?(?:request|limit)|nvidia\.com/mig-[0-9]g\..+"
 )
 """KAI's other annotations that ask for a GPU: those of its mode NvFractions, and its old ones for MIG."""
+_MAY_ASK = re.compile("|".join((*FRACTION_ANNOTATIONS, _UNSUPPORTED.pattern)))
 _TEMPLATE_NAME = re.compile(rf"({GPU_FRACTION}|{GPU_MEMORY})-([0-9][0-9.]*)(?:-x([0-9]+))?")
 
 
@@ -59,7 +60,8 @@ def asks_for_fraction(pod: Pod) -> bool:
     Those of a guest do not, since kube-scheduler ignores them.
     """
     annotations = pod.metadata.annotations
-    asks = annotations and (any(map(annotations.get, FRACTION_ANNOTATIONS)) or unsupported_annotation(pod))
+    may_ask = annotations and any(map(_MAY_ASK.fullmatch, annotations))
+    asks = may_ask and (any(map(annotations.get, FRACTION_ANNOTATIONS)) or unsupported_annotation(pod))
     return bool(asks) and not is_guest(pod)
 
 

@@ -14,7 +14,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import OUT_OF_BUDGET
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.mappings import grouped, grouped_by
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains
@@ -157,18 +158,14 @@ class GangPlan:
         self._cluster, self._hosts, self._place, self._job, self._pods = cluster, hosts, place, job, pods
         self._journal, self._domains = cluster.journal, GangDomains(cluster, hosts)
         self._counts: Counter[str] = cluster.jobs.counts(job)
-        self._anchors: dict[str, list[str]] = {}
+        leaf_of = partial(cluster.jobs.leaf_of, job)
+        self._anchors = grouped((leaf_of(pod), cluster.placements.node_of(pod.key)) for pod in cluster.jobs.placed(job))
         """By leaf, the hosts of its members."""
-        self._pending: dict[str, list[PendingPod]] = {}
+        self._pending = grouped_by(pods, lambda asked: leaf_of(asked.pod))
         self._placed: Verdicts = {}
         self._refused: dict[PendingPod, tuple[Refusal, ...]] = {}
         self._obstacle: tuple[int, tuple[Refusal, ...]] = (-1, ())
         self._tries_left = TRIES + TRIES_PER_MEMBER * len(pods)
-        leaf_of = partial(cluster.jobs.leaf_of, job)
-        for asked in pods:
-            self._pending.setdefault(leaf_of(asked.pod), []).append(asked)
-        for pod in cluster.jobs.placed(job):
-            self._anchors.setdefault(leaf_of(pod), []).append(cluster.placements.node_of(pod.key))
         for pod in filter(cluster.is_pending, cluster.jobs.members(job)):
             if nominated := nominated_nodeclaim(cluster, pod):
                 self._counts[leaf_of(pod)] += 1
@@ -311,7 +308,7 @@ class GangPlan:
                 self._has_met_limit |= any(one.reason == LIMIT_REACHED.reason for one in verdict)
             domain = ", ".join(f"{key}={value}" for key, value in where.labels if value and key != HOSTNAME_LABEL)
             about = f"pod {asked.pod.metadata.name}{f' in {domain}' if domain else ''}"
-            self._note_obstacle(replace(verdict[0], message=f"{about}: {verdict[0].message}"), *verdict[1:])
+            self._note_obstacle(framed(verdict[0], f"{about}: "), *verdict[1:])
         return verdict
 
     def _count(self, leaf: str, asked: PendingPod, nomination: Nomination) -> None:

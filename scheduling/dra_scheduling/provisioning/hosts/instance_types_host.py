@@ -9,10 +9,8 @@ from functools import reduce
 from operator import or_
 from typing import ClassVar, Self
 
-import msgspec
-
 from dra_scheduling.basics.mappings import plus
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_short
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
@@ -287,7 +285,7 @@ def _beside_daemons(host: PlannedNode, refusal: Refusal, requirements: Requireme
     if not holders or ClusterEvent.DEVICES not in refusal.wake:
         return refusal
     names = ", ".join(map(str, holders[:MOST_NAMED]))
-    return msgspec.structs.replace(refusal, message=f"{refusal.message} besides those of DaemonSet {names}")
+    return framed(refusal, after=f" besides those of DaemonSet {names}")
 
 
 def _preferred(answer: Allotment) -> frozenset[str]:

@@ -3,9 +3,9 @@
 from itertools import product
 from math import inf
 
-import msgspec
+from msgspec.structs import replace
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.plugins.reservation import MAY_PASS
 from dra_scheduling.inventory import PoolTemplate
@@ -120,21 +120,21 @@ class NewHosts:
         if pool not in self.reserved_limits.closed_to(pod):
             return LIMIT_REACHED
         message = self.reserved_limits.message(pool)
-        return msgspec.structs.replace(LIMIT_REACHED, message=message, wake=LIMIT_REACHED.wake | MAY_PASS)
+        return replace(LIMIT_REACHED, message=message, wake=LIMIT_REACHED.wake | MAY_PASS)
 
     def _with_backoffs(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
         """Return the refusal with the types that would serve the pod if they had not failed lately."""
         backoffs, has_devices = host.spec.backoffs, asked.pod_class.has_devices
         if refusal.reason in REASONS.values() or not backoffs.among(host.types, has_devices=has_devices):
             return refusal
-        host.spec = msgspec.structs.replace(host.spec, backoffs=TypeBackoffs())
+        host.spec = replace(host.spec, backoffs=TypeBackoffs())
         placement = evaluate_new_host(host, asked, variant, self._hosts.context)
         if isinstance(placement, Refusal) or not backoffs.among(placement.types, has_devices=has_devices):
             return refusal
         backed_off = backoffs.describe(placement.types, has_devices=has_devices)
         answer = last_answer(backoffs.among(placement.types, has_devices=has_devices))
-        facts = msgspec.structs.replace(refusal.facts, answer=answer)
-        return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {backed_off}", facts=facts)
+        facts = replace(refusal.facts, cause="", answer=answer)
+        return framed(replace(refusal, facts=facts), after=f", and {backed_off}")
 
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
         if not may_plan_in(self._cluster, template, asked.pod):

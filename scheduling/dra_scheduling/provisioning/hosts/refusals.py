@@ -6,7 +6,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.refusals import NO_MATCH
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short, nearest_of
+from dra_scheduling.basics.mappings import grouped
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed, in_short, nearest_of, wake_of
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.fit.plugins.taint_toleration import AVOIDING_EFFECT, taint_text, untolerated
 from dra_scheduling.model.pods import Pod
@@ -107,21 +108,16 @@ def merge(said: Iterable[tuple[RefusalSource, Refusal]]) -> tuple[Refusal, ...]:
 
     Hosts that are not for the pod come last, so that those that would be are not hidden behind them.
     """
-    equivalent: dict[tuple[str, str], list[tuple[RefusalSource, Refusal]]] = {}
-    for source, refusal in said:
-        equivalent.setdefault((refusal.reason, refusal.message), []).append((source, refusal))
+    equivalent = grouped(((refusal.reason, refusal.message), (source, refusal)) for source, refusal in said)
     ordered = sorted(equivalent.items(), key=lambda one: one[0][0] in NOT_FOR_THE_POD)
     return tuple(_as_one([who for who, _ in same], [refusal for _, refusal in same]) for _, same in ordered)
 
 
 def _as_one(who: Sequence[RefusalSource], refusals: Sequence[Refusal]) -> Refusal:
-    wake = ClusterEvent.NOTHING
-    for one in refusals:
-        wake |= one.wake
     nearest = nearest_of(refusals)
     if nearest.reason == REQUIREMENTS_CONFLICT and len({one.details for one in refusals}) > 1:
         nearest = replace(nearest, details=())
-    return replace(nearest, message=f"{_called(who)}: {nearest.message}", wake=wake)
+    return framed(replace(nearest, wake=wake_of(refusals)), f"{_called(who)}: ")
 
 
 def _called(who: Sequence[RefusalSource]) -> str:

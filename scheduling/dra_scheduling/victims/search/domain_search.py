@@ -13,6 +13,7 @@ from collections.abc import Collection, Iterable, Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.eviction_units import FREE, Cost, Tier, Unit, cost_of, loss_by, occupants_of
 from dra_scheduling.victims.preemptor import Preemptor
@@ -206,10 +207,7 @@ class DomainSearch:
     def _fill(self, bound: RoomBound, units: Sequence[Unit], among: Collection[str] | None) -> Offer | None:
         """Release units until the bound is met, always on the node where room for another pod is cheapest."""
         places = {unit: place for place, unit in enumerate(units)}
-        by_node: dict[str, list[Unit]] = {}
-        for unit in units:
-            for node in {one.node for one in unit.occupants}:
-                by_node.setdefault(node, []).append(unit)
+        by_node = grouped((node, unit) for unit in units for node in {one.node for one in unit.occupants})
         heap: list[tuple[tuple[Tier, int, int], str, int]] = []
         dearest: tuple[Tier, int, int] | None = None
 

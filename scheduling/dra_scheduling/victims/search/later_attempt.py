@@ -41,17 +41,15 @@ class LaterAttempt:
     def place_of(self, pods: Sequence[Pod], ending: Sequence[Pod]) -> LaterPlace | None:
         """Return the place that the pods get once the `ending` pods are gone."""
         cluster, occupants = self._cluster, self._occupants
-        for pod in ending:
-            cluster.placements.plans.count_victim(pod.metadata.uid, 1)
-        try:
-            with cluster.reservations.waived(is_waived=False):
-                occupants.refresh(self._now)
-                job = waiting_preemptor(cluster, pods)
-                return self._place(job, occupants.of(ending)) if job else None
-        finally:
+        with cluster.statement() as trial, cluster.reservations.waived(is_waived=False):
             for pod in ending:
-                cluster.placements.plans.count_victim(pod.metadata.uid, -1)
-            occupants.refresh()
+                trial.assume_victim(pod)
+            cluster.reservations.rank_anew()
+            occupants.refresh(self._now)
+            job = waiting_preemptor(cluster, pods)
+            place = self._place(job, occupants.of(ending)) if job else None
+        occupants.refresh()
+        return place
 
     def _place(self, job: Preemptor, gone: Sequence[Occupant]) -> LaterPlace | None:
         with self._cluster.statement() as statement:

@@ -80,7 +80,7 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
     searched: int = 0
     is_cut: bool = False
     forms: tuple[str, ...] = ()
-    """The message for people, as in `RemarkPart`."""
+    """The wordings of the message, the shortest first."""
 
 
 class VictimSearch:
@@ -413,10 +413,8 @@ class VictimSearch:
             folded = fold(refusal for _, refusal in refused)
             texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
             lacking = in_short(texts, SHOWN, "; ") or "there is no eligible node"
-            message = f"{ALL_GONE}: {lacking}"
-            forms = [ALL_GONE, message]
+            forms = [ALL_GONE, f"{ALL_GONE}: {lacking}"]
         else:
-            message = f"no victims found in {trials.limit} steps"
             forms = [f"no victims found {AT_THE_LIMIT}"]
         helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]
         if helpful:
@@ -428,8 +426,8 @@ class VictimSearch:
             if staying := self._protections.staying(nodes):
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
                 stay = f"{STAYING} {place}: {in_short(staying, SHOWN)}"
-                message, forms = f"{message}; {stay}", [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
-        return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched, forms=tuple(forms))
+                forms = [forms[0], stay, f"{forms[0]}; {stay}", f"{forms[-1]}; {stay}"]
+        return NoVictims(message=forms[-1], retry_at=self._protections.retry_at, searched=searched, forms=tuple(forms))
 
 
 def _with_surplus_for(gang: Unit, chosen: Iterable[Unit], units: Sequence[Unit]) -> list[Unit]:

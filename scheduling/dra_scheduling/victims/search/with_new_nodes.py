@@ -6,6 +6,7 @@ So a launch that fails costs nobody's work, and the victims of this file only sh
 
 from collections.abc import Iterator, Sequence
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult
@@ -168,9 +169,7 @@ class NodesWithVictims:
 
 def _cheapest_nodes_first(units: Sequence[Unit], now: float) -> list[list[Unit]]:
     """Return the units by the node of their first pod, up to `MOST_CANDIDATES` pods."""
-    by_node: dict[str, list[Unit]] = {}
-    for unit in units:
-        by_node.setdefault(unit.occupants[0].node, []).append(unit)
+    by_node = grouped_by(units, lambda unit: unit.occupants[0].node)
     found, pods = [], 0
     for some in sorted(by_node.values(), key=lambda some: cost_of(some, now)):
         if pods < MOST_CANDIDATES:

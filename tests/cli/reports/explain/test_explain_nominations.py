@@ -28,3 +28,14 @@ def test_the_node_that_a_pod_waits_for_is_its_cause(gpus, is_repeated):
 
 def test_an_old_nomination_does_not_hide_a_missing_queue():
     assert "gone" in cause_of(1, queue="gone")
+
+
+def test_no_victims_are_named_for_a_place_that_another_queue_would_reclaim():
+    pods = {
+        "low": {"gpus": 3, "queue": "p", "runs": "a"},
+        "other": {"gpus": 3, "queue": "q"},
+        "high": {"gpus": 4, "queue": "p", "priority": 1},
+    }
+    world = {"nodes": {"a": {"gpus": 4}, "b": {"gpus": 2}}, "quotas": {"p": 0, "q": 0}, "pods": pods}
+    text = as_list([*gpu_classes(), *gpu_manifests(world)])
+    assert "other would reclaim the place" in dra("explain", "pod", "high", "-f", "-", "-o", "json", text=text).out

@@ -7,7 +7,7 @@ import pytest
 from msgspec import json
 
 from dra_builders.shorthand import merged
-from dra_cases.replays import GPU, HOUR, machine, node_pool, nodes, runs, table, team
+from dra_cases.replays import GPU, HOUR, gpu_node, machine, node_pool, nodes, runs, table, team
 from dra_cases.restarted_simulations import restart_at
 from dra_cases.sampling import sample_size
 from dra_cli.simulation.cluster import SimulatedCluster
@@ -178,3 +178,19 @@ def test_holds_of_older_releases_keep_no_limit_and_no_whole_node():
     stored = '{"holds": [{"kind": "quota", "id": "a", "node": "n", "quota": {}, "reservation": {}}]}'
     (hold,) = json.decode(stored, type=HoldSetSpec).holds
     assert (hold.node_pools, hold.reservation.is_emptied) == ((), False)
+
+
+def test_launches_for_pods_that_just_end_in_time_do_not_put_the_job_off(play):
+    rows = [f"next-{number},{1_500 + 120 * number},2200,1,a,2200" for number in range(7)]
+    starts = play([BIG, STREAM[0], *rows], cluster()).starts
+    assert starts["big"] <= HOUR + TURNOVER < starts["next-0"]
+
+
+def test_a_node_that_has_to_go_is_not_lent_to_a_lower_priority(play):
+    rows = ["first,0,3600,1,a,3600,50", f"{BIG},50", "low,1800,20000,1,a,20000,10"]
+    assert play(rows, cluster(sizes=(2, 8)), more="team,time_limit_s,priority").starts["big"] <= HOUR + TURNOVER
+
+
+def test_a_job_that_has_waited_for_its_pool_keeps_its_queues_limit_during_the_launch(play):
+    rows = ["first,0,3600,2,a,3600", BIG, "late,1800,20000,1,a,20000"]
+    assert play(rows, [*gpu_node("n", 1), *cluster(sizes=(2, 8), queue_limit=8)]).starts["big"] <= HOUR + TURNOVER

@@ -61,7 +61,7 @@
   features: {DRADeviceCompatibilityGroups: true}
   slices: *mixed
   taken: [a/n1/gone]
-  says: device gone is taken, not published
+  says: device gone is taken but no longer published
 - name: devices of another pool do not matter
   features: {DRADeviceCompatibilityGroups: true}
   slices:

@@ -4,10 +4,11 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
-from dra_cases.gpu_clusters import objects_of
+from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import BindRequestWrite, NodeClaimWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.recording.file_format import event_line, read_line
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
@@ -192,6 +193,29 @@ def test_a_promise_is_withdrawn_if_the_placement_that_replaces_it_is_not_written
     assert not world.requests
 
 
+@pytest.mark.parametrize("between", [None, WriteResult.UNSETTLED, WriteResult.DONE])
+def test_a_failed_write_takes_back_only_its_own_decision(between) -> None:
+    world = VictimWorld(objects_of(ONE))
+    promised = world.scheduler.decide(world.now)
+    pod = promised.promises[0].members[0].pod
+
+    def is_pending_after(decisions, result: WriteResult) -> bool:
+        write = BindRequestWrite(pod.key, "h", result, decisions.number)
+        world.scheduler.observe(read_line(event_line(write, world.now)).content, world.now)
+        return world.cluster.is_pending(pod)
+
+    assert is_pending_after(promised, WriteResult.UNSETTLED)
+    world.put(*objects({"nodes": {"b": {"gpus": 1}}}))
+    placed = world.scheduler.decide(world.now)
+    assert [one.node for one in placed.assignments] == ["b"]
+    assert Scheduler(state=world.scheduler.state).state.pending == world.scheduler.state.pending
+    assert between is None or not is_pending_after(placed, between)
+
+    assert not is_pending_after(promised, WriteResult.LOST)
+    assert between is WriteResult.DONE or is_pending_after(placed, WriteResult.LOST)
+    assert not world.scheduler.state.pending.last_decisions
+
+
 def test_a_withdrawal_that_is_still_to_be_written_is_part_of_the_state() -> None:
     world = decided(ONE)
     world.finish_evictions()
@@ -256,7 +280,7 @@ def test_a_search_that_runs_out_of_steps_goes_on_where_it_stopped_also_from_a_sn
     settings = SchedulerSettings(eviction=EvictionSettings(steps=1000))
     world = VictimWorld(objects, settings)
     world.run()
-    assert "no victims found in 3000 steps" in world.says["h"]
+    assert "no victims found within the search limit" in world.says["h"]
     world.resume()
     world.run(1)
     assert world.victims == ["x-n29"]

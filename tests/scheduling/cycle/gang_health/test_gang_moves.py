@@ -12,6 +12,7 @@ from dra_loop.ports import Raising
 from dra_scheduling.cycle.gang_health import repair
 from dra_scheduling.cycle.gang_health.move_places import Relocation
 from dra_scheduling.cycle.scheduler_settings import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.model.crds.bindrequests import FAILED
 from dra_scheduling.model.crds.holds import MOVE
 from dra_scheduling.model.pods import Node
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -242,8 +243,7 @@ def test_a_subgroup_with_a_victim_stays_when_another_has_to_move(restart, exist,
 
     are_replaced() if exist else gang.terminates("m1", "r0")
     assert (set(gang.step(2)), gang.held) == ({"m0", "low"}, ["n4", "n5", "n5"])
-    preemptor = "pod default/new-r0 on node n4" if exist else "the replacement of pod default/r0"
-    assert gang.reasons[0] == f"Preempt: Preempted by {preemptor} (reason: Preempt)"
+    assert gang.reasons[0] == ("Preempt for new-r0" if exist else "Preempt for r0")
     assert gang.reasons[1].endswith("and moves to n5")
     gang.terminates("m0", "low")
     assert gang.step(25) == []
@@ -308,6 +308,7 @@ def test_the_replacements_preempt_by_themselves_if_the_victim_of_the_move_stays(
     gang.ends("r0")
     gang.adds("new-r0", **right)
     assert set(gang.step(2)) == {"m0", "low"}
+    gang.api.set_phase(*gang.requests.values(), FAILED)
     gang.terminates("m0")
     assert gang.step(25) == []
     gang.ends("m0")

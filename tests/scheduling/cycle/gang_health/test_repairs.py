@@ -10,7 +10,9 @@ from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
 from dra_cli.simulation.cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.events import BindRequestWrite, WriteResult
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
+from dra_scheduling.model.crds.bindrequests import FAILED
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
@@ -203,8 +205,8 @@ def test_a_spare_in_the_rack_is_held_from_the_loss_on(loss, restart):
 def test_victims_go_before_the_replacement_exists_and_do_not_get_their_place_back(loss, restart):
     rack = Rack(world({"x": ON_SPARE}), restart)
     LOSSES[loss](rack)
-    assert rack.step(2)[:1] == ["x"]
-    assert rack.reasons[0] == "Preempt: Preempted by the replacement of pod default/m1 (reason: Preempt)"
+    assert rack.step(2) == ["x"]
+    assert rack.reasons[0] == "Preempt for m1"
     rack.terminates("x")
     rack.arrives("rival", RIVAL)
     assert rack.step(15) == []
@@ -288,11 +290,49 @@ def test_nobody_is_evicted_from_a_node_that_the_volume_does_not_reach(restart):
     assert rack.step(20) == []
 
 
-def test_another_victim_is_chosen_if_the_first_does_not_go():
+@pytest.mark.parametrize("end", ["fails", "expires", WriteResult.REFUSED, WriteResult.LOST])
+def test_another_victim_is_chosen_only_once_the_promise_for_the_first_can_evict_no_more(end, restart):
+    rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a", {"grace": 300}), restart)
+    is_deleted(rack)
+    first, start = rack.step(2), rack.now
+    (request,) = rack.requests.values()
+    if end == "fails":
+        rack.api.set_phase(request, FAILED)
+    elif end != "expires":
+        rack.scheduler.observe(BindRequestWrite(request.key, request.pod_uid, end), rack.now)
+    rack.run()
+    rack.run(6 if end in {"fails", WriteResult.REFUSED} else 0)
+    if end in {"expires", WriteResult.LOST}:
+        assert rack.step(58) == []
+        assert list(rack.requests) == [request.key.name]
+        rack.step(start + 66 - rack.now)
+    (second,) = rack.requests.values()
+    assert sorted([*first, *(one.name for one in second.spec.promise.victims)]) == ["x", "y"]
+    assert len(rack.held) == 1
+
+
+@pytest.mark.parametrize("is_evicted", [True, False])
+def test_the_promise_for_a_spare_is_withdrawn_once_its_victim_is_evicted_or_its_gang_is_gone(is_evicted, restart):
+    rack = Rack(world({"x": ON_SPARE}), restart)
+    fails(rack)
+    assert rack.step() + rack.step(5) == ["x"]
+    assert len(rack.requests) == 1
+    if is_evicted:
+        rack.terminates("x")
+    else:
+        rack.drop(PodGroup, "g")
+    assert rack.step() == []
+    assert (rack.requests, rack.cluster.placements.plans.victims) == ({}, {})
+
+
+def test_a_promise_whose_hold_was_lost_in_a_crash_gets_no_second_victim():
     rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a"))
     fails(rack)
-    assert sorted(rack.step(1) + rack.step(20)) == ["x", "y"]
-    assert len(rack.held) == 1
+    rack.step()
+    before = rack.requests, rack.held
+    rack.restart(list(rack.objects))
+    assert rack.step(5) == []
+    assert (rack.requests, rack.held) == before
 
 
 def test_a_victim_gang_goes_whole_and_leaves_no_holds():
@@ -524,3 +564,36 @@ def test_a_job_is_not_moved_for_a_spare_if_that_takes_its_last_retry(restart, sp
     rack.step()
     fails(rack)
     assert rack.step(2) == evicted
+
+
+@pytest.mark.parametrize("end", ["fails", "is deleted", "is pruned and deleted"])
+def test_a_replacement_preempts_by_itself_once_the_promise_for_its_spare_has_ended(end):
+    rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a"))
+    fails(rack)
+    rack.step()
+    (request,) = rack.requests.values()
+    rack.is_replaced()
+    rack.step(2)
+    assert rack.victims == []
+    if end == "is pruned and deleted":
+        # An older CRD drops the field, and the binder deletes a request without a pod.
+        rack.put(replace(request, spec=replace(request.spec, promise=replace(request.spec.promise, spare_for=""))))
+    if end == "fails":
+        rack.api.set_phase(request, FAILED)
+    else:
+        rack.drop(type(request), request.key.name)
+    rack.step(2)
+    assert len(rack.victims) == 1
+
+
+@pytest.mark.parametrize("end", ["fails", "is deleted"])
+def test_victims_back_off_if_the_binder_ends_their_promise(end):
+    rack = Rack(world({"x": ON_SPARE}, member={"grace": 300}))
+    is_deleted(rack)
+    promises, until = 0, rack.now + 9
+    while rack.now < until and promises < 30:
+        rack.step(1)
+        for request in list(rack.requests.values()):
+            promises += 1
+            rack.api.set_phase(request, FAILED) if end == "fails" else rack.drop(type(request), request.key.name)
+    assert promises == 1

@@ -676,3 +676,118 @@ a job keeps its quota while only that is missing for a reclaim:
     - {end: [x], wait: 1}
     - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, wait: 35, says: {z: "reserved for Pod default/big"}}
     - {end: [y], evicts: [guest], started: {z: b}}
+
+no other score outweighs an eviction:
+  nodes: {a: {gpus: 4}, b: {gpus: 3, taints: ["old=yes:PreferNoSchedule"]}}
+  pods: *awaits
+  steps: &avoids
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {low: {gpus: 1}}}, started: {low: b}}
+
+nor with the scores of kube-scheduler:
+  profile: kube
+  nodes: {a: {gpus: 4}, b: {gpus: 3, taints: ["old=yes:PreferNoSchedule"]}}
+  pods: *awaits
+  steps: *avoids
+
+a gang borrows in a rack if no other rack holds it:
+  nodes: {a: {gpus: 4, labels: {rack: r1}}, b: {gpus: 1, labels: {rack: r2}}}
+  pods: *awaits
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - add: {groups: {g: {min: 2, required: rack, topology: ""}}, pods: {m: {gpus: 1, group: g, count: 2}}}
+      started: {m-00: a, m-01: a}
+
+a reservation that higher priorities keep passing is given up:
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1}, p1: &vip {gpus: 1, priority: 5}}}, started: {p1: a}, wait: 20}
+    - {add: {pods: {p2: *vip}}, started: {p2: a}, wait: 20}
+    - {end: [p1], add: {pods: {p3: *vip}}, started: {p3: a}, reserved: {a: big}}
+    - {end: [x], started: {own: a}, reserved: {}}
+
+so is room in a limit that higher priorities keep passing:
+  nodes: {a: {gpus: 8}}
+  quotas: *limited
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, says: {big: room in its queue is reserved}}
+    - {add: {pods: {own: {gpus: 1, queue: q}, p1: &queued {gpus: 1, priority: 5, queue: q}}}, started: {p1: a}, wait: 20}
+    - {end: [x], add: {pods: {p2: *queued}}, started: {p2: a}, wait: 20}
+    - {end: [p1], add: {pods: {p3: *queued}}, started: {p3: a, own: a}}
+
+one burst of higher priorities does not end a reservation:
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1}, p1: *vip, p2: *vip, p3: *vip}}, started: {p1: a, p2: a, p3: a}, wait: 20}
+    - {end: [x, p1], reserved: {a: big}}
+    - {end: [p2, p3], started: {big: a}}
+
+a pod that may reserve at once does so before the next attempt:
+  seconds: 0
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 2, runs: a, started: 0, limit: 60}}
+  steps: &at_once
+    - {add: {pods: {big: {gpus: 4}, later: {gpus: 1}}}, wait: 1, reserved: {a: big}, says: {big: is reserved for it}}
+    - {end: [x], started: {big: a}}
+
+it reserves at once beside a NodePool that cannot help:
+  seconds: 0
+  nodes: {a: {gpus: 4}}
+  pools: {default: {}}
+  types: {t: {}}
+  pods: {x: {gpus: 2, runs: a, started: 0, limit: 60}}
+  steps: *at_once
+
+a job does not lend its room anew for a wrong estimate:
+  nodes: {a: {gpus: 2}}
+  pods: {x: {gpus: 1, runs: a, started: 0, takes: 60, limit: 600}, big: {gpus: 2}}
+  steps:
+    - {wait: 80, reserved: {a: big}}
+    - {add: {pods: {long: {gpus: 1, limit: 400}}}}
+    - {end: [x], started: {big: a}}
+
+a job within its quota displaces the reservation of a borrower:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 0}
+  eviction: "off"
+  pods: {x: {gpus: 1, runs: a, queue: r}, guest: {gpus: 4, queue: r}}
+  steps:
+    - {wait: 15, reserved: {a: guest}}
+    - {add: {pods: {big: {gpus: 4, queue: q}}}, wait: 16}
+    - {add: {pods: {late: {gpus: 1, queue: q}}}, reserved: {a: big}}
+    - {end: [x], started: {big: a}}
+
+a job that keeps its quota awaits the pods that have passed it:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 4, r: 3}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {p: {gpus: 1, queue: r, count: 3}}}, started: {p-00: a, p-01: a, p-02: a}}
+    - {end: [x], add: {pods: {own: {gpus: 1, queue: q}}}, reserved: {a: big}}
+    - {end: [p-00, p-01, p-02], started: {big: a}}
+
+a job that is passed still awaits an older pod of a higher priority:
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 1, runs: a, priority: 5, started: 60}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1}, p1: *vip}}, started: {p1: a}}
+    - {end: [p1], add: {pods: {p2: *vip}}, started: {p2: a}}
+    - {end: [p2], add: {pods: {p3: *vip}}, started: {p3: a}, reserved: {a: big}}
+    - {end: [x, p3], started: {big: a}}
+
+the setting says when a job is overdue and holds up a reclaim of its queue:
+  seconds: 60
+  restarts: [never]
+  nodes: {a: {gpus: 4}}
+  quotas: {p: 0, q: 0}
+  pods: {guest: {gpus: 4, queue: q, runs: a, moves: true}, large: {gpus: 4, queue: p, priority: 1}}
+  steps:
+    - {wait: 2}
+    - {add: {pods: {small: {gpus: 2, queue: p}}}, says: {small: large has a higher priority}}

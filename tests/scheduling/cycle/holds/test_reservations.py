@@ -21,6 +21,7 @@ from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import RESERVATION, HoldSetSpec
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -53,6 +54,8 @@ class Waiting(VictimWorld):
         start = with_times({"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, **world}, NOW)
         settings = SchedulerSettings(
             staleness_seconds=-1,
+            cooldown_seconds=world.get("cooldown", 0.0),
+            profile=world.get("profile", "pack"),
             reservation_seconds=world.get("seconds", 900),
             eviction=EvictionSettings(mode=EvictionMode(world.get("eviction", "on"))),
         )
@@ -431,3 +434,29 @@ def test_explain_names_the_nodes_that_a_job_gets_instead_of_borrowing():
 
     assert explain_with_supply(*with_a_borrower(), now).scores[0].names == ("b",)
     assert explain_with_supply(*with_a_borrower(2), now).job.gang.verdict == "fits on b"
+
+
+def test_a_reservation_outlasts_the_cooldown_of_a_pod_that_was_deleted_by_force():
+    status = {"containerStatuses": [{"state": {"running": {"startedAt": time_of(NOW)}}}]}
+    pods = {"x": {"gpus": 1, "runs": "a", "status": status}, "big": {"gpus": 2}}
+    world = Waiting({"nodes": {"a": {"gpus": 2}}, "pods": pods, "cooldown": 45.0})
+    world.wait(900)
+    (claim,) = (one for one in world.objects if isinstance(one, ResourceClaim) and one.status.allocation)
+    world.drop(Pod, "x")
+    world.drop(ResourceClaim, claim.metadata.name)
+    world.take({"add": {"pods": {"late": {"gpus": 1}}}})
+    assert world.started == {}
+    world.wait(300)
+    assert world.started == {"big": "a"}
+
+
+def test_a_running_gang_gets_a_node_for_its_lost_member_from_a_reserved_limit():
+    pods = {"runs": {"cpu": 2, "runs": "a", "group": "h"}, "m": {"cpu": 6, "group": "g", "count": 2}}
+    pods["lost"] = {"cpu": 2, "runs": "b", "group": "h"}
+    supply = {"pools": {"default": {"limits": {"nodes": 1}}}, "types": {"t": {}, "u": {}}}
+    nodes, groups = {"a": {"cpu": 6}, "b": {"cpu": 2}}, {"g": {"min": 2}, "h": {"min": 2}}
+    world = Waiting({"nodes": nodes, "pods": pods, "groups": groups, **supply})
+    world.wait(960)
+    assert any(hold.node_pools for hold in world.cluster.holds)
+    world.take({"end": ["lost"], "remove": "b", "add": {"pods": {"new": {"cpu": 5, "group": "h"}}}, "wait": 1})
+    assert len(world.cluster.inventory.claims) == 1

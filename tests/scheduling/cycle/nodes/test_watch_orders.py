@@ -58,15 +58,15 @@ def test_an_older_pod_that_waits_for_other_room_does_not_take_the_node(order):
 
 def test_a_pod_that_was_refused_often_has_no_pause_between_its_node_and_its_devices():
     queue, pod = SchedulingQueue(), cpu_pod("a")
-    queue.offer(pod, now=0)
+    queue.push_or_update(pod, now=0)
     for _ in range(PROMPT_TRIES):
-        queue.take(0, 1)
-        queue.settle(Nominated(pod=pod, message="", reasons=(), wake=ClusterEvent.NODE, node_claim="claim"), now=0)
+        queue.pop(0, 1)
+        queue.done(Nominated(pod=pod, message="", reasons=(), wake=ClusterEvent.NODE, node_claim="claim"), now=0)
         queue.retry_at(pod.metadata.uid, 0)
     queue.wake_nominated("claim", now=1)
-    queue.take(1, 1)
-    queue.settle(Unschedulable(pod=pod, message="", reasons=(), wake=ClusterEvent.SLICES), now=1)
+    queue.pop(1, 1)
+    queue.done(Unschedulable(pod=pod, message="", reasons=(), wake=ClusterEvent.SLICES), now=1)
 
     queue.wake(ClusterEvent.SLICES, now=1)
 
-    assert queue.take(1, 1) == (pod,)
+    assert queue.pop(1, 1) == (pod,)

@@ -113,10 +113,10 @@ def queue_of(outcomes: Sequence[Outcome]) -> SchedulingQueue:
     """Everyone in it was decided about just now."""
     made = SchedulingQueue()
     for one in outcomes:
-        made.offer(one.pod, 0)
-    made.take(0, len(outcomes))
+        made.push_or_update(one.pod, 0)
+    made.pop(0, len(outcomes))
     for one in outcomes:
-        made.settle(one, 0)
+        made.done(one, 0)
     return made
 
 
@@ -137,7 +137,7 @@ def test_a_change_that_lets_a_pod_fit_wakes_it(
     fresh = cluster((*values[:number], new, *values[number + 1 :]))
     waiting = queue_of(before)
     waiting.wake(wake, 1, *(each for each in (old, new) if isinstance(each, ResourceClaim)))
-    woken = waiting.take(1, len(PODS))
+    woken = waiting.pop(1, len(PODS))
     for item, was in zip(PODS, before, strict=True):
         now = outcome(fresh, item)
         assert type(outcome(world, item)) is type(now)

@@ -38,6 +38,7 @@ def test_an_eventful_run_is_replayed_to_the_byte(seed: int) -> None:
 
     assert found.divergence is None
     assert found.decisions == TURNS
+    assert with_decisions_of_now(lines) == lines
 
 
 @pytest.mark.sampled(every=4)

@@ -3,6 +3,7 @@
 from copy import deepcopy
 from random import Random
 
+import pytest
 from msgspec.structs import replace
 
 from dra_builders.values import node
@@ -13,6 +14,7 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.stuck_jobs import CLASS, FLAWS, MINIMUM, NOW, RUN_TIME, manifest, sound_job
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files
+from dra_cli.reports.wait_causes import cause_of
 from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import POD_GROUPS
@@ -225,3 +227,110 @@ def test_a_pod_that_waits_for_a_terminating_one_says_when_that_ends():
     last = for_people(world.scheduler.cluster, world.rest()).conditions[-1]
 
     assert last.message == f"waits for the pods that are being deleted on node n; expected to start by {end}"
+
+
+def with_a_failing_selector(stuck):
+    stuck.request["selectors"] = [{"cel": {"expression": f'device.attributes["{CLASS}"].architecture == "Hopper"'}}]
+
+
+def with_incomplete_pools(stuck):
+    for one in stuck.slices:
+        one["spec"]["pool"] |= {
+            "name": f"gke-production-europe-west4-a3-highgpu-8g-5f2c9d1e-{one['spec']['nodeName']}",
+            "resourceSliceCount": 2,
+        }
+
+
+def with_all_of_incomplete_pools(stuck):
+    with_incomplete_pools(stuck)
+    stuck.request["allocationMode"] = "All"
+    del stuck.request["count"]
+
+
+def with_tainted_devices(stuck):
+    for device in (each for one in stuck.slices for each in one["spec"]["devices"]):
+        device["taints"] = [{"key": "example.com/overheated", "effect": "NoSchedule"}]
+
+
+DEVICE_CAUSES = [
+    (with_a_failing_selector, "no such key: architecture"),
+    (with_incomplete_pools, "is being updated"),
+    (with_all_of_incomplete_pools, "is being updated"),
+    (with_tainted_devices, "example.com/overheated"),
+]
+
+
+@pytest.mark.parametrize(("flaw", "cause"), DEVICE_CAUSES)
+@pytest.mark.parametrize("is_gang", [False, True])
+@pytest.mark.parametrize("others", ["none", "without devices", "without cpu"])
+def test_a_short_message_keeps_why_devices_are_left_out(flaw, cause, is_gang, others, tmp_path):
+    stuck = sound_job(2 if others == "none" else 5, 2, 1, is_gang=is_gang)
+    del stuck.slices[2:]
+    if others == "without cpu":
+        stuck.nodes[-1]["status"] = {"allocatable": {"cpu": "1", "pods": "9"}}
+    flaw(stuck)
+
+    condition = condition_of(stuck, tmp_path)
+
+    assert cause in condition
+    assert len(condition) <= 250
+
+
+@pytest.mark.parametrize(("flaw", "cause"), DEVICE_CAUSES[:3])
+def test_a_list_of_jobs_keeps_why_devices_are_left_out(flaw, cause, tmp_path):
+    stuck = sound_job(5, 1, 1, is_gang=False)
+    del stuck.slices[2:]
+    flaw(stuck)
+
+    _, text = cause_of("Unschedulable", condition_of(stuck, tmp_path), lambda: False, lambda _: "1 H100")
+
+    assert cause in text
+
+
+@pytest.mark.parametrize(("flaw", "cause"), DEVICE_CAUSES[:3])
+def test_the_summary_of_dra_explain_keeps_why_devices_are_left_out(flaw, cause, tmp_path):
+    stuck = sound_job(5, 1, 1, is_gang=False)
+    del stuck.slices[:3]
+    flaw(stuck)
+
+    summary = dra("explain", "job", "job", *in_a_file(stuck, tmp_path)).out.partition("\n\n")[0]
+
+    assert cause in " ".join(summary.split())
+
+
+def test_a_tainted_device_is_not_the_cause_where_the_others_are_only_busy(tmp_path):
+    stuck = sound_job(1, 1, 1, is_gang=False)
+    stuck.slices[0]["spec"]["devices"][3]["taints"] = [{"key": f"{'a' * 38}/{'b' * 38}", "effect": "NoSchedule"}]
+    stuck.job["metadata"]["name"] += "-long" * 7
+    stuck.job["spec"]["parallelism"], stuck.notes[MINIMUM] = 2, "2"
+    stuck.run("n0", range(3))
+
+    assert "needs 1 matching free device (at most 0 free" in condition_of(stuck, tmp_path)
+
+
+def test_alternatives_with_one_selector_are_both_named(tmp_path):
+    stuck = sound_job(1, 1, 1, is_gang=False)
+    stuck.request["selectors"] = [{"cel": {"expression": f'device.attributes["{CLASS}"].productName == "H100"'}}]
+    alternatives = [stuck.request | {"name": f"x{count}", "count": count} for count in (8, 6)]
+    stuck.claim["requests"] = [{"name": "gpu", "firstAvailable": alternatives}]
+
+    condition = condition_of(stuck, tmp_path)
+
+    assert condition.index("needs 8 matching") < condition.index("needs 6 matching")
+
+
+@pytest.mark.parametrize("counts", [(8,), (8, 6)])
+def test_dra_explain_quotes_a_selector_only_where_it_lists_the_requests(counts, tmp_path):
+    stuck = sound_job(1, 1, 1, is_gang=False)
+    selectors = [[{"cel": {"expression": f'{count} > 0 ? (true): device.driver == "unusual"'}}] for count in counts]
+    alternatives = [
+        stuck.request | {"name": f"x{count}", "count": count, "selectors": own}
+        for count, own in zip(counts, selectors, strict=True)
+    ]
+    stuck.claim["requests"] = [{"name": "gpu", "firstAvailable": alternatives}]
+
+    out = dra("explain", "job", "job", "-o", "wide", *in_a_file(stuck, tmp_path)).out
+
+    verdicts = " ".join(next(block for block in out.split("\n\n") if "REASON" in block).split())
+    assert all(f"needs {count} matching" in verdicts for count in counts)
+    assert "unusual" not in verdicts

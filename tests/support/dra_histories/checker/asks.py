@@ -1,16 +1,17 @@
 """What waiting jobs ask for, and whether nodes and queues would have it if only some pods stayed."""
 
-from collections.abc import Collection, Mapping
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping
 from math import ceil, inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Gang, Member, gpus, loads
+from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
 from dra_histories.checker.room import serves, sizes_of
 
 
 class Ask(NamedTuple):
-    """The GPUs of each pod that a gang needs in order to start. With a `driver`, that of its first child."""
+    """The GPUs of each pod that a gang needs in order to start or to grow. With a `driver`, that of its first child."""
 
     gang: Gang
     sizes: list[float]
@@ -25,37 +26,73 @@ class Ask(NamedTuple):
         return any(0 < one < 1 for one in self.sizes)
 
 
-def asks(books: Books) -> list[Ask]:
-    found = []
-    for gang in dict.fromkeys(one.gang for one in books.pods.values() if not one.node):
-        if gang.workload.workload in books.confined or gang.workload.is_rivals:
-            continue
-        running = gang.running
-        children = [one for one in gang.members if one.made.parent and not one.node]
-        # A later stage whose controller backs off has no pod to be placed with the others.
-        is_incomplete = gang.needs.later and books.now < gang.waits_until
-        if not running and not children and not is_incomplete and (sizes := sizes_of(gang)):
-            found.append(Ask(gang, sizes))
-        elif children and [one.made.pod for one in running] == [children[0].made.parent]:
-            found.append(Ask(gang, [children[0].made.gpus], running[0]))
-    return found
+def ask_of(books: Books, gang: Gang) -> Ask | None:
+    """Return what the gang waits for next; None if not all of those pods exist."""
+    running, pending = gang.running, [one for one in gang.members if not one.node and not one.is_leaving]
+    children = [one for one in pending if one.made.parent]
+    # A later stage whose controller backs off has no pod to be placed with the others.
+    if not pending or (gang.needs.later and books.now < gang.waits_until):
+        return None
+    if children and [one.made.pod for one in running] == [children[0].made.parent]:
+        return Ask(gang, [children[0].made.gpus], running[0])
+    sizes = _further_sizes(gang, pending) if running else [] if children else sizes_of(gang)
+    return Ask(gang, sizes) if sizes else None
+
+
+def _further_sizes(gang: Gang, pending: list[Member]) -> list[float]:
+    """Return the GPUs of the pods that a running gang lacks of its minimum, or else of one more pod or replica."""
+    useless = halves([*gang.running, *pending])
+    running, pending = ([one for one in pods if one not in useless] for pods in (gang.running, pending))
+    if not has([*running, *pending], gang.needs.minimum):
+        return []
+    lacking = Counter(gang.needs.minimum) - Counter(one.made.part for one in running)
+    chosen = [
+        pod for part, count in lacking.items() for pod in [one for one in pending if one.made.part == part][:count]
+    ]
+    chosen = chosen or pending[:1]
+    replicas = {one.made.replica for one in (*chosen, *running) if one.made.hosts > 1}
+    return [one.made.gpus for one in pending if one in chosen or one.made.replica in replicas]
 
 
 def fits(books: Books, ask: Ask, staying: Collection[Member], kept: Mapping[str, float] | None = None) -> bool:
-    """Whether the pods fit beside those that stay, on present and new nodes, of which so many GPUs are `kept`.
+    """Whether the pods and their volumes fit beside those that stay, on present and new nodes.
 
-    It is exact for whole GPUs, except that it errs towards no beside an exclusive LWS.
+    Of some nodes, so many GPUs are `kept`. It is exact for whole GPUs, and gives each fraction a GPU of its own.
     """
-    job, kept = ask.job, kept or {}
+    kept, sizes = kept or {}, sorted(map(ceil, ask.sizes), reverse=True)
+    for nodes in _domains(books, ask, staying):
+        free = {
+            one.name: _room(one, ask, staying) - kept.get(one.name, 0) for one in nodes if kept.get(one.name) != inf
+        }
+        if free and _packs(sizes, [*free.values()]) and books.can_mount(ask.gang, len(sizes), free):
+            return True
+    return False
+
+
+def may_start(books: Books, ask: Ask, staying: Collection[Member]) -> bool:
+    """Whether the job could start at best: with fractions side by side, any volumes, and a driver with no child."""
+    if ask.job.child_gpus and not ask.gang.running:
+        ask = ask._replace(sizes=ask.sizes[:-1])
+    sizes, room = sorted(map(ceil, ask.sizes), reverse=True), _slots if ask.is_fraction else _room
+    rooms = ([room(one, ask, staying) for one in nodes] for nodes in _domains(books, ask, staying))
+    return is_allowed(books, ask, staying) and any(_packs(sizes, free) for free in rooms)
+
+
+def _domains(books: Books, ask: Ask, staying: Collection[Member]) -> Iterable[list[ev.NodeSet]]:
+    """Return each set of nodes over which the job may spread."""
+    job = ask.job
     nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned]
     nodes += (books.pool.like._replace(name=f"new-{index}") for index in range(books.machines_left()))
-    rivals = [one for one in staying if job.is_lws and one.gang.workload.is_lws]
+    rivals = [
+        one for one in staying if job.is_lws and one.gang.workload.is_lws and one.node and one.gang is not ask.gang
+    ]
     closed = {books.nodes[one.node].rack for one in rivals if one.gang.workload.in_one_rack or job.in_one_rack}
-    racks: dict[int, list[float]] = {}
+    own = {books.nodes[one.node].rack for one in ask.gang.running if job.in_one_rack}
+    racks: dict[int, list[ev.NodeSet]] = {}
     for node in nodes:
-        if node.rack not in closed and kept.get(node.name) != inf and serves(node, ask.gang, ask.sizes):
-            racks.setdefault(node.rack * job.in_one_rack, []).append(_room(node, ask, staying) - kept.get(node.name, 0))
-    return any(_packs(sorted(map(ceil, ask.sizes), reverse=True), free) for free in racks.values())
+        if node.rack not in closed and own <= {node.rack} and serves(node, ask.gang, ask.sizes):
+            racks.setdefault(node.rack * job.in_one_rack, []).append(node)
+    return racks.values()
 
 
 def is_allowed(books: Books, ask: Ask, staying: Collection[Member], beside: Ask | None = None) -> bool:
@@ -85,7 +122,7 @@ def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
     for gang in dict.fromkeys(one.gang for one in running):
         victim, pods = gang.workload, gang.running
         path = books.path(victim.queue)
-        is_young = books.now < max(one.bound_at for one in pods) + min_runtime(books, victim)
+        is_young = books.now < max(one.bound_at for one in pods) + min_runtime(books, victim, job)
         if victim.budget or is_young or not books.is_preemptible(victim) or not gang.is_whole:
             continue
         left = [one for one in running if one not in found and one not in pods]
@@ -95,9 +132,10 @@ def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
     return found
 
 
-def min_runtime(books: Books, job: ev.Submitted) -> int:
-    """Return the longest time for which a queue may protect the job."""
-    return max((n or 0 for one in books.path(job.queue) for n in (one.preempt_after, one.reclaim_after)), default=0)
+def min_runtime(books: Books, job: ev.Submitted, against: ev.Submitted) -> int:
+    """Return the longest time for which a queue may protect the job against another."""
+    terms = (one.preempt_after if job.queue == against.queue else one.reclaim_after for one in books.path(job.queue))
+    return max(filter(None, terms), default=0)
 
 
 def _room(node: ev.NodeSet, ask: Ask, staying: Collection[Member]) -> float:
@@ -106,6 +144,12 @@ def _room(node: ev.NodeSet, ask: Ask, staying: Collection[Member]) -> float:
         return node.gpus - gpus(one for one in staying if one.node == node.name)
     most = 1 - min(max(ask.sizes), 1) if ask.is_fraction else 0
     return node.gpus - len({*node.tainted, *(name for name, load in loads(staying, node.name).items() if load > most)})
+
+
+def _slots(node: ev.NodeSet, ask: Ask, staying: Collection[Member]) -> float:
+    """Return how many of the job's fractions the node could take."""
+    taken = {**loads(staying, node.name), **dict.fromkeys(node.tainted, 1)}
+    return sum(max(1 - load, 0) // max(ask.sizes) for load in (*taken.values(), *[0] * (node.gpus - len(taken))))
 
 
 def _packs(sizes: list[int], free: list[float]) -> bool:

@@ -10,6 +10,8 @@ from dra_histories.checker import events as ev
 
 NON_PREEMPTIBLE = 100
 """With queues, jobs of this priority and above are never victims, except of system pods."""
+OLD_SECONDS = 28 * 86_400.0
+"""A pod that declares no run time and has run for so long cannot be expected to end."""
 EDIT_SECONDS = 1.0
 """So long an edit may take to reach the scheduler. Pods that were waiting before it may start by the old minimum."""
 
@@ -56,12 +58,11 @@ class Gang:
     lost_gpus: float = 0
     """The GPUs of the members that it has lost since then."""
     waits_until: float = 0.0
-    was_passed: bool = False
-    """Whether it may keep its quota: another queue took its reserved nodes, or it `was_overtaken` beside a borrower."""
-    was_overtaken: bool = False
-    """Whether a pod of its queue was bound while it waited."""
+    has_rivals: bool = False
+    """Whether, while it reserved, another queue borrowed, reserved, or took its nodes. Only then is a quota of use."""
+    has_reserved: bool = False
     lost_room: bool = False
-    """A node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
+    """Its node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
     edit: Edit | None = None
     emptied: tuple[float, dict[str, int] | None] = (-inf, None)
     """When its last running member left, and what it had reached."""
@@ -130,9 +131,16 @@ class Books:
         """By workload, when its eviction back-off ends."""
         self.pool: ev.PoolSet | None = None
         self.held = ev.Held()
-        self.confined: Container[str] = ()
-        """The workloads whose volumes may keep their pods off a node. No event shows which."""
-        self.colliding: set[str] = set()
+        self.refused: Container[str] = ()
+        """The workloads that must never start."""
+        self.can_mount = lambda _gang, _count, _free: True
+        """Whether so many waiting pods of a gang find their volumes, given the free GPUs of each node."""
+        self.evictions: list[tuple[Member, Member | None]] = []
+        """Each victim with the pod that it made room for."""
+        self.shrunk_at = -inf
+        """When a node or a queue last lost GPUs."""
+        self.colliding: list[Member] = []
+        """In the order of their collisions. A replacement of the same name may collide before the first has parted."""
         self.rejected: list[tuple[float, Member]] = []
         self.lost_at: dict[str, float] = {}
         """When each node was last lost."""
@@ -142,12 +150,14 @@ class Books:
     def add(self, event: ev.Event) -> None:  # noqa: C901, PLR0912, PLR0915  a line for each kind
         match event:
             case ev.QueueSet():
+                if event.quota < self.queues.get(event.name, event).quota:
+                    self.shrunk_at = self.now
                 self.queues[event.name] = event
             case ev.NodeSet():
                 self.nodes[event.name] = event
                 self.lost_at |= {} if event.gpus else {event.name: self.now}
-                for gang in self.gangs.values() if event.is_cordoned or event.tainted or not event.gpus else ():
-                    gang.lost_room |= bool(gang.needs.later and gang.running and gang.reached is None)
+                if event.is_cordoned or event.tainted or not event.gpus:
+                    self._shrink(event.name)
             case ev.Submitted():
                 self.workloads[event.workload] = event
             case ev.Needs():
@@ -164,7 +174,10 @@ class Books:
             case ev.Nominated():
                 pod = self.pods[event.pod]
                 pod.is_nominated, pod.nomination = bool(event.node), (self.now, event.node or pod.nomination[1])
-            case ev.Evicted() | ev.Deleted():
+            case ev.Evicted():
+                self.evictions.append((self.pods[event.pod], self.known.get(event.preemptor)))
+                self._leave(self.pods[event.pod])
+            case ev.Deleted():
                 self._leave(self.pods[event.pod])
             case ev.Gone():
                 pod = self.pods.pop(event.pod)
@@ -180,8 +193,10 @@ class Books:
                 self._brake(event)
             case ev.Held():
                 self._hold(event)
-            case ev.Acted(ev.COLLIDE | ev.PART, name):
-                self.colliding ^= {name}
+            case ev.Acted(ev.COLLIDE, name):
+                self.colliding.append(self.pods[name])
+            case ev.Acted(ev.PART, name):
+                self.colliding.remove(next(one for one in self.colliding if one.made.pod == name))
             case ev.Acted(ev.REJECT, name):
                 self.rejected.append((self.now, self.pods[name]))
             case ev.PoolSet():
@@ -192,13 +207,22 @@ class Books:
     def _edit(self, gang: Gang, needs: ev.Needs) -> None:
         gang.edit, gang.needs = Edit(self.now, gang.needs, list(gang.members), gang.reached), needs
 
+    def _shrink(self, node: str) -> None:
+        self.shrunk_at = self.now
+        # Without held places it is not known where a leader's later pods were to go.
+        held = {one.node for one in self.held.places} or {node}
+        for gang in self.gangs.values():
+            if gang.needs.later and gang.running and gang.reached is None:
+                gang.lost_room |= node in held or any(one.node == node for one in gang.running)
+
     def _hold(self, event: ev.Held) -> None:
         self.held = event
-        holders = {node: [self.known[one].gang for one in pods if one in self.known] for node, pods in event.reserved}
-        rivals = {gang.workload.queue for gangs in holders.values() for gang in gangs}
+        holders = self.reserving.values()
+        rivals = {one.workload.queue for one in holders}
         rivals |= {name for name in self.queues if any(self.used(one) > one.quota for one in self.path(name))}
-        for gang in {one for node, gangs in holders.items() if node.startswith(ev.IN_QUEUES) for one in gangs}:
-            gang.was_passed |= gang.was_overtaken and bool(rivals - {gang.workload.queue})
+        for gang in holders:
+            gang.has_reserved = True
+            gang.has_rivals |= bool(rivals - {gang.workload.queue})
 
     def _bind(self, pod: Member, event: ev.Bound) -> None:
         time, reached = pod.gang.emptied
@@ -206,15 +230,19 @@ class Books:
             # To the scheduler the gang has never been without a member.
             pod.gang.reached = reached
         pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
-        for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
-            gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
-        for holder in filter(None, map(self.known.get, dict(self.held.reserved).get(pod.node, ()))):
-            holder.gang.was_passed |= holder.gang.workload.queue != pod.gang.workload.queue
+        if holder := self.reserving.get(pod.node):
+            holder.has_rivals |= holder.workload.queue != pod.gang.workload.queue
 
     @property
-    def terminating(self) -> list[Member]:
-        """The pods that are about to free their room, which those on dead nodes are not."""
-        return [one for one in self.pods.values() if one.node and one.is_leaving and not self.nodes[one.node].is_dead]
+    def reserving(self) -> dict[str, Gang]:
+        """The gang for which each node is reserved."""
+        return {node: self.known[one].gang for node, pods in self.held.reserved for one in pods if one in self.known}
+
+    @property
+    def waiting_gangs(self) -> list[Gang]:
+        """The gangs with pods that wait for our scheduler."""
+        gangs = dict.fromkeys(one.gang for one in self.pods.values() if not one.node)
+        return [one for one in gangs if not one.workload.is_rivals and one.workload.workload not in self.refused]
 
     @property
     def promised(self) -> list[Member]:
@@ -237,13 +265,38 @@ class Books:
         """Whether the eviction back-off protects it now."""
         return self.now < self.spared_until.get(workload, -inf)
 
+    def workloads_at(self, target: str) -> set[str]:
+        """Return the workloads that have this name, or a pod of this name, on this node or below this queue."""
+        return {target} & self.workloads.keys() | {
+            pod.made.workload
+            for name, pod in self.known.items()
+            if target in {name, *(one.name for one in self.path(pod.gang.workload.queue))}
+            or (target == pod.node and name in self.pods)
+        }
+
+    def looping(self) -> set[str]:
+        """Return the workloads that the back-off may spare: evicted for nobody who started, or in turn with others."""
+        pairs = {(one.made.workload, by.made.workload) for one, by in self.evictions if by}
+        while longer := {(first, last) for first, one in pairs for other, last in pairs if one == other} - pairs:
+            pairs |= longer
+        in_vain = {one.made.workload for one, by in self.evictions if by is None or not by.node}
+        return in_vain | {victim for victim, by in pairs if victim == by}
+
+    def is_endless(self, pod: Member) -> bool:
+        job = pod.gang.workload
+        return not job.declared and (job.is_service or self.now > pod.bound_at + OLD_SECONDS)
+
+    def share_a_queue(self, one: ev.Submitted, other: ev.Submitted) -> bool:
+        return not {*self.path(one.queue)}.isdisjoint(self.path(other.queue))
+
     def path(self, queue: str) -> list[ev.QueueSet]:
         """Return the queue and its ancestors."""
         found = self.queues.get(queue)
         return [found, *self.path(found.parent)] if found else []
 
     def below(self, queue: ev.QueueSet, pods) -> list[Member]:
-        return [one for one in pods if queue in self.path(one.gang.workload.queue)]
+        names = {name for name in self.queues if queue in self.path(name)}
+        return [one for one in pods if one.gang.workload.queue in names]
 
     def used(self, queue: ev.QueueSet) -> int:
         return gpus(self.below(queue, (one for one in self.pods.values() if one.runs)))

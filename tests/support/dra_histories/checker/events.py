@@ -203,11 +203,19 @@ class Stopped(NamedTuple):
     reserved: tuple[tuple[str, tuple[str, ...]], ...] = ()
 
 
+class Place(NamedTuple):
+    """A hold that is no reservation. It keeps room on the node, and so many GPUs are charged to the queue for it."""
+
+    node: str
+    queue: str = ""
+    gpus: float = 0
+
+
 class Held(NamedTuple):
-    """What the stored holds keep from now on: `reserved` as for `Stopped`, and whether there are others."""
+    """What the stored holds keep from now on: `reserved` as for `Stopped`, and all the others."""
 
     reserved: tuple[tuple[str, tuple[str, ...]], ...] = ()
-    has_others: bool = False
+    places: tuple[Place, ...] = ()
 
 
 class Braked(NamedTuple):

@@ -29,9 +29,13 @@ INVARIANTS = {
     "starve": "a job with a right to room starts within a bound behind a stream of small jobs",
     "waste": "room is kept only if lending it could delay a job that can be expected to start",
     "invert": "a job with a right to victims waits only as long as their protections demand",
+    "share": "a job within its fair share gets the GPUs that other queues hold above theirs",
+    "phantom": "pods that can never start take no share from a job that could",
     "failure": "no move or repair uses up a workload's last retry while another way exists",
     "launch": "a gang outlasts the boot of its replacement node, and leaders do not block each other",
 }
+EXPECTED = frozenset({"phantom"})
+"""The invariants that the scheduler is known to break. Campaigns count them, and do not fail."""
 UNREST = "rest", "the cluster is still changing"
 PART_SECONDS = 300.0
 """So long a gang may run in part: for a pod to terminate, the grace period, and victims to make room."""
@@ -39,9 +43,9 @@ MOST_EVICTIONS = 3
 """So often a pod's place in a gang may be given and taken again while nothing comes from outside."""
 
 
-def violations(history: ev.History) -> list[ev.Violation]:
-    """Return the first violation of each invariant, in the order of time."""
-    reader, found = _Reader(), {}
+def violations(history: ev.History, waited: Counter | None = None) -> list[ev.Violation]:
+    """Return the first violation of each invariant, in the order of time. Waiting time is added to `waited`."""
+    reader, found = _Reader(Counter() if waited is None else waited), {}
     for (time, kind, _), run in groupby(history, key=_step_of):
         for invariant, text in reader.read(time, kind, [event for _, event in run]):
             found.setdefault(invariant, ev.Violation(invariant, time, text))
@@ -55,10 +59,10 @@ def _step_of(entry: tuple[float, ev.Event]) -> tuple[float, type, bool]:
 
 
 class _Reader:
-    def __init__(self) -> None:
+    def __init__(self, waited: Counter) -> None:
         self._books = Books()
         self._places = Places(self._books)
-        self._waits, self._retries = Waits(self._books), LastRetries(self._books)
+        self._waits, self._retries = Waits(self._books, waited), LastRetries(self._books)
         self._launches = Launches(self._books)
         self._acted_at = self._disturbed_at = 0.0
         self._in_part: dict[Gang, float] = {}

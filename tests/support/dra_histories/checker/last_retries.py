@@ -6,6 +6,7 @@ from math import inf
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, victims_of
 from dra_histories.checker.books import Books, Gang, has
+from dra_histories.checker.exemptions import exemptions
 from dra_histories.checker.places import HARMLESS, POD_FAILURES
 
 OPTIONAL = frozenset({ev.MOVED, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION})
@@ -43,7 +44,8 @@ class LastRetries:
                 if reason in OPTIONAL or (reason == ev.STALE and self._could_be_repaired(gang)):
                     self._needless[gang.workload.workload] = books.now, event
             case ev.Acted(verb, target) if verb not in HARMLESS:
-                self._needless.clear()
+                for workload in books.workloads_at(target):
+                    self._needless.pop(workload, None)
                 self._struck |= {target} if verb in {*POD_FAILURES, ev.REJECT} else set()
             case ev.Gone(pod) if pod in self._struck:
                 self._struck.remove(pod)
@@ -60,11 +62,10 @@ class LastRetries:
         """Whether its replacements exist, and have room or victims that nobody else is promised."""
         books = self._books
         pending = [one for one in gang.members if not one.node]
-        is_busy = books.terminating or books.promised or books.colliding or books.keeps_rejecting()
-        if is_busy or books.held.has_others or gang.workload.in_one_rack or gang.workload.workload in books.confined:
-            return False
         ask, running = Ask(gang, [one.made.gpus for one in pending]), [one for one in books.pods.values() if one.runs]
         if not pending or ask.is_fraction or not has([*gang.running, *pending], gang.needs.minimum):
             return False
         victims = [one for one in victims_of(books, ask, running) if not books.is_spared(one.made.workload)]
-        return can_start(books, ask, [one for one in running if one not in victims])
+        exempt = list(exemptions(books, ask, {}))
+        staying = [*(one for one in running if one not in victims), *(pod for one in exempt for pod in one.pods)]
+        return can_start(books, ask, staying, {node: inf for one in exempt for node in one.nodes})

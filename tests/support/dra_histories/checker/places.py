@@ -20,6 +20,8 @@ class Debt(NamedTuple):
     gpus: int
     is_unseen: bool
     """Whether it arose while no scheduler was running."""
+    nodes: set[str]
+    """Those on which it ran, and those on which places have been held since."""
 
 
 class Places:
@@ -51,6 +53,7 @@ class Places:
 
     def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
         self._follow_decision(event)
+        self._follow_places(event)
         match event:
             case ev.Acted(verb, pod) if verb in POD_FAILURES:
                 gang = self._books.pods[pod].gang
@@ -59,9 +62,10 @@ class Places:
                 has_place = is_open and not self._is_place_broken(self._books.pods[pod])
                 if has_place and gang.is_whole and len(gang.running) == sum(gang.needs.minimum.values()) > 1:
                     self._owe(gang, is_moved=False)
-            case ev.Acted(verb) if verb not in HARMLESS:
-                self._debts.clear()
-                self._moved.clear()
+            case ev.Acted(verb, target) if verb not in HARMLESS:
+                self._disturb(target)
+            case ev.Assumed(_, node):
+                self._disturb(node)
             case ev.Ended(workload, has_failed):
                 if has_failed and workload in self._moved:
                     yield "moved", f"{workload} does not survive its move"
@@ -104,6 +108,20 @@ class Places:
         elif isinstance(event, ev.Bound) and not (pod := self._books.pods[event.pod]).is_nominated:
             self._placed.add(pod)
 
+    def _follow_places(self, event: ev.Event) -> None:
+        if isinstance(event, ev.Held):
+            for debt in self._debts.values():
+                debt.nodes.update(one.node for one in event.places)
+        elif isinstance(event, ev.Bound) and self._books.pods[event.pod].gang.workload.is_rivals:
+            self._disturb(event.node)
+
+    def _disturb(self, target: str) -> None:
+        """Forgive the debts that concern this workload, pod, node or queue."""
+        node = pod.node if (pod := self._books.known.get(target)) else target
+        on_node = {key[0] for key, one in self._debts.items() if node in one.nodes}
+        for workload in self._books.workloads_at(target) | on_node:
+            self._forgive(workload)
+
     def _has_arrived(self, gang: Gang, evicted: list[ev.Evicted]) -> bool:
         """Whether the same decision has bound an equal, waiting member for each victim. Binds are told first."""
         victims = {pod for one in evicted if (pod := self._books.pods[one.pod]).gang is gang}
@@ -125,7 +143,9 @@ class Places:
     def _owe(self, gang: Gang, *, is_moved: bool) -> None:
         if gang.is_whole and self._books.is_within_quota(gang.workload):
             pods = self._running(self._key(gang))
-            self._debts.setdefault(self._key(gang), Debt(is_moved, len(pods), gpus(pods), self._is_down))
+            self._debts.setdefault(
+                self._key(gang), Debt(is_moved, len(pods), gpus(pods), self._is_down, {one.node for one in pods})
+            )
 
     def _forgive(self, workload: str) -> None:
         self._moved.discard(workload)

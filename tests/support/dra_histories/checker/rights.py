@@ -31,13 +31,13 @@ class Evictions:
         for pod in (one for one in self._faulty if one.gang.workload.is_guest or not self._books.is_faulty(one)):
             why = "it is a guest" if pod.gang.workload.is_guest else "its GPUs have none"
             yield "right", f"{pod.made.pod} is evicted for a fault, though {why}"
-        contested = {self._books.known[one].node for one in self._books.colliding}
+        contested = {one.node for one in self._books.colliding}
         for name in self._giving_way:
             pod = self._books.pods[name]
             # A device plugin's GPUs have no names, so any pod may go that has not started.
             is_alike = not pod.devices and pod.node in contested and self._books.now <= pod.bound_at + ROUNDING
             has_rival = [*collisions(self._books, pod, None if pod.devices else self._books.nodes[pod.node].gpus)]
-            if name not in self._books.colliding and not is_alike and not has_rival:
+            if pod not in self._books.colliding and not is_alike and not has_rival:
                 yield "right", f"{name} gives way, though it has started or collides with nobody"
         for pod, eviction in self._victims.items():
             by = self._books.known.get(eviction.preemptor)

@@ -11,7 +11,7 @@ from dra_histories.checker.rights import Evictions
 from dra_soak.checker.trouble import Trouble, moments
 from dra_soak.plans import LONGEST_SKEW
 
-DRAINED, REPAIR = "Drained", "Repair"
+DRAINED = "Drained"
 
 
 class Promise(NamedTuple):
@@ -38,7 +38,8 @@ class EvictionRights:
         if new and (promise := new["spec"].get("promise")) and (key := _version(new)) not in self._promises:
             victims = {one["uid"]: one["name"] for one in promise.get("victims", ())}
             decision = new["spec"].get("gang", {}).get("id") or str(key)
-            self._promises[key] = Promise(now, decision, new["spec"]["podName"], promise["reason"], victims)
+            preemptor = promise.get("spareFor") or new["spec"]["podName"]
+            self._promises[key] = Promise(now, decision, preemptor, promise["reason"], victims)
 
     def judge(self, pod: Member, uid: str) -> tuple[ev.Evicted, str]:
         """Return the eviction with the reason that justifies it; else also what is wrong."""
@@ -49,7 +50,7 @@ class EvictionRights:
                     return ev.Evicted(pod.made.pod, promise.reason, promise.preemptor), ""
                 why = why or fault
         for books in moments(self._history, self._books, oldest):
-            for eviction in _unpromised(books, pod.made) if _runs(books, pod.made) else ():
+            for eviction in _unpromised(pod.made) if _runs(books, pod.made) else ():
                 if not _fault(books, [eviction], pod.made.pod):
                     return eviction, ""
         why = why or f"{pod.made.pod} is evicted, though no promise names it and neither its gang nor its GPUs failed"
@@ -100,12 +101,9 @@ def _runs(books: Books, made: ev.Created) -> bool:
     return made.pod in books.pods and books.pods[made.pod].made is made and books.pods[made.pod].runs
 
 
-def _unpromised(books: Books, made: ev.Created) -> Iterator[ev.Evicted]:
-    """Yield the evictions that need no BindRequest: of a broken gang, from a faulty or taken GPU, and for a spare."""
+def _unpromised(made: ev.Created) -> Iterator[ev.Evicted]:
+    """Yield the evictions that need no BindRequest: of a broken gang, and from a faulty or taken GPU."""
     yield from (ev.Evicted(made.pod, reason) for reason in (ev.STALE, ev.GANG_MOVED, ev.FAULTY, ev.COLLISION))
-    for gang in books.gangs.values():
-        if gang.is_in_part and gang.reached is not None:
-            yield from (ev.Evicted(made.pod, reason, gang.running[0].made.pod) for reason in (REPAIR, ev.MOVED))
 
 
 def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:

@@ -69,8 +69,8 @@ def leftovers(stored: Stored) -> Faults:
 def _claims(stored: Stored) -> Iterator[str]:
     users = {one["metadata"]["uid"] for one in stored.running_pods()}
     for (_, name), request in stored.of("BindRequest").items():
-        if not has_ended(request) and not announces_terms(request):
-            users.add(request["spec"]["podUID"])
+        if not has_ended(request):
+            users.add(request["spec"].get("podUID"))
             yield f"BindRequest {name} ({request['metadata']['uid']}/{request['metadata']['generation']}) stays open"
     for (_, name), claim in stored.of("ResourceClaim").items():
         meta, reserved = claim["metadata"], {one["uid"] for one in claim.get("status", {}).get("reservedFor", ())}

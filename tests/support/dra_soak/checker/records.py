@@ -20,7 +20,7 @@ def held(stored: Stored, books: Books) -> ev.Held:
         (one["node"] if one["kind"] == "reservation" else ev.IN_QUEUES + min(pods, default=""), pods)
         for one, pods in found
     )
-    return ev.Held(reserved, has_others=len(found) < len(holds))
+    return ev.Held(reserved, tuple(sorted(_place(one) for one in holds if one["kind"] not in RESERVATIONS)))
 
 
 def braked(record: dict | None, epoch: float) -> ev.Braked | None:
@@ -33,6 +33,11 @@ def braked(record: dict | None, epoch: float) -> ev.Braked | None:
 def workload_of(hold: dict, books: Books) -> str:
     """Return the beneficiary's workload: the names of its groups and pods contain its own."""
     return next((word for word in _name(hold).split("-") if word in books.workloads), "")
+
+
+def _place(hold: dict) -> ev.Place:
+    charge = hold.get("charge") or {}
+    return ev.Place(hold["node"], charge.get("queue", ""), charge.get("amounts", {}).get("gpu", 0) / 1e9)
 
 
 def _job_of(hold: dict, books: Books) -> tuple[str, ...]:

@@ -2,11 +2,13 @@
 
 from collections import Counter
 from collections.abc import Mapping
+from functools import partial
 
 from dra_histories.checker import events as ev
 from dra_histories.checker import invariants
 from dra_histories.checker.books import Gang
 from dra_histories.checker.launches import Launches
+from dra_histories.checker.waits import PATIENCE
 from dra_soak.checker.admissions import AdmissionJudge
 from dra_soak.checker.autoscaling import excess_demand, wrong_marks
 from dra_soak.checker.cooldowns import COOLDOWN_SECONDS, CooldownJudge
@@ -15,8 +17,9 @@ from dra_soak.checker.loose_ends import loose_ends
 from dra_soak.checker.records import braked, held
 from dra_soak.checker.safety import Safety
 from dra_soak.checker.trouble import Trouble
-from dra_soak.checker.volumes import VolumeJudge
+from dra_soak.checker.volumes import VolumeJudge, can_mount
 from dra_soak.checker.waiting import Waiting
+from dra_soak.storage.storage_plans import StoragePlan
 from dra_soak.virtual_loop import EPOCH
 
 INVARIANTS = {
@@ -33,7 +36,7 @@ INVARIANTS = {
     "mark": "a node is marked for autoscalers while it is held and no longer, and a user's mark stays",
     "start": "once the faults stop, every job that fits runs",
     "rest": "once the faults stop, the cluster comes to rest",
-    **{name: invariants.INVARIANTS[name] for name in ("deadlock", "starve", "waste", "invert", "failure", "launch")},
+    **{name: invariants.INVARIANTS[name] for name in (*PATIENCE, "failure", "launch")},
     "crash": "nothing raises an exception",
 }
 LOOSE_SECONDS = 300.0
@@ -44,7 +47,7 @@ SHOWN_SECONDS = 30.0
 
 class SoakChecker:
     def __init__(self, world, counts: Counter, settings: Mapping[str, str] | None = None) -> None:
-        self._world = world
+        self._world, self._counts = world, counts
         self.trouble = Trouble()
         world.books.oldest_view = self.trouble.oldest_view
         self.violation: ev.Violation | None = None
@@ -65,13 +68,18 @@ class SoakChecker:
         self.waiting: Waiting | None = None
         world.stored.listen("EvictionRecord", self._record_changed)
 
-    def judge_waits(self, machines: int) -> None:
+    def judge_waits(self, machines: int, refused: tuple[str, ...], storage: StoragePlan | None) -> None:
         """Add the invariants about waiting. They know one shard, and no claim that pods share."""
-        self.waiting = Waiting(self._world.history, self.trouble, machines, self._world.books.confined)
+        mounts = partial(can_mount, self._world.stored, storage)
+        self.waiting = Waiting(self._world.history, self.trouble, machines, refused, mounts)
+        self._world.readers.append(self._judge_stale_gang)
         self._world.stored.listen("HoldSet", self._holds_changed)
 
     def broken(self, invariant: str, text: str) -> None:
-        self.violation = self.violation or ev.Violation(invariant, self._world.now, text)
+        if invariant in invariants.EXPECTED:
+            self._counts[f"expected: {invariant}"] = 1
+        else:
+            self.violation = self.violation or ev.Violation(invariant, self._world.now, text)
 
     def look(self) -> None:
         """Find the loose ends, and report one that has lasted too long."""
@@ -96,6 +104,12 @@ class SoakChecker:
     def _awaits_launch(self, gang: Gang) -> bool:
         # A new leader begins to wait anew.
         return self._world.now < self._launches.excuse_until(gang, max(gang.lost_at, self.trouble.ends_at))
+
+    def _judge_stale_gang(self, event: ev.Event) -> None:
+        # At the next look it would have freed its volumes.
+        if isinstance(event, ev.Evicted) and event.reason == ev.STALE:
+            for fault in self.waiting.faults(self._world.now):
+                self.broken(*fault)
 
     def _judge_launches(self, event: ev.Event) -> None:
         self._is_autoscaled |= isinstance(event, ev.Autoscaled)

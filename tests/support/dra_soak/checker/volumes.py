@@ -54,7 +54,8 @@ def can_mount(stored: Stored, storage: StoragePlan | None, gang: Gang, count: in
     if storage is None or gang.workload.workload not in storage.workloads:
         return True
     waiting = [one.made for one in gang.members if not one.node]
-    keys = [key for one in waiting for key in volume_claim_keys(stored.get("Pod", NAMESPACE, one.pod))]
+    pods = filter(None, (stored.get("Pod", NAMESPACE, one.pod) for one in waiting))
+    keys = [key for one in pods for key in volume_claim_keys(one)]
     claims = [
         one for key in keys if (one := stored.get(CLAIM, *key)) and not (_is_exclusive(one) and _users(stored, key))
     ]

@@ -1,12 +1,13 @@
 """The histories' invariants about waiting and last retries, for the times without faults."""
 
+from collections import Counter
 from collections.abc import Container, Iterator
 from math import floor
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.asks import asks
 from dra_histories.checker.books import Books
 from dra_histories.checker.last_retries import LastRetries
+from dra_histories.checker.room import CanMount
 from dra_histories.checker.waits import Waits
 from dra_soak.checker.trouble import Trouble
 from dra_soak.cluster_objects import MACHINE
@@ -19,20 +20,26 @@ class Waiting:
     """Follows the history with books of its own, in which a fault and its aftermath are a time without a scheduler.
 
     `outages` are the times in which a driver or the cloud fails. They excuse waits, and no old view.
+    `can_mount` answers for the present, so the history has to be read every few seconds.
     """
 
-    def __init__(self, history: ev.History, trouble: Trouble, machines: int, confined: Container[str]) -> None:
+    def __init__(
+        self, history: ev.History, trouble: Trouble, machines: int, refused: Container[str], can_mount: CanMount
+    ) -> None:
         self._history, self._trouble, self._read = history, trouble, 0
         self._books, self.outages = Books(), Trouble()
         self._books.pool = ev.PoolSet(machines, MACHINE) if machines else None
-        self._books.confined = confined
-        self._waits, self._retries = Waits(self._books), LastRetries(self._books)
+        self._books.refused, self._books.can_mount = refused, can_mount
+        self.waited = Counter()
+        self._waits, self._retries = Waits(self._books, self.waited), LastRetries(self._books)
 
     @property
     def is_undecided(self) -> bool:
         """Whether a job waits, and only more time can show if it does so rightly."""
         books = self._books
-        return self._waits.has_suspects or (books.now <= books.down_until + FIRST_LOOK_SECONDS and bool(asks(books)))
+        return self._waits.has_suspects or (
+            books.now <= books.down_until + FIRST_LOOK_SECONDS and bool(books.waiting_gangs)
+        )
 
     def faults(self, now: float) -> Iterator[tuple[str, str]]:
         """Read on until now."""

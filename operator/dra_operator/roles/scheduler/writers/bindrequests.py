@@ -15,8 +15,7 @@ for that.
 These cases stay open. A withdrawn promise that cannot be written looks like one that stands, and can evict until it
 expires. The room of a failed or replaced request is free before somebody deletes it, so a second copy of its creation
 can come before the condition. A deletion while no replica was active is not seen, until the next one's first request
-shows its term. And the report of a failed write frees the room of a decision made in the same cycle, until the watch
-shows its request.
+shows its term.
 """
 
 import asyncio
@@ -33,8 +32,9 @@ from dra_operator.concurrency import Slot, Slots, run_all, wait_at_most
 from dra_operator.host import new_id
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
+from dra_operator.roles.scheduler.writers.old_methods import OldBindRequestWriter
 from dra_operator.roles.scheduler.writers.stored_request import InstalledCrd, StoredRequest
-from dra_operator.roles.scheduler.writers.writer import QueuedWriter, Reports, result_of
+from dra_operator.roles.scheduler.writers.writer import Ended, QueuedWriter, Reports, result_of
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -70,6 +70,7 @@ class _GroupWrites:
     """The writes of one group so far. It `is_incomplete` once a member is certain to have no BindRequest."""
 
     size: int
+    ended: Ended[Pod]
     is_in_term: Callable[[], bool] = lambda: True
     gang_id: str = field(default_factory=new_id)
     results: list[tuple[Assignment, WriteResult]] = field(default_factory=list)
@@ -77,7 +78,7 @@ class _GroupWrites:
 
 
 @dataclass(eq=False)
-class BindRequestWriter(QueuedWriter):
+class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
     """The writer of BindRequests, and of the revocations of those that may still arrive."""
 
     api: Api
@@ -97,24 +98,19 @@ class BindRequestWriter(QueuedWriter):
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
         self._turns = ClaimLocks()
         self._slots = Slots(WORKERS)
-        self._latest: dict[str, _GroupWrites] = {}
-        """By pod UID, the writes of its last decision, until they end."""
         self._writing: dict[ObjectKey, StoredRequest] = {}
         self._unrevoked: dict[ObjectKey, Pod] = {}
         self._removed: dict[ObjectKey, BindRequest] = {}
         # Apart from the writers: pods whose status cannot be written must not hold them up.
         self._revocations: WorkQueue[ObjectKey] = WorkQueue("bindrequests")
 
-    def submit(self, group: BindGroup, is_in_term: Callable[[], bool] = lambda: True) -> None:
+    def submit(
+        self, group: BindGroup, is_in_term: Callable[[], bool] = lambda: True, ended: Ended[Pod] | None = None
+    ) -> None:
         """Write the decisions down soon, as long as `is_in_term` holds: all of them, or none stays."""
-        writes = _GroupWrites(len(group.members), is_in_term)
+        writes = _GroupWrites(len(group.members), ended or self.reports.ended, is_in_term)
         for member in group.members:
-            self._latest[member.pod.metadata.uid] = writes
             self._waiting.put_nowait(partial(self._write_member, member, writes))
-
-    def supersede(self, pod: Pod) -> None:
-        """Take note that the pod has a later decision, which needs no BindRequest."""
-        self._latest.pop(pod.metadata.uid, None)
 
     def withdraw(self, promised: Assignment) -> None:
         """Delete the pod's BindRequest soon, if it still holds the promise."""
@@ -162,8 +158,7 @@ class BindRequestWriter(QueuedWriter):
 
     async def write(self, assignment: Assignment) -> None:
         """Write one decision down and report how it ended."""
-        writes = self._latest[assignment.pod.metadata.uid] = _GroupWrites(1)
-        await self._write_member(assignment, writes)
+        await self._write_member(assignment, _GroupWrites(1, self.reports.ended))
 
     @asynccontextmanager
     async def _turn(self, pod: ObjectKey, stored: StoredRequest) -> AsyncIterator[Slot]:
@@ -180,7 +175,7 @@ class BindRequestWriter(QueuedWriter):
         try:
             result = await self._put(assignment, writes, stored)
         except BaseException:
-            self.reports.ended(assignment.pod, WriteResult.LOST)
+            writes.ended(assignment.pod, WriteResult.LOST)
             raise
         # A request in doubt may have completed the gang, which may be half bound by now. That is left to the binder.
         writes.is_incomplete |= result is not WriteResult.DONE and not stored.is_in_doubt
@@ -188,25 +183,21 @@ class BindRequestWriter(QueuedWriter):
         if len(writes.results) == writes.size:
             results = [await self._settle(*one, writes) for one in writes.results]
             for (member, _), final in zip(writes.results, results, strict=True):
-                self._report(member.pod, final, writes)
-
-    def _report(self, pod: Pod, result: WriteResult, writes: _GroupWrites) -> None:
-        """Report the end, but no failure of a decision that has a successor: the loop would free the room of that."""
-        if is_latest := self._latest.get(pod.metadata.uid) is writes:
-            del self._latest[pod.metadata.uid]
-        if is_latest or result is WriteResult.DONE:
-            self.reports.ended(pod, result)
+                writes.ended(member.pod, final)
 
     async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
         pod = assignment.pod
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
 
+        # A spare has no pod that could revoke a late write. The loop counts its promise until that expires.
+        has_pod = not (assignment.promise and assignment.promise.spare_for)
+
         def is_wanted() -> bool:
-            return writes.is_in_term() and self._is_wanted(pod)
+            return writes.is_in_term() and (self._is_wanted(pod) if has_pod else self.may_write())
 
         def unsettled() -> None:
             for one in (assignment, *(member for member, _ in writes.results)):
-                self.reports.ended(one.pod, WriteResult.UNSETTLED)
+                writes.ended(one.pod, WriteResult.UNSETTLED)
 
         async with self._turn(pod.key, stored) as slot:
             if writes.is_incomplete:
@@ -219,9 +210,12 @@ class BindRequestWriter(QueuedWriter):
                 result = WriteResult.DONE if is_there else WriteResult.DROPPED
             except ApiError as error:
                 line.warning("could not write a BindRequest", error=str(error))
-                self.reports.refused(pod, str(error))
+                if has_pod:
+                    self.reports.refused(pod, str(error))
                 result = result_of(error)
-            if stored.is_in_doubt and await retry(
+            if stored.is_in_doubt and not has_pod:
+                result = WriteResult.LOST
+            elif stored.is_in_doubt and await retry(
                 partial(self._end_doubt, pod, wanted, stored, is_wanted),
                 DOUBTS,
                 slot.sleep,

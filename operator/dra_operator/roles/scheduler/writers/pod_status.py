@@ -6,7 +6,6 @@ wait for a claim that is made from a template, is not written at once, and repor
 """
 
 import asyncio
-import heapq
 import math
 from collections.abc import Callable, Container, Mapping
 
@@ -24,6 +23,7 @@ from dra_operator.metrics import PENDING
 from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.writer import Writer
+from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.short_texts import shortened
 from dra_scheduling.cycle.nodes.autoscaler_demand import OF_QUEUES, queue_reason
 from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
@@ -93,10 +93,9 @@ class PodStatusWriter(Writer):
         self._clock = clock
         self._may_write = may_write
         self._reports: dict[str, _PodReport] = {}
-        self._due: dict[_Tenant, list[tuple[float, str]]] = {}
+        self._due: dict[_Tenant, KeyedHeap[str, float]] = {}
         """Tenants take turns, the one that was served last at the end: one with many pods holds up no other."""
         self._event_buckets: dict[_Tenant, TokenBucket] = {}
-        self._queued: set[str] = set()
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
         self._throttled_until = -math.inf
@@ -183,9 +182,7 @@ class PodStatusWriter(Writer):
         while True:
             tenant = await self._until_due()
             due = self._due[tenant] = self._due.pop(tenant)
-            _, uid = heapq.heappop(due)
-            self._queued.discard(uid)
-            report = self._reports.get(uid)
+            report = self._reports.get(due.pop())
             if report is not None and self._may_write():
                 await self._write(report)
 
@@ -204,15 +201,15 @@ class PodStatusWriter(Writer):
         now, first = self._clock(), math.inf
         for tenant, due in list(self._due.items()):
             # What is settled meanwhile takes nothing from the rate.
-            while due and due[0][1] not in self._reports:
-                self._queued.discard(heapq.heappop(due)[1])
+            while due and due.peek()[1] not in self._reports:
+                due.pop()
             if not due:
                 del self._due[tenant]
                 self._event_buckets.pop(tenant, None)
-            elif due[0][0] <= now:
+            elif due.peek()[0] <= now:
                 return tenant, 0.0
             else:
-                first = min(first, due[0][0])
+                first = min(first, due.peek()[0])
         return None, first - now if self._due else None
 
     def _report(
@@ -242,14 +239,12 @@ class PodStatusWriter(Writer):
         """Write without the pause of the messages, because autoscalers read the nomination and the reason."""
         # Pods cease to ask before the next ones begin.
         report.write_after = -math.inf if report.reason in _OVER_LIMITS else self._clock()
-        self._queued.discard(report.pod.metadata.uid)
         self._enqueue(report)
 
     def _enqueue(self, report: _PodReport) -> None:
-        uid = report.pod.metadata.uid
-        if uid not in self._queued and not self._says_so(report):
-            self._queued.add(uid)
-            heapq.heappush(self._due.setdefault(_tenant_of(report.pod), []), (report.write_after, uid))
+        if not self._says_so(report):
+            due = self._due.setdefault(_tenant_of(report.pod), KeyedHeap())
+            due.push(report.pod.metadata.uid, report.write_after, keep_lower=True)
             self._wake.set()
 
     def _event(self, report: _PodReport, whole: str = "") -> None:

@@ -12,6 +12,7 @@ from dra_operator.watch.writer import Writer
 from dra_scheduling.cycle.events import WriteResult
 
 T = TypeVar("T")
+Ended = Callable[[T, WriteResult], None]
 
 
 class QueuedWriter(Writer):
@@ -44,7 +45,7 @@ class QueuedWriter(Writer):
 class Reports(msgspec.Struct, Generic[T], frozen=True, kw_only=True):
     """The callbacks for the end of a write: `ended` for the scheduling thread, `refused` for the pods' condition."""
 
-    ended: Callable[[T, WriteResult], None]
+    ended: Ended[T]
     refused: Callable[[T, str], None]
 
 

@@ -1,18 +1,37 @@
-"""The gang of a workload by its kind, for programs that have its pods at hand. The rules are in `jobs/families`."""
+"""Functions that only old programs call. Only the table of moved names leads here."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
 from msgspec.structs import replace
 
-from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.cluster.gpu_fractions import SharedGpus
 from dra_scheduling.jobs.families.family import GangShape, GroupedBy, ShapeInput, WorkloadFamily
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.member_counts import MemberCounts, Seat, state_of
 from dra_scheduling.jobs.owners.owner_kinds import FAMILIES
 from dra_scheduling.jobs.sources.kai_podgroups import spec_of, tree_of
 from dra_scheduling.jobs.stages import Stages
+from dra_scheduling.model.claims import (
+    ResourceClaimTemplate,
+)
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, SubGroup
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.queues.amounts import DeviceResource
+
+
+def fraction_template(
+    key: ObjectKey,
+    classes: Iterable[DeviceClass],
+    slices: Iterable[ResourceSlice],
+    instance_types: Iterable[InstanceType],
+    gpu: DeviceResource,
+) -> ResourceClaimTemplate | str:
+    """Return the template of that name, or why there can be none. Only for old programs: use `SharedGpus`."""
+    found = SharedGpus.of(classes, slices, instance_types, gpu)
+    return found if isinstance(found, str) else found.template(key)
 
 
 def _shape_now(family: WorkloadFamily, given: ShapeInput) -> GangShape:
@@ -44,7 +63,7 @@ SHAPES: Mapping[str, Callable[[ShapeInput], GangShape]] = {
     for one in family.kinds
     if one.grouped_by is GroupedBy.SPEC
 }
-"""By kind, for all that are grouped by their spec. Each may raise `UngroupableError`."""
+"""The gang of a workload whose pods are at hand, by kind, for all that are grouped by their spec.
 
-
-keep_old_names(__name__)
+Each may raise `UngroupableError`.
+"""

@@ -1,0 +1,71 @@
+"""The record of one reserving job, and the claims that a review chooses for it (docs/develop/reservations.md)."""
+
+from collections.abc import Sequence
+from enum import Enum
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import ReservedCeiling, ReservedPool
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.victims.room_times import FreeRoom, PodEnd
+
+NO_NODES = FreeRoom({}, {})
+
+
+class ReservationState(Enum):
+    """How far a job is with taking back the room that it lends to its possible victims."""
+
+    LENDING = "Lending"
+    TAKING_BACK = "TakingBack"
+    """Only victims are in the job's way, and it has been given an attempt to evict them."""
+    REFUSED = "Refused"
+    """The attempt has failed. The next review finds out whether another pod had passed the job just before."""
+    NOT_LENDING = "NotLending"
+
+    def after_review(self, *, must_evict: bool) -> "ReservationState":
+        """Return the next state, given whether only victims are in the job's way."""
+        if self is ReservationState.NOT_LENDING or (must_evict and self is ReservationState.REFUSED):
+            return ReservationState.NOT_LENDING
+        return ReservationState.TAKING_BACK if must_evict else ReservationState.LENDING
+
+
+class ReservationRecord(Value, frozen=True, kw_only=True):
+    """The state of a job's reservation. Its claims are in the book of holds. `pod` is the UID of the reviewed pod."""
+
+    job: JobKey
+    pod: str
+    state: ReservationState = ReservationState.LENDING
+    progress: float
+    """When an awaited pod last ended, or the nodes were chosen."""
+    counted: dict[str, int] = msgspec.field(default_factory=dict)
+    """The pods by node that the rules have confirmed. While counting proposes the same, they are not asked again."""
+    releasing: tuple[ObjectKey, ...] = ()
+    """The ResourceClaims of the pods that have left its nodes since the last review."""
+    released: float = 0.0
+    needs_new_nodes: bool = False
+    passers: tuple[str, ...] = ()
+    """The UIDs of pods that have taken its room by their priority or from another queue, and do not end in time."""
+
+
+class QuotaClaim(NamedTuple):
+    """Room below the `ceilings` of a job's queues, which is free once the `awaited` pods have ended."""
+
+    ceilings: tuple[ReservedCeiling, ...]
+    awaited: Sequence[PodEnd]
+    is_in_quota: bool = False
+    """As in `ReservationTerms`."""
+
+
+class JobClaims(NamedTuple):
+    """The room that a job reserves in its queues, on nodes and in the limits of NodePools. Each may be empty."""
+
+    quota: QuotaClaim
+    nodes: FreeRoom = NO_NODES
+    node_pools: tuple[ReservedPool, ...] = ()
+    fit: FreeRoom = NO_NODES
+    """The present nodes on which the job will fit. It does not claim them while its quota takes longer."""
+    may_launch: bool = False
+    """Whether the job may need new nodes once its quota is free."""

@@ -1,0 +1,100 @@
+"""Whether a waiting job has a right to victims that would make room: by priority, by quota or by fair share."""
+
+from collections.abc import Container, Mapping
+from itertools import combinations
+from math import ceil, floor
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.asks import Ask, can_start, is_in_quota, min_runtime, victims_of
+from dra_histories.checker.books import Books, Gang, Member, gpus
+
+MOST_JOBS = 4
+"""Every set of up to so many jobs is tried as the victims of a reclaim."""
+
+
+class Victims:
+    """With `is_sure`, only victims count to which the right is beyond doubt. Otherwise all do that it may have."""
+
+    def __init__(
+        self, books: Books, ask: Ask, staying: list[Member], kept: Mapping[str, float], *, is_sure: bool = True
+    ) -> None:
+        self._books, self._ask, self._kept, self._is_sure = books, ask, kept, is_sure
+        gangs = dict.fromkeys(one.gang for one in staying if one.runs and one.gang is not ask.gang)
+        exposed = [one for one in gangs if self._is_exposed(one)]
+        lower = [one for one in exposed if books.outranks(ask.job, one.workload)]
+        self._staying = _without(staying, lower)
+        # Pods that are preempted for the quota alone return at once, and would make a preemptible job a victim.
+        self._charged = staying if is_sure and books.is_preemptible(ask.job) else self._staying
+        self._has_lower = bool(lower)
+        others = books.queues.keys() - {ask.job.queue} if ask.job.queue in books.queues else ()
+        self._foreign = [one for one in exposed if one.workload.queue in others and gpus(one.running)]
+
+    def by_priority_or_quota(self) -> bool:
+        books, ask = self._books, self._ask
+        if self._has_lower and self._makes_room(()):
+            return True
+        if not self._foreign or not is_in_quota(books, ask, self._charged):
+            return False
+        above = {one.gang for one in victims_of(books, ask, [one for one in self._staying if one.runs])}
+        quotas = {name: one.quota for name, one in books.queues.items()}
+        return self._makes_room(above & {*self._foreign}) or self._reclaims(quotas)
+
+    @property
+    def has_room_in_other_queues(self) -> bool:
+        return bool(self._foreign) and self._makes_room(self._foreign)
+
+    def by_share(self, shares: Mapping[str, float]) -> bool:
+        """A share may be rounded either way."""
+        books, ask = self._books, self._ask
+        own, other = (floor, ceil) if self._is_sure else (ceil, floor)
+        path = books.path(ask.job.queue)
+        if any(gpus(books.below(one, self._charged)) + sum(ask.sizes) > own(shares[one.name]) for one in path):
+            return False
+        return self._reclaims({name: max(one.quota, other(shares[name])) for name, one in books.queues.items()})
+
+    def _is_exposed(self, gang: Gang) -> bool:
+        books, victim, pods = self._books, gang.workload, gang.running
+        if not books.is_preemptible(victim) and not books.outranks(self._ask.job, victim):
+            return False
+        if books.is_spared(victim.workload) and victim.workload in books.looping():
+            return False
+        is_young = books.now < max(one.bound_at for one in pods) + min_runtime(books, victim, self._ask.job)
+        if self._is_sure:
+            return gang.is_whole and not (victim.budget or is_young)
+        running = sum(one.runs and one.gang.workload is victim for one in books.pods.values())
+        least = 1 if _has_surplus(gang) else len(pods)
+        return running - least >= victim.budget and (not is_young or _has_surplus(gang) or not gang.is_whole)
+
+    def _makes_room(self, victims: Container[Gang]) -> bool:
+        return can_start(self._books, self._ask, _without(self._staying, victims), self._kept)
+
+    def _reclaims(self, bounds: Mapping[str, float]) -> bool:
+        """Whether jobs would make room, each of whose queues is above its bound until the last of them goes."""
+        books, running = self._books, [one for one in self._staying if one.runs]
+        excess = {one: gpus(books.below(one, running)) - bounds[name] for name, one in books.queues.items()}
+        own = books.path(self._ask.job.queue)
+        sides = {gang: [one for one in books.path(gang.workload.queue) if one not in own] for gang in self._foreign}
+        above = [gang for gang, side in sides.items() if all(excess[one] > 0 for one in side)]
+        if not above or not self._makes_room(above):
+            return False
+
+        def pays(queue: ev.QueueSet, victims: tuple[Gang, ...]) -> bool:
+            lost = [one for one in victims if queue in sides[one]]
+            return not lost or sum(gpus(one.running) for one in lost) - self._last_of(lost) < excess[queue]
+
+        sets = (one for size in range(MOST_JOBS) for one in combinations(above, size + 1))
+        return any(all(pays(queue, one) for queue in excess) and self._makes_room(one) for one in sets)
+
+    def _last_of(self, victims: list[Gang]) -> float:
+        """Return the GPUs that go last. A gang's surplus goes before its minimum."""
+        if not self._is_sure:
+            return max(gpus(one.running) for one in victims)
+        return min(sum(sorted(pod.made.gpus for pod in one.running)[: sum(one.floor.values())]) for one in victims)
+
+
+def _has_surplus(gang: Gang) -> bool:
+    return len(gang.running) > sum(gang.floor.values())
+
+
+def _without(pods: list[Member], gangs: Container[Gang]) -> list[Member]:
+    return [one for one in pods if not one.runs or one.gang not in gangs]
