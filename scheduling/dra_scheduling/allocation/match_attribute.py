@@ -90,7 +90,8 @@ def constraint_of(bound: AttributeBound, board: SearchSpace) -> Compared | Attri
     for column, source in enumerate(bound.sources):
         mine = (demand.candidates for demand, used in zip(bound.demands, bound.columns, strict=True) if used == column)
         unread += _unread_lists(union(mine), source, board)
-    return msgspec.structs.replace(found, refusal=refusals.with_unread_lists(found.refusal, unread))
+    refusal = refusals.with_unread_lists(found.refusal, unread, bound.rule.attribute)
+    return msgspec.structs.replace(found, refusal=refusal)
 
 
 def _unread_lists(candidates: int, source: AttributeSource, board: SearchSpace) -> int:

@@ -13,7 +13,7 @@ from dra_scheduling.allocation.claims.validation import subject
 from dra_scheduling.allocation.partitionable_devices import Overdraft
 from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.features import LIST_ATTRIBUTES
-from dra_scheduling.basics.refusals import AT_THE_LIMIT, NO_FACTS, ClusterEvent, ReasonFacts, Refusal, framed, in_short
+from dra_scheduling.basics.refusals import AT_THE_LIMIT, ClusterEvent, ReasonFacts, Refusal, framed, in_short
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.device_criteria import DeviceCriteria, Selection
 from dra_scheduling.devices.node_view import PoolOnNode
@@ -124,15 +124,15 @@ def attribute_missing(ask: FlatRequest, attribute: str, candidates: int, board: 
     errors = Counter(text for pool, part in board.parts(candidates) for text in pool.derivation_errors(source, part))
     text = f"no matching free device has attribute {attribute}, which a constraint compares"
     details = tuple(f"its expression failed on {devices(count)}: {error}" for error, count in errors.most_common(SHOWN))
-    return _refusal([ask], CONSTRAINT, text, details=details)
+    return _because(_refusal([ask], CONSTRAINT, text), *details, attribute=attribute)
 
 
-def with_unread_lists(refusal: Refusal, count: int) -> Refusal:
+def with_unread_lists(refusal: Refusal, count: int, attribute: str = "") -> Refusal:
     """The same, and that so many devices have a list of values that is not read while that feature is off."""
     if not count:
         return refusal
     detail = f"of {devices(count, 'matching', 'free')} a list of values is not read, feature {LIST_ATTRIBUTES} is off"
-    return _because(refusal, detail)
+    return _because(refusal, detail, attribute=attribute)
 
 
 def same_reason(ask: FlatRequest) -> Refusal:
@@ -241,12 +241,14 @@ def _refusal(
     details: tuple[str, ...] = (),
 ) -> Refusal:
     """Return a refusal that begins with the requests. `found` is the figure that differs by node, with its wording."""
-    asides, facts = asides_of(asks), NO_FACTS
+    asides = asides_of(asks)
     if len(asks) == 1:
         title, request = asks[0].claim.title, asks[0].alternative
         names = title.resources.get(request.name, request.class_name), subject_of(asks, ()), title.of(request.name)
         wordings = [f"{name}: {text}" for name in names]
-        facts = ReasonFacts(wordings=(*wordings, wordings[-1] if title.words else text))
+        facts = ReasonFacts(wordings=(*wordings, wordings[-1] if title.words else text), subject=names[0])
+    else:
+        facts = ReasonFacts(subject=claims_of(asks))
     message = f"{subject_of(asks, asides)}: {text}"
     refusal = Refusal(
         reason=reason, message=message, asides=asides, wake=wake, found=found[0], found_text=found[1], facts=facts
@@ -254,11 +256,12 @@ def _refusal(
     return _because(refusal, *details)
 
 
-def _because(refusal: Refusal, *details: str) -> Refusal:
+def _because(refusal: Refusal, *details: str, attribute: str = "") -> Refusal:
     """Return the refusal with more details. The first one is its cause, unless it has one."""
     if not details:
         return refusal
-    facts = replace(refusal.facts, cause=refusal.facts.cause or " ".join(details[0].split()))
+    about = f"attribute {attribute}" if attribute else refusal.facts.subject
+    facts = replace(refusal.facts, subject=about, cause=refusal.facts.cause or " ".join(details[0].split()))
     return replace(refusal, details=(*refusal.details, *details), facts=facts)
 
 

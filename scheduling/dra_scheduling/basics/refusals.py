@@ -101,7 +101,9 @@ class ReasonFacts(OldFacts, frozen=True, kw_only=True):
     short_details: tuple[tuple[str, str], ...] = ()
     """The details that those wordings have in fewer words: each whole, and short."""
     cause: str = ""
-    """The detail that says what to mend. It makes sense alone, and a short text keeps it rather than the message."""
+    """The detail that says what to mend. A short text keeps it rather than the message."""
+    subject: str = ""
+    """The class, resource, claim or attribute that a short text names before `cause`."""
     answer: str = ""
     """What a provider has said about a failed launch. It takes the place of `cause`."""
     resource: str = ""

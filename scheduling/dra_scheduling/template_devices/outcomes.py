@@ -92,8 +92,10 @@ def denied(pruned: Sequence[Pruned], question: Question, published: Sequence[Poo
     folded, wake = fold(refusals), wake_of(refusals)
     short = ([replace(one, message=in_words(one, wording), asides=()) for one in folded] for wording in Wording)
     # Types with too few devices are nearer than those on which none matches.
-    cause = min(folded, key=lambda one: (one.is_lasting, not one.facts.cause)).facts.cause
-    facts = ReasonFacts(wordings=tuple(map(joined, short))[: Wording.WHOLE], cause=cause)
+    nearest = min(folded, key=lambda one: (one.is_lasting, not one.facts.cause)).facts
+    facts = ReasonFacts(
+        wordings=tuple(map(joined, short))[: Wording.WHOLE], cause=nearest.cause, subject=nearest.subject
+    )
     asides = tuple(dict.fromkeys(aside for one in folded for aside in one.asides))
     refusal = Refusal(reason=folded[0].reason, message=joined(folded), wake=wake, asides=asides, facts=facts)
     return framed(refusal, f"no instance type can satisfy the allocation, 0/{len(refusals)} fit: ")

@@ -325,7 +325,10 @@ def _forms(reason: FoldedReason, rank: Keep) -> list[Form]:
     forms = _in_part(brief, rank)
     if cause:
         least = shortened(cause, _LONGEST_CAUSE)
-        forms = [Form(rank, least), Form(next_rank if rank is Keep.ESSENTIAL else rank, cause, may_cut=True)]
+        about = facts.subject and f"{facts.subject}: "
+        more = next_rank if rank is Keep.ESSENTIAL else rank
+        # The subject may displace the end of a long cause, but never its beginning.
+        forms = [Form(rank, least), Form(more, about + least), Form(more, about + cause, may_cut=True)]
         forms += (Form(next_rank, text) for text in beginnings(brief) if least in text or text == brief)
     return [*forms, Form(max(rank, Keep.WORDING), in_words(reason, Wording.NO_SELECTOR)), Form(Keep.REST, whole)]
 

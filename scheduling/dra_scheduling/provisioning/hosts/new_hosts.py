@@ -133,7 +133,7 @@ class NewHosts:
             return refusal
         backed_off = backoffs.describe(placement.types, has_devices=has_devices)
         answer = last_answer(backoffs.among(placement.types, has_devices=has_devices))
-        facts = replace(refusal.facts, cause="", answer=answer)
+        facts = replace(refusal.facts, cause="", subject="", answer=answer)
         return framed(replace(refusal, facts=facts), after=f", and {backed_off}")
 
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:

@@ -334,3 +334,16 @@ def test_dra_explain_quotes_a_selector_only_where_it_lists_the_requests(counts, 
     verdicts = " ".join(next(block for block in out.split("\n\n") if "REASON" in block).split())
     assert all(f"needs {count} matching" in verdicts for count in counts)
     assert "unusual" not in verdicts
+
+
+@pytest.mark.parametrize("requests", [1, 2])
+def test_a_cause_that_is_cut_keeps_whose_devices_it_is_about(requests, tmp_path):
+    stuck = sound_job(1, 1, 1, is_gang=False)
+    for device in stuck.slices[0]["spec"]["devices"][requests - 1 :]:
+        device["taints"] = [{"key": f"{letter * 30}/{letter * 30}", "effect": "NoSchedule"} for letter in "abc"]
+    stuck.claim["requests"] = [{"name": f"r{number}", "exactly": stuck.request} for number in range(requests)]
+
+    subject, _, cause = condition_of(stuck, tmp_path).removeprefix("0/1 nodes fit: on 1: ").partition(": ")
+
+    assert subject.startswith(CLASS if requests == 1 else "claim ")
+    assert cause.startswith(f"{5 - requests} matching devices left out for taints that are not tolerated: aaa")
