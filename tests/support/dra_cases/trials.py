@@ -30,6 +30,12 @@ def _evict(cluster: Cluster, statement: Statement, number: int) -> None:
         statement.evict(pod, EvictedAs.GONE if number % 2 else EvictedAs.TERMINATING)
 
 
+def _assume_victim(cluster: Cluster, statement: Statement, number: int) -> None:
+    for pod in one_of(_pods(cluster), number):
+        statement.assume_victim(pod)
+        assert pod.metadata.uid in cluster.placements.plans.victims
+
+
 def _restore(_: Cluster, statement: Statement, number: int) -> None:
     for pod in one_of(statement.evicted, number):
         statement.restore(pod)
@@ -120,6 +126,7 @@ def _plan(cluster: Cluster, statement: Statement, _: int) -> None:
 
 OPERATIONS: dict[str, Callable[[Cluster, Statement, int], None]] = {
     "evict": _evict,
+    "assume_victim": _assume_victim,
     "restore": _restore,
     "unreserve_only": _unreserve_only,
     "recreate": _recreate,
@@ -203,6 +210,7 @@ def state_of(cluster: Cluster) -> tuple[object, ...]:
         dict(cluster.placements.pods),
         {one.pod.key: one for one in cluster.placements.assumed()},
         {one.assignment.pod.key: one for one in cluster.placements.promised()},
+        dict(cluster.placements.plans.victims),
         dict(cluster.claims.assumed()),
         dict(cluster.inventory.claims),
         {one.name: one for one in cluster.inventory.assumed()},
