@@ -43,8 +43,8 @@ REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
 
 def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
     """No device in reach is selected."""
-    details = details_of(ask.alternative.criteria, board)
-    return _refusal([ask], NO_MATCH, "no device matches", wake=SLICES_OR_CLASSES | ClusterEvent.NODE, details=details)
+    refusal = _refusal([ask], NO_MATCH, "no device matches", wake=SLICES_OR_CLASSES | ClusterEvent.NODE)
+    return _because(refusal, *details_of(ask.alternative.criteria, board))
 
 
 def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchSpace) -> Refusal:
@@ -75,13 +75,13 @@ def not_all_supported(ask: FlatRequest, board: SearchSpace) -> Refusal:
     """A request for all devices meets devices that are never handed out."""
     text = "wants all matching devices, and some of them cannot be handed out"
     details = details_of(ask.alternative.criteria, board)
-    return _refusal([ask], NOT_SUPPORTED, text, wake=SLICES_OR_CLASSES, details=details)
+    return _because(_refusal([ask], NOT_SUPPORTED, text, wake=SLICES_OR_CLASSES), *details)
 
 
 def pool_not_usable(ask: FlatRequest, pools: Sequence[PoolOnNode]) -> Refusal:
     """A request for all devices cannot know all of them, because a pool that could serve it is not usable."""
     text = "wants all matching devices, and a pool that may hold some is not usable"
-    return _refusal([ask], POOL_BROKEN, text, wake=SLICES_OR_CLASSES, details=tuple(map(problem_of, pools[:SHOWN])))
+    return _because(_refusal([ask], POOL_BROKEN, text, wake=SLICES_OR_CLASSES), *map(problem_of, pools[:SHOWN]))
 
 
 def constraint_not_met(asks: Sequence[FlatRequest], attribute: str, wanted: int, largest: int) -> Refusal:
@@ -129,10 +129,8 @@ def attribute_missing(ask: FlatRequest, attribute: str, candidates: int, board: 
 
 def with_unread_lists(refusal: Refusal, count: int, attribute: str = "") -> Refusal:
     """The same, and that so many devices have a list of values that is not read while that feature is off."""
-    if not count:
-        return refusal
     detail = f"of {devices(count, 'matching', 'free')} a list of values is not read, feature {LIST_ATTRIBUTES} is off"
-    return _because(refusal, detail, attribute=attribute)
+    return _because(refusal, detail, attribute=attribute) if count else refusal
 
 
 def same_reason(ask: FlatRequest) -> Refusal:
@@ -238,7 +236,6 @@ def _refusal(
     text: str,
     found: tuple[int | None, str] = (None, ""),
     wake: ClusterEvent = ANY_DEVICE_CHANGE,
-    details: tuple[str, ...] = (),
 ) -> Refusal:
     """Return a refusal that begins with the requests. `found` is the figure that differs by node, with its wording."""
     asides = asides_of(asks)
@@ -250,10 +247,9 @@ def _refusal(
     else:
         facts = ReasonFacts(subject=claims_of(asks))
     message = f"{subject_of(asks, asides)}: {text}"
-    refusal = Refusal(
+    return Refusal(
         reason=reason, message=message, asides=asides, wake=wake, found=found[0], found_text=found[1], facts=facts
     )
-    return _because(refusal, *details)
 
 
 def _because(refusal: Refusal, *details: str, attribute: str = "") -> Refusal:
@@ -334,8 +330,7 @@ def with_missing_slices(
         names = [one.name for one in ignored if any(each.selection.may_select(one.key.driver) for each in criteria)]
         if names:
             why = "a nodeSelector must have exactly one term"
-            detail = f"devices of ResourceSlice {listed(names)} are ignored: {why}"
-            return _because(refusal, detail)
+            return _because(refusal, f"devices of ResourceSlice {listed(names)} are ignored: {why}")
     if refusal.reason != NO_MATCH:
         return refusal
     drivers = pools.drivers_on(node)

@@ -112,6 +112,8 @@ class ReasonFacts(OldFacts, frozen=True, kw_only=True):
     """The ResourceClaimTemplates from which claims are still to be made."""
     lead: str = ""
     """The beginning of the message, which a text made of `templates` or `answer` keeps."""
+    volumes: tuple[tuple[str, str], ...] = ()
+    """A message about volumes in parts: each is a text and the name of the pod's volume that follows it, if any."""
     awaits_deletions: bool = False
     """Whether the pod only waits for the terminating pods of the node that it is nominated to."""
 
@@ -170,7 +172,8 @@ def in_words(reason: Refusal | FoldedReason, wording: Wording) -> str:
 
 def framed(refusal: Refusal, before: str = "", after: str = "") -> Refusal:
     """Return the refusal with text around its message."""
-    facts = replace(refusal.facts, wordings=tuple([before + text + after for text in refusal.facts.wordings]))
+    wordings, volumes = tuple([before + text + after for text in refusal.facts.wordings]), refusal.facts.volumes
+    facts = replace(refusal.facts, wordings=wordings, volumes=volumes and ((before, ""), *volumes, (after, "")))
     return replace(refusal, message=before + refusal.message + after, facts=facts)
 
 
@@ -214,8 +217,8 @@ def wake_of(refusals: Iterable[Refusal]) -> ClusterEvent:
 
 
 def nearest_of(refusals: Iterable[Refusal]) -> Refusal:
-    """Return the one of equal refusals that holds most nearly, or says most."""
-    return max(refusals, key=_nearness)
+    """Return the one of equal refusals that holds most nearly, or says most, whatever order they come in."""
+    return max(refusals, key=lambda refusal: (refusal.found or 0, len(refusal.details), refusal.details))
 
 
 def one_line(folded: tuple[FoldedReason, ...], nodes: int) -> str:
@@ -254,11 +257,6 @@ def in_short(texts: Sequence[str], most: int, separator: str = ", ") -> str:
     left = len(texts) - most
     rest = f"{separator.removeprefix(',')}and {left} more" if left > 0 else ""
     return separator.join(texts[:most]) + rest
-
-
-def _nearness(refusal: Refusal) -> tuple[int, int, tuple[str, ...]]:
-    """Return what tells two equal refusals apart, whatever order they come in: one with remarks says more."""
-    return refusal.found or 0, len(refusal.details), refusal.details
 
 
 def _in_brackets(refusal: Refusal, short: dict[str, str]) -> str:

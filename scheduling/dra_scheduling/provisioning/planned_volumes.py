@@ -14,7 +14,7 @@ from itertools import islice
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.refusals import Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import ZONE_LABEL, Requirement, Requirements, merged, on_new_nodes
 from dra_scheduling.fit.plugins.node_volume_limits import limit_exceeded, wanted_attachments
 from dra_scheduling.fit.plugins.volume_restrictions import WantedDisks, restrictions
@@ -36,7 +36,7 @@ from dra_scheduling.volumes.matching import (
     match_volumes,
     offers_of,
 )
-from dra_scheduling.volumes.pod_volumes import DelayedClaim, PodVolumes, pod_volumes, volume_refusal, volume_title
+from dra_scheduling.volumes.pod_volumes import DelayedClaim, PodVolumes, conflict, pod_volumes
 from dra_scheduling.volumes.topology import Access, Labels, access_text
 
 Narrowing = tuple[Requirement, ...]
@@ -133,9 +133,11 @@ class HostVolumes:
         found = match_volumes(claims, offers, site)
         if isinstance(found, Refusal):
             return found
-        parts = [f"{volume_title(one.volume)} needs {access_text(one.access)}" for one in claims.bound]
-        parts += [f"{volume_title(one.volume)} needs StorageClass {one.storage_class}" for one in claims.delayed]
-        return volume_refusal("VolumeNodeAffinityConflict", f"no one node can have all volumes: {', '.join(parts)}")
+        needs = [access_text(one.access) for one in claims.bound]
+        needs += [f"StorageClass {one.storage_class}" for one in claims.delayed]
+        texts = "no one node can have all volumes: ", *(f" needs {need}, " for need in needs[:-1])
+        parts = zip(texts, (one.volume for one in claims.bound + claims.delayed), strict=True)
+        return conflict("VolumeNodeAffinityConflict", *parts, end=f" needs {needs[-1]}", more=ClusterEvent.NOTHING)
 
     def _match(self, claims: PodVolumes, offers: Sequence[SegmentOffer], way: Narrowing) -> VolumeMatch | Refusal:
         known = self._known.narrowed(way)

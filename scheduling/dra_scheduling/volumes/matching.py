@@ -9,8 +9,6 @@ from functools import lru_cache
 from itertools import islice
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.crds.bindrequests import VolumeBinding
 from dra_scheduling.model.persistent_volumes import volume_claims
@@ -23,9 +21,8 @@ from dra_scheduling.volumes.pod_volumes import (
     DelayedClaim,
     PodVolumes,
     ReservedVolume,
+    conflict,
     pod_volumes,
-    volume_refusal,
-    volume_title,
 )
 from dra_scheduling.volumes.topology import Access, Labels, access_text, breadth, is_accessible
 from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
@@ -122,7 +119,8 @@ def match_volumes(claims: PodVolumes, offers: Iterable[SegmentOffer], site: Volu
         if not site.can_access(access):
             refusal = node_conflict(claim, access)
             if isinstance(found, Refusal):
-                return replace(refusal, message=f"{refusal.message}, {found.message}")
+                parts = *refusal.facts.volumes, (", ", ""), *found.facts.volumes
+                return conflict(refusal.reason, *parts, more=refusal.wake)
             return refusal
     return found
 
@@ -148,12 +146,11 @@ def find_bindings(book: VolumeBook, pod: Pod, node: str, labels: Labels) -> tupl
 @lru_cache(KEPT_REFUSALS)
 def node_conflict(claim: BoundClaim, access: Access) -> Refusal:
     """Return the refusal of nodes that cannot access the volume of a bound claim."""
-    title = volume_title(claim.volume)
     if claim.is_missing:
-        message = f"node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s): {title}"
-        return volume_refusal("VolumeNotFound", message)
-    message = f"node(s) didn't match PersistentVolume's node affinity: {title} needs {access_text(access)}"
-    return volume_refusal("VolumeNodeAffinityConflict", message, ClusterEvent.NODE)
+        lead = "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s): "
+        return conflict("VolumeNotFound", (lead, claim.volume), more=ClusterEvent.NOTHING)
+    lead = "node(s) didn't match PersistentVolume's node affinity: "
+    return conflict("VolumeNodeAffinityConflict", (lead, claim.volume), end=f" needs {access_text(access)}")
 
 
 @lru_cache(KEPT_REFUSALS)
@@ -168,8 +165,8 @@ def bind_conflict(claim: DelayedClaim) -> Refusal:
         limit = f"provisions only for {access_text(where)}" if where else "has no provisioner"
         size = _bytes_text(claim.size)
         cause = f"needs a matching {size} volume of StorageClass {claim.storage_class}, which {limit}"
-    message = f"node(s) didn't find available persistent volumes to bind: {volume_title(claim.volume)} {cause}"
-    return volume_refusal("VolumeBindConflict", message, ClusterEvent.NODE)
+    lead = "node(s) didn't find available persistent volumes to bind: "
+    return conflict("VolumeBindConflict", (lead, claim.volume), end=f" {cause}")
 
 
 def _match_delayed(
@@ -223,11 +220,10 @@ def _provision(claims: Sequence[DelayedClaim], offers: Sequence[SegmentOffer]) -
 
 @lru_cache(KEPT_REFUSALS)
 def _not_enough_storage(claims: tuple[DelayedClaim, ...]) -> Refusal:
-    titles = " and ".join(volume_title(claim.volume) for claim in claims)
     size = _bytes_text(sum(claim.size for claim in claims))
-    cause = f"no CSIStorageCapacity of StorageClass {claims[0].storage_class} has {size} left for {titles}"
-    message = f"node(s) did not have enough free storage: {cause}"
-    return volume_refusal("InsufficientStorage", message, ClusterEvent.NODE)
+    cause = f"no CSIStorageCapacity of StorageClass {claims[0].storage_class} has {size} left for "
+    first = f"node(s) did not have enough free storage: {cause}", claims[0].volume
+    return conflict("InsufficientStorage", first, *((" and ", claim.volume) for claim in claims[1:]))
 
 
 def _bytes_text(size: int) -> str:

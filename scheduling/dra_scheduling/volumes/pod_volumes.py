@@ -8,7 +8,7 @@ from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, Refusal
+from dra_scheduling.basics.refusals import ClusterEvent, FoldedReason, ReasonFacts, Refusal
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.persistent_volumes import (
     LOST,
@@ -116,6 +116,12 @@ def volume_refusal(reason: str, message: str, more: ClusterEvent = ClusterEvent.
     return Refusal(reason=reason, message=message, wake=VOLUME_CHANGES | more)
 
 
+def conflict(reason: str, *parts: tuple[str, str], end: str = "", more: ClusterEvent = ClusterEvent.NODE) -> Refusal:
+    """Return a refusal that names volumes of the pod. Each part is a text and the volume that follows it."""
+    parts = *parts, (end, "")
+    return replace(volume_refusal(reason, _worded(parts, {}), more), facts=ReasonFacts(volumes=parts))
+
+
 def missing_claim(entry: PodVolumeClaim) -> Refusal:
     """Return the refusal for a claim that does not exist."""
     named = f'persistentvolumeclaim "{entry.key.name}"'
@@ -141,15 +147,16 @@ def with_claim_names(book: VolumeBook, pod: Pod, reasons: tuple[Reason, ...]) ->
     """Return the reasons of the pod's class with its own claim and PersistentVolume behind each volume title."""
     if not pod.has_storage:
         return reasons
-    return tuple(replace(one, message=_naming_claims(book, pod, one.message)) for one in reasons)
-
-
-def _naming_claims(book: VolumeBook, pod: Pod, message: str) -> str:
+    names = {}
     for entry in volume_claims(pod):
-        title, held = volume_title(entry.volume), book.hold_of(entry.key).volumes
-        names = ", ".join((f"PVC {entry.key.name}", *(f"PV {name}" for name in held)))
-        message = message.replace(title, f"{title} ({names})")
-    return message
+        held = "".join(f", PV {name}" for name in book.hold_of(entry.key).volumes)
+        names[entry.volume] = f" (PVC {entry.key.name}{held})"
+    return tuple(replace(one, message=_worded(one.facts.volumes, names) or one.message) for one in reasons)
+
+
+def _worded(parts: tuple[tuple[str, str], ...], names: dict[str, str]) -> str:
+    message = "".join(text + (volume and volume_title(volume) + names.get(volume, "")) for text, volume in parts)
+    return " ".join(message.split())
 
 
 def _claim_refusal(book: VolumeBook, pod: Pod, entry: PodVolumeClaim) -> Refusal | None:

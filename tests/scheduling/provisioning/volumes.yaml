@@ -31,7 +31,10 @@
   pvcs: *bound
   pods: {p: {volumes: [a, b]}, q: {volumes: [c]}}
   refuses:
-    p: [no one node can have all volumes, zone In z1, zone In z2]
+    p:
+      - 'no one node can have all volumes: volume "a" (PVC a, PV a) needs '
+      - 'zone In z1, volume "b" (PVC b, PV b) needs '
+      - zone In z2
     q: ["didn't match PersistentVolume's node affinity", hostname In gone]
 
 - name: a static volume is planned for one pod only, in later plans too

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.basics.requirements import FORMER_NAMES
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
@@ -11,7 +11,7 @@ from dra_scheduling.model.node_selectors import NodeSelectorRequirement
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.volumes.book import VolumeBook
-from dra_scheduling.volumes.pod_volumes import volume_refusal, volume_title
+from dra_scheduling.volumes.pod_volumes import conflict
 from dra_scheduling.volumes.topology import ZONE_LABELS, Labels, zone_labels
 
 
@@ -24,9 +24,8 @@ class ZoneLabel(NamedTuple):
     @property
     def refusal(self) -> Refusal:
         """The refusal of nodes elsewhere."""
-        where = f"{self.required.key} {' or '.join(self.required.values)}"
-        message = f"node(s) had no available volume zone: {volume_title(self.volume)} is in {where}"
-        return volume_refusal("VolumeZoneConflict", message, ClusterEvent.NODE)
+        where = f" is in {self.required.key} {' or '.join(self.required.values)}"
+        return conflict("VolumeZoneConflict", ("node(s) had no available volume zone: ", self.volume), end=where)
 
 
 class VolumeZone(Rule[list[ZoneLabel]]):
