@@ -1,6 +1,6 @@
 """Deprecated methods and classes of the loop, which only old programs use."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from dra_deprecated.old_members import OldAttribute, warn
@@ -43,6 +43,11 @@ class OldSchedulingQueue:
     take_waiting = OldAttribute("pop_these")
     unseat = OldAttribute("leave_set")
     withdraw = OldAttribute("delete")
+
+    def arrived_by(self: Any, time: float) -> Iterator[Pod]:
+        """Yield the pods that have been pending since then."""
+        warn("SchedulingQueue", "arrived_by", "lines")
+        return (entry.pod for entry in self._entries.values() if entry.arrived <= time)
 
     def is_current(self: Any, ticket: int, uid: str) -> bool:
         """Whether the pod is still in the state for which it got the ticket."""

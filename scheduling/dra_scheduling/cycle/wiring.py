@@ -119,7 +119,7 @@ class Wiring:
             self.evictions,
             self.holds.end_outdated,
             self.timed_step,
-            lambda time: pods.queue.arrived_by(time, cluster.jobs.job_of, MOST_RIVALS),
+            lambda time: pods.queue.lines().first_jobs(time, lambda pod: cluster.jobs.job_of(pod).key, MOST_RIVALS),
         )
         if warm:
             preemption.occupants = warm.occupants

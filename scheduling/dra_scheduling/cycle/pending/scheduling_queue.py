@@ -6,11 +6,10 @@ that change state. Pods with a seat among equal jobs (`sets`) are woken by `equa
 Times are seconds on one clock of the caller's, which is passed in.
 """
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from math import inf
-from operator import attrgetter
 
 import msgspec
 
@@ -22,11 +21,11 @@ from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.old_methods import OldSchedulingQueue
 from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey, SortKey
+from dra_scheduling.cycle.pending.tenant_lines import TenantLines
 from dra_scheduling.cycle.pending.tenant_rate_limit import TenantRateLimiter
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSets
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.fit.plugins.other_schedulers import is_yielding
-from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.membership import named_membership
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.jobs.run_time_annotations import time_terms
@@ -79,6 +78,7 @@ class SchedulingQueue(OldSchedulingQueue):
         self._by_node_claim: dict[str, dict[str, None]] = {}
         self._counts = dict.fromkeys(EntryState, 0)
         self._tickets = 0
+        self._lines: TenantLines | None = None
         self.ready_by_queue: dict[str, JobHeap] = {}
         self.delayed_by_queue: dict[str, JobHeap] = {}
         """`JobOrder` sorts the drained pods into these two. A pod leaves its heap when its state changes."""
@@ -129,21 +129,10 @@ class SchedulingQueue(OldSchedulingQueue):
         entry = self._entries.get(uid)
         return None if entry is None else entry.state
 
-    def arrived_by(self, time: float, job_of: Callable[[Pod], Job] | None = None, jobs: int = 0) -> Iterator[Pod]:
-        """Yield the pods that have been pending since then; with `job_of`, only those of each tenant's first `jobs`."""
-        lines = defaultdict[str, list[QueueEntry]](list)
-        for entry in self._entries.values():
-            if entry.arrived <= time:
-                lines[entry.tenant].append(entry)
-        for tenant, line in lines.items():
-            line.sort(key=attrgetter("pod.metadata.creation_timestamp", "pod.metadata.namespace", "pod.metadata.name"))
-            seen: set[JobKey] = set()
-            for entry in sorted(line, key=attrgetter("priority"), reverse=True):
-                if job_of and tenant:
-                    seen.add(job_of(entry.pod).key)
-                if len(seen) > jobs:
-                    break
-                yield entry.pod
+    def lines(self) -> TenantLines:
+        """Return the pods in the order of their tenants. A queue that is never asked keeps no such index."""
+        self._lines = self._lines or TenantLines(self._entries)
+        return self._lines
 
     def pods_of(self, uids: Iterable[str]) -> list[Pod]:
         """Return those of the pods that are in the queue."""
@@ -175,6 +164,8 @@ class SchedulingQueue(OldSchedulingQueue):
             self.rate_limiter.count(entry.tenant, -1)
             self.rate_limiter.count(tenant, 1)
         entry.tenant, entry.priority = tenant, priority
+        if self._lines:
+            self._lines.update(entry.uid)
 
     def admit_limited(self, now: float) -> list[QueueEntry]:
         """Make the rate-limited pods ready whose time has come, and return them."""
@@ -231,6 +222,8 @@ class SchedulingQueue(OldSchedulingQueue):
             self._leave(entry)
             self.tried_in_round.discard(uid)
             del self.sitting_out[uid]
+            if self._lines:
+                self._lines.update(uid)
             self._counts[entry.state] -= 1
             self.rate_limiter.count(entry.tenant, -1)
 
