@@ -234,6 +234,12 @@ class Cluster:
             self.charges.book()
         return self._handlers(kind).remove(key) | self.charges.observed(kind)
 
+    def add_by_trial(self, value: Pod | ResourceClaim) -> None:
+        """Let a new pending pod or unallocated claim exist until the open statement is rolled back."""
+        # Not `remove`: it reads the charges, and would find a rollback half done.
+        self.journal.note(partial(self._handlers(type(value)).remove, value.key))
+        self._handlers(type(value)).apply(value)
+
     def _handlers_of(self, kind: type[Any]) -> _Handlers:
         """Return the first row of the table that has the kind."""
         table: dict[type | UnionType, _Handlers] = {

@@ -57,7 +57,7 @@ def found_place(cluster: Cluster, job: Job, pod: Pod) -> Hold | None:
 
 
 def standing_in(cluster: Cluster, lost: Iterable[Pod]) -> AbstractContextManager[list[Pod]]:
-    """Let a pending pod like each of these be in the cluster within the block, and yield them."""
+    """Let a pending pod like each of these exist in a statement around the block, and yield them."""
     return applied(cluster, [with_claims(cluster, _replacement_of(pod)) for pod in lost])
 
 

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 from msgspec.structs import replace
 
@@ -75,21 +75,22 @@ def stand_ins_of(cluster: Cluster, job: Job) -> list[StandIn]:
 def standing_in(cluster: Cluster, pending: Iterable[Pod]) -> Iterator[None]:
     """Let the stand-ins of these pods' groups exist within the block, in a cluster that no loop keeps."""
     jobs = {job.key: job for pod in pending if (job := cluster.jobs.get(cluster.jobs.job_of(pod).key))}
-    with applied(cluster, [one for job in jobs.values() for one in stand_ins_of(cluster, job)]):
+    with ExitStack() as undo:
+        for value in [value for job in jobs.values() for one in stand_ins_of(cluster, job) for value in one.objects]:
+            cluster.apply(value)
+            undo.callback(cluster.remove, type(value), value.key)
         yield
 
 
 @contextmanager
 def applied(cluster: Cluster, stand_ins: Sequence[StandIn]) -> Iterator[list[Pod]]:
-    """Let the stand-ins and their claims exist within the block, and yield their pods."""
-    objects = [value for one in stand_ins for value in one.objects]
-    for value in objects:
-        cluster.apply(value)
-    try:
+    """Let the stand-ins and their claims exist in a statement around the block, and yield their pods."""
+    with cluster.statement():
+        for value in (value for one in stand_ins for value in one.objects):
+            cluster.add_by_trial(value)
         yield [one.pod for one in stand_ins]
-    finally:
-        for value in reversed(objects):
-            cluster.remove(type(value), value.key)
+    # Otherwise the next event would take the undone charges for released ones, and wake pods.
+    cluster.charges.book()
 
 
 def active_members(cluster: Cluster, job: Job) -> list[Pod]:

@@ -4,11 +4,12 @@ from msgspec.structs import replace
 
 from dra_cases.gpu_clusters import cluster_of, cluster_with, gpus, objects_of
 from dra_scheduling.basics.refusals import ClusterEvent
-from dra_scheduling.gangs.lost_places import left_place
+from dra_scheduling.gangs.lost_places import left_place, standing_in
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read, write
 
 EMPTY = {"nodes": {"n": {"gpus": 2, "cpu": 4}}, "quotas": {"default-queue": 2}}
@@ -63,3 +64,19 @@ def test_a_huge_pod_keeps_no_other_hold_from_being_stored():
     huge = replace(hold, id="a", pod=replace(hold.pod, spec=replace(hold.pod.spec, node_selector=selector)))
     cluster.holds.put(huge, Hold(kind=COOLDOWN, id="z", node="n", until=30.0))
     assert [one.id for one in cluster.stored_holds.hold_set("n").spec.holds] == ["z", "p"]
+
+
+def test_the_trial_of_a_stand_in_leaves_no_demand_and_no_change():
+    cluster, hold = held()
+    before = taken(cluster), dict(cluster.charges.requested("default-queue")), cluster.changes.mark()
+
+    with standing_in(cluster, [replace(hold.pod, spec=replace(hold.pod.spec, resource_claims=()))]) as pods:
+        assert list(cluster.pending()) == pods
+        assert cluster.charges.requested("default-queue") != before[1]
+        cluster.holds.lift([hold])
+        cluster.assume(Assignment(pod=pods[0], node="n"))
+        assert taken(cluster) != before[0]
+
+    assert cluster.charges.observed(Pod) == ClusterEvent.NOTHING
+    assert not cluster.pending()
+    assert (taken(cluster), cluster.charges.requested("default-queue"), cluster.changes.mark()) == before

@@ -12,6 +12,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import allocate, by_steps
+from dra_scheduling.gangs.lost_places import standing_in
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -111,6 +112,11 @@ def _place(cluster: Cluster, _: Statement, number: int) -> None:
     allocate_each(cluster, one_of(cluster.pending(), number))
 
 
+def _stand_in(cluster: Cluster, _: Statement, number: int) -> None:
+    with standing_in(cluster, one_of(_pods(cluster), number)) as pods:
+        allocate_each(cluster, pods)
+
+
 def _forget(cluster: Cluster, _: Statement, number: int) -> None:
     for pod in one_of(_pods(cluster), number):
         cluster.forget(pod.metadata.uid)
@@ -140,6 +146,7 @@ OPERATIONS: dict[str, Callable[[Cluster, Statement, int], None]] = {
     "close": _close,
     "evaluate": _evaluate,
     "place": _place,
+    "stand in": _stand_in,
     "forget": _forget,
     "plan": _plan,
 }

@@ -29,7 +29,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.collisions import Collisions
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.allocate import other_members
-from dra_scheduling.cycle.holds.lent_holds import lent_by_trial, passing_reservations, places_for
+from dra_scheduling.cycle.holds.lent_holds import passing_reservations, places_for
 from dra_scheduling.cycle.nodes.gang_batches import node_holds
 from dra_scheduling.cycle.status.fault_messages import faults_text
 from dra_scheduling.fit.pod_class import PodClass
@@ -213,12 +213,14 @@ def _in_its_attempt(
 ) -> Explanation:
     """Return what nodes and job say while all that is held or promised for the pod is free."""
     cluster = kept.cluster
-    has_promise = cluster.placements.promise_of(pod.metadata.uid) is not None
     holds = hold_rows(cluster, pod)
     pods = (pod, *other_members(cluster, pod)) if cluster.holds else (pod,)
     lent = places_for(cluster, pods).values()
-    with lent_by_trial(cluster, pods if holds else ()), passing_reservations(cluster, pods, lent):
-        with cluster.without_nomination(pod) if has_promise else nullcontext():
+    with cluster.statement() if lent and holds else nullcontext(), passing_reservations(cluster, pods, lent):
+        if lent and holds:
+            cluster.holds.lift(lent)
+            cluster.reservations.rank_anew()
+        with cluster.without_nomination(pod) if cluster.placements.promise_of(pod.metadata.uid) else nullcontext():
             explanation = _of_nodes(kept, pod, is_scored=is_scored)
         job = None if eviction is None else explain_job(kept, pod, eviction, time)
     return replace(explanation, holds=holds, job=job)

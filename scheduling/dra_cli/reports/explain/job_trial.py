@@ -1,10 +1,10 @@
 """Finds out whether a whole job would start after a change, by the scheduler's own placement.
 
-The changed objects are applied to the cluster and taken back, as stand-ins are, so no loop may keep that cluster.
+No statement can undo an edit of a node or Queue. Edits are applied and taken back, so no loop may keep the cluster.
 """
 
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import cached_property
 from typing import NamedTuple
 
@@ -115,14 +115,11 @@ class JobTrial:
 
     @contextmanager
     def _edited(self, edits: Sequence[Edit]) -> Iterator[None]:
-        cluster = self.cluster
-        try:
-            for one in edits:
-                cluster.apply(one.after)
-            yield
-        finally:
-            for before, after in reversed(edits):
+        with ExitStack() as undo:
+            for before, after in edits:
                 if before is None:
-                    cluster.remove(type(after), key_of(after))
+                    undo.callback(self.cluster.remove, type(after), key_of(after))
                 else:
-                    cluster.apply(before)
+                    undo.callback(self.cluster.apply, before)
+                self.cluster.apply(after)
+            yield

@@ -13,6 +13,7 @@ from contextlib import AbstractContextManager, contextmanager
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of, only_devices
@@ -74,13 +75,11 @@ class SpareTrial:
     def holds_at(self, places: Iterable[Assignment], awaited: Iterable[str]) -> list[Hold]:
         """Return the members' holds at these places, which the pods with the `awaited` UIDs have to leave."""
         others = tuple(sorted(uid for uid in awaited if STAND_IN + uid not in self._holds))
-        at = self._cluster.placements
+        leaving = filter(None, map(self._cluster.placements.pod_with, others))
         found = [self._moved(self._holds[one.pod.metadata.uid], one) for one in places]
         first_on = {one.node: one.key for one in reversed(found)}
-        by_hold: dict[object, list[str]] = {}
-        for pod in filter(None, map(at.pod_with, others)):
-            by_hold.setdefault(first_on.get(pod.spec.node_name, found[0].key), []).append(pod.metadata.uid)
-        return [replace(one, awaited=tuple(by_hold.get(one.key, ()))) for one in found]
+        by_hold = grouped_by(leaving, lambda pod: first_on.get(pod.spec.node_name, found[0].key))
+        return [replace(one, awaited=tuple(pod.metadata.uid for pod in by_hold.get(one.key, ()))) for one in found]
 
     def _moved(self, hold: Hold, place: Assignment) -> Hold:
         devices = only_devices(allocations_of(place))
@@ -103,7 +102,7 @@ def spare_trial(cluster: Cluster, job: Job, holds: Sequence[Hold], now: float) -
         for one in holds
         if one.pod
     ]
-    with standing_in(cluster, lost) as pods, cluster.statement():
+    with standing_in(cluster, lost) as pods:
         cluster.holds.lift(holds)
         yield SpareTrial(cluster, job, holds, pods)
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, S
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of, controller_of
@@ -69,10 +69,7 @@ def _match(pods: Sequence[_Place], held: Sequence[tuple[_Place, Hold]], found: d
         if len(found) in {len(pods), len(held)}:
             return
         taken = {one.key for one in found.values()}
-        free: dict[Hashable, list[Hold]] = {}
-        for place, one in reversed(held):
-            if one.key not in taken:
-                free.setdefault(match_key(place), []).append(one)
+        free = grouped((match_key(place), one) for place, one in reversed(held) if one.key not in taken)
         for place in pods:
             if place.pod.metadata.uid not in found and (alike := free.get(match_key(place))):
                 found[place.pod.metadata.uid] = alike.pop()
