@@ -108,7 +108,8 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
         self, group: BindGroup, is_in_term: Callable[[], bool] = lambda: True, ended: Ended[Pod] | None = None
     ) -> None:
         """Write the decisions down soon, as long as `is_in_term` holds: all of them, or none stays."""
-        writes = _GroupWrites(len(group.members), ended or self.reports.ended, is_in_term)
+        ended = ended or self._unless_superseded(group.members, self.reports.ended)
+        writes = _GroupWrites(len(group.members), ended, is_in_term)
         for member in group.members:
             self._waiting.put_nowait(partial(self._write_member, member, writes))
 
@@ -158,7 +159,7 @@ class BindRequestWriter(QueuedWriter, OldBindRequestWriter):
 
     async def write(self, assignment: Assignment) -> None:
         """Write one decision down and report how it ended."""
-        await self._write_member(assignment, _GroupWrites(1, self.reports.ended))
+        await self._write_member(assignment, _GroupWrites(1, self._unless_superseded([assignment], self.reports.ended)))
 
     @asynccontextmanager
     async def _turn(self, pod: ObjectKey, stored: StoredRequest) -> AsyncIterator[Slot]:
