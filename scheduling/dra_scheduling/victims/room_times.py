@@ -17,7 +17,6 @@ from dra_scheduling.jobs.run_times import end_of, endless_from, run_time_of, sta
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.occupants import Occupant, Occupants
-from dra_scheduling.victims.old_room_times import OldRoomTimes
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.search.bounds import DemandRooms
 from dra_scheduling.victims.search.trials import Trials
@@ -83,7 +82,7 @@ class FreeRoom(NamedTuple):
         return max((one.time for some in self.awaited.values() for one in some), default=-inf)
 
 
-class RoomTimes(OldRoomTimes):
+class RoomTimes:
     """The answers for one job at one time. What is found out about a node is kept until it changes."""
 
     def __init__(
@@ -111,6 +110,7 @@ class RoomTimes(OldRoomTimes):
         self._special = self._own.union(*members, (cluster.placements.node_of(driver.key),) if driver else ())
         self._job = job.key, since
         self._victims: frozenset[str] = frozenset()
+        self._reclaims = True
         self._aged: set[str] = set()
         """The nodes with old pods, whose ends depend on how long the job has waited."""
         self._kept: dict[str, _KeptSlots] = occupants.table((RoomSlot, demand, staying))
@@ -139,6 +139,12 @@ class RoomTimes(OldRoomTimes):
         self._special |= {one.node for one in map(self._occupants.by_uid.get, victims) if one}
         self._victims, self._slots, self._kept_for_job = victims, {}, {}
         return True
+
+    def assume_no_reclaim(self) -> bool:
+        """Count the borrowers of other queues as gone no longer; return whether they were."""
+        did, self._reclaims = self._reclaims, False
+        self._slots, self._kept_for_job = {}, {}
+        return did
 
     def slots(self) -> Mapping[str, Sequence[RoomSlot]]:
         """Return, by node, when it has room for the job's first, second ... pod. Counting errs towards early."""
@@ -246,6 +252,7 @@ class RoomTimes(OldRoomTimes):
         reserved = self._cluster.reservations
         terms = reserved.terms.get(self._preemptor.job.key)
         is_exempt = one.hold is not None or one.is_leaving or one.attributes.is_infrastructure
+        is_exempt |= not self._reclaims and one.job.queue != self._preemptor.job.queue
         time, end = inf if terms is None or is_exempt else reserved.evictable_from(one.pod, terms), self._end(one)
         return PodEnd(time, one, self.now) if time < end.time else end
 

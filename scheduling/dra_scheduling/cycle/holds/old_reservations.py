@@ -1,6 +1,6 @@
 """The functions and values of reservations as release 0.12.9 offered them."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from msgspec.structs import force_setattr, replace
@@ -17,10 +17,12 @@ from dra_scheduling.cycle.holds.reservation_record import (
     ReservationState,
 )
 from dra_scheduling.cycle.holds.room_choice import ClaimChoice, NoRoom
+from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.model.crds.holds import ReservedCeiling, ReservedPool
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.room_times import FreeRoom, PodEnd
+from dra_scheduling.wire import read_as
 
 
 def pod_without_borrowing(
@@ -60,6 +62,15 @@ class ReservingJob(ReservationRecord, frozen=True, kw_only=True):
             force_setattr(self, "state", states[self.is_refused] if self.lends else ReservationState.NOT_LENDING)
 
 
+def with_named_states(state: SchedulerState, written: Mapping[str, Any]) -> SchedulerState:
+    """Return a snapshot in which the flags of an earlier release's records have become their states."""
+    if not state.reserve.jobs:
+        return state
+    pairs = zip(state.reserve.jobs, written["reserve"]["jobs"], strict=True)
+    jobs = tuple(replace(record, state=read_as(ReservingJob, old).state) for record, old in pairs)
+    return replace(state, reserve=replace(state.reserve, jobs=jobs))
+
+
 class KeptRoom(NamedTuple):
     """What a job reserves: `room` on nodes, and room below `ceilings` once the `awaited` pods have ended."""
 
@@ -88,7 +99,7 @@ class RoomChoice(ClaimChoice):
     def with_later_place(self, found: Any, first: RefusedPod, overdue: OverduePods) -> Any:  # noqa: ANN401  likewise
         """Count on the victims and the quota by which the job gets room sooner."""
         if isinstance(found, KeptRoom):
-            quota = QuotaClaim(found.ceilings, found.awaited, found.is_in_quota)
+            quota = QuotaClaim(found.ceilings, found.awaited, found.is_in_quota, found.is_quota_first)
             nodes = found.room if found.has_nodes else NO_NODES
             found = JobClaims(quota, nodes, found.node_pools, found.room, found.may_launch)
         return _as_kept_room(super().with_later_place(found, first, overdue))
@@ -99,4 +110,4 @@ def _as_kept_room(found: JobClaims | NoRoom) -> KeptRoom | NoRoom:
         return found
     quota = found.quota
     kept = KeptRoom(found.fit, quota.ceilings, quota.awaited, found.nodes is not NO_NODES, quota.is_in_quota)
-    return kept._replace(may_launch=found.may_launch, node_pools=found.node_pools)
+    return kept._replace(is_quota_first=quota.is_first, may_launch=found.may_launch, node_pools=found.node_pools)

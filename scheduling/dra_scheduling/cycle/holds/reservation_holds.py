@@ -12,6 +12,7 @@ from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.holds.reservation_record import NO_NODES, JobClaims, ReservationRecord, ReservationState
+from dra_scheduling.fit.plugins.reservation import amount_left_over
 from dra_scheduling.fit.reserved_devices import devices_of
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.crds.holds import (
@@ -25,7 +26,7 @@ from dra_scheduling.model.crds.holds import (
     whole_amounts,
 )
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.state.node_state import charge_of
+from dra_scheduling.state.node_state import NodeState, charge_of
 from dra_scheduling.victims.actions import ineligible
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.room_times import FreeRoom, PodEnd
@@ -79,7 +80,7 @@ def _store_quota(cluster: Cluster, record: ReservationRecord, claims: JobClaims,
     awaited = tuple(sorted(end.occupant.uid for end in claim.awaited))
     old = before.quota.awaited if before and before.quota else ()
     quota = ReservedQuota(
-        terms=terms,
+        terms=lent_until_end_of(terms, claim.awaited) if claim.is_first else terms,
         # The end of a pod is not worth a write.
         awaited=old if tuple(filter(cluster.placements.takes_room, old)) == awaited else awaited,
         ceilings=claim.ceilings,
@@ -129,6 +130,14 @@ def _taken_by(assignments: Sequence[Assignment], terms: ReservationTerms) -> Res
         has_ports=any(one.ports for one in charges),
         devices=devices_of(found for one in assignments for found in allocations_of(one)),
     )
+
+
+def is_in_the_way(placed: Assignment, room: ReservedRoom, node: NodeState) -> bool:
+    """Whether a pod that the node counts already may have taken some of the reserved room."""
+    taken = _taken_by((placed,), room.terms)
+    if room.is_emptied or (room.has_ports and taken.has_ports) or not set(room.pools).isdisjoint(taken.pools):
+        return True
+    return any(amount_left_over(name, room, node) < 0 for name in taken.amounts)
 
 
 def is_more_open(terms: ReservationTerms, before: ReservationTerms) -> bool:

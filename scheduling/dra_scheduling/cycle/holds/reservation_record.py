@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_scheduling.cycle.holds.old_record_flags import OldRecordFlags
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import ReservedCeiling, ReservedPool
@@ -32,7 +33,7 @@ class ReservationState(Enum):
         return ReservationState.TAKING_BACK if must_evict else ReservationState.LENDING
 
 
-class ReservationRecord(Value, frozen=True, kw_only=True):
+class ReservationRecord(Value, OldRecordFlags, frozen=True, kw_only=True):
     """The state of a job's reservation. Its claims are in the book of holds. `pod` is the UID of the reviewed pod."""
 
     job: JobKey
@@ -57,6 +58,8 @@ class QuotaClaim(NamedTuple):
     awaited: Sequence[PodEnd]
     is_in_quota: bool = False
     """As in `ReservationTerms`."""
+    is_first: bool = False
+    """Whether the job will start once its quota is free, which is therefore lent only until then."""
 
 
 class JobClaims(NamedTuple):

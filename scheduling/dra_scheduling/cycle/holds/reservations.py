@@ -17,7 +17,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod, ReviewOrder, was_refused
-from dra_scheduling.cycle.holds.reservation_holds import store_claims
+from dra_scheduling.cycle.holds.reservation_holds import is_in_the_way, store_claims
 from dra_scheduling.cycle.holds.reservation_record import JobClaims, ReservationRecord, ReservationState
 from dra_scheduling.cycle.holds.room_choice import ClaimChoice, NoRoom, RoomMeans, is_tried
 from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
@@ -96,8 +96,8 @@ class Reservations(LoopPart):
         eviction: EvictionSettings = _NO_EVICTION,
         removes_nodes: bool = False,
     ) -> None:
-        """`outdate_plans` is not called. It is None if no nodes are made."""
-        self._is_starting = state.is_starting
+        """`outdate_plans` has refused pods planned for again. It is None if no nodes are made."""
+        self._outdate_plans, self._is_starting = outdate_plans, state.is_starting
         self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
         self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
         self._overdue, self._reserved.wait_seconds = OverduePods(cluster, seconds, state.refused), seconds
@@ -287,16 +287,21 @@ class Reservations(LoopPart):
             self._jobs[key], self._due = ReservationRecord(job=key, pod="", progress=now, passers=passers), 0.0
 
     def _placed(self, placed: Assignment, now: float) -> None:
-        """Follow a pod that takes reserved room."""
+        """Follow a pod that takes reserved room, or the quota with which a job would take lent room back."""
         hold, pod, job = self._reserved.on(placed.node), placed.pod, self._cluster.jobs.job_of(placed.pod)
+        if any(terms.may_reclaim and terms.queue == job.queue for terms in self._reserved.terms.values()):
+            self._due = 0.0
         if hold and (room := hold.reservation) and (record := self._jobs.get(JobKey(*hold.beneficiary))):
             if not room.devices.keys().isdisjoint(devices_of(allocations_of(placed))):
                 self._jobs[record.job] = replace(record, counted={})
-            self._count_pass(record.job, pod, room.terms, now)
+            if is_in_the_way(placed, room, self._cluster.nodes[placed.node]):
+                self._count_pass(record.job, pod, room.terms, now)
         for key, hold in self._reserved.quotas.items():
             is_only_claim = key in self._jobs and not self._book.has_kind_for(key, RESERVATION)
             if is_only_claim and hold.quota and hold.quota.terms.queue == job.queue:
-                self._count_pass(JobKey(*key), pod, hold.quota.terms, now)
+                charged = self._cluster.charges.held_by((pod,))
+                if hold.node_pools or any(charged.get(one.resource) for one in hold.quota.ceilings):
+                    self._count_pass(JobKey(*key), pod, hold.quota.terms, now)
 
     def _count_pass(self, key: JobKey, pod: Pod, terms: ReservationTerms, now: float) -> None:
         """Record a placed pod that delays the job. A burst of higher priorities, such as a gang, counts once."""
@@ -463,7 +468,7 @@ class Reservations(LoopPart):
         """Store the claims and the job's next state, and give the job an attempt if that can change its outcome."""
         key, now, nodes = preemptor.job.key, current.now, claims.nodes.pods
         self._end({JobKey(*hold.beneficiary) for hold in map(self._reserved.on, nodes) if hold} - {key})
-        last = self._jobs.get(key)
+        last, former = self._jobs.get(key), self._reserved.terms.get(key)
         stays = last is not None and nodes.keys() == {hold.node for hold in self._reserved.holds_of(key)}
         is_short = 0 < sum(nodes.values()) < preemptor.count
         before = last.state if last else ReservationState.LENDING
@@ -477,7 +482,12 @@ class Reservations(LoopPart):
             passers=last.passers if last else (),
         )
         terms = store_claims(self._cluster, preemptor, record, claims, now)
-        if not stays or (before, record.state) == (ReservationState.LENDING, ReservationState.TAKING_BACK):
+        lacks_only_launch = is_short and claims.nodes.time == -inf and former != terms
+        if lacks_only_launch and self._outdate_plans:
+            # A plan's refusal is kept however much room comes free.
+            self._outdate_plans(ClusterEvent.SUPPLY)
+        begins_to_take_back = (before, record.state) == (ReservationState.LENDING, ReservationState.TAKING_BACK)
+        if not stays or lacks_only_launch or begins_to_take_back:
             self._queue.retry(preemptor.pods[:1], now)
         again = max(terms.lent_until or now, now) + OVERDUE_SECONDS + 1
         self._keep(key, current, min(again, self._lapses_at(record, first)))

@@ -16,7 +16,7 @@ from dra_scheduling.cycle.holds.overdue_jobs import OverduePods, RefusedPod
 from dra_scheduling.cycle.holds.pool_room import PoolRoom, RoomAndLimits
 from dra_scheduling.cycle.holds.reservation_record import JobClaims, QuotaClaim, ReservationRecord
 from dra_scheduling.fit.backfill import BRIEF_SECONDS
-from dra_scheduling.model.crds.holds import ReservedCeiling
+from dra_scheduling.model.crds.holds import ReservedCeiling, whole_amounts
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.quota_times import QuotaTimes
@@ -83,7 +83,8 @@ class ClaimChoice:
         self._closed, self._earlier, self._counted = closed, earlier, self._times.counted(closed)
         if self._needed is None:
             return NoRoom.OVER_LIMIT
-        if self._limits.is_behind(earlier):
+        is_kept = any(one.is_quota and one.queue == self._job.queue for one in earlier)
+        if (self._quota if is_kept else self._limits).is_behind(earlier):
             return NoRoom.LIMIT_TAKEN
         return NoRoom.NODES_TAKEN if not self._counted and closed and self._times.counted() else None
 
@@ -109,9 +110,20 @@ class ClaimChoice:
         may_lend = along is not None and any(room.pods.values())
         if may_lend and self._job.key in self._reserved.quotas and self._times.assume_reserved(room.pods):
             return NoRoom.COUNT_AGAIN
+        if self._lacks_quota_for(room) and self._times.assume_no_reclaim():
+            return NoRoom.COUNT_AGAIN
         awaited = (self._needed or ()) if along is None else along
         quota = self._with_quota(QuotaClaim(limits.reserved(self._earlier), awaited), room)
         return JobClaims(quota, fit=room) if along is None else JobClaims(quota, room, found.node_pools, fit=room)
+
+    def _lacks_quota_for(self, room: FreeRoom) -> bool:
+        """Whether the room counts on a reclaim, but no longer awaits the pods whose end gives the right to it."""
+        terms, queue = self._reserved.terms.get(self._job.key), self._job.queue
+        reclaims = any(one.time == -inf and one.occupant.job.queue != queue for one in room.ends)
+        if not (reclaims and terms and terms.may_reclaim):
+            return False
+        own = [one.occupant.pod for one in room.ends if one.occupant.job.queue == queue]
+        return not self._reserved.fits_quota(queue, whole_amounts(terms.demand), own)
 
     def _only_quota(self) -> JobClaims | NoRoom:
         """Return the room in its queues for a job that gets new nodes, if it lacks that room or has waited for it."""
@@ -135,7 +147,7 @@ class ClaimChoice:
             overdue.note_place(first.uid, place := self._tried(ending), self._now)
             if self._times.assume_evicted(place.victims if place else ()):
                 return NoRoom.COUNT_AGAIN
-        return self._with_quota_first(found) if place and place.nodes and place.needs_quota else found
+        return self._with_quota_first(found, place) if place and place.nodes and place.needs_quota else found
 
     def _in_the_way(self, found: JobClaims | NoRoom, first: RefusedPod) -> list[PodEnd] | None:
         """Return the pods to try the job without: those that have passed it and end soon, and those in its quota."""
@@ -169,12 +181,14 @@ class ClaimChoice:
             return None
         return place if place.victims or any(node in self._closed for node in place.nodes) else None
 
-    def _with_quota_first(self, found: JobClaims | NoRoom) -> JobClaims | NoRoom:
+    def _with_quota_first(self, found: JobClaims | NoRoom, place: LaterPlace) -> JobClaims | NoRoom:
         """Return the claims with the quota that gives the job the right to its later place."""
         if (quota := self._quota_claim()) is None:
             return found
         claims = found if isinstance(found, JobClaims) else JobClaims(quota)
-        quota = quota._replace(is_in_quota=claims.quota.is_in_quota)
+        ends = (*(claims.fit.ends if place.victims else ()), *quota.awaited)
+        awaited = list({one.occupant.uid: one for one in ends}.values())
+        quota = QuotaClaim(quota.ceilings, awaited, claims.quota.is_in_quota, is_first=True)
         return claims._replace(quota=quota, may_launch=claims.may_launch or (self._has_pools and self._job.is_gang))
 
     def _quota_claim(self) -> QuotaClaim | None:
@@ -213,8 +227,10 @@ class ClaimChoice:
         is_passed = is_kept or any(one.job.queue != self._job.queue for one in passers)
         if not is_passed or (quota := self._quota_claim()) is None:
             return kept
-        until = max([self._now + BRIEF_SECONDS, *(end.time for end in room.ends if end.time < inf)])
-        return quota._replace(is_in_quota=all(end.time <= until for end in quota.awaited))
+        last = max((end.time for end in room.ends if end.time < inf), default=-inf)
+        awaited = [*quota.awaited, *self._quota.ending_by(last, quota.awaited)]
+        until = max(self._now + BRIEF_SECONDS, last)
+        return QuotaClaim(quota.ceilings, awaited, is_in_quota=all(end.time <= until for end in awaited))
 
 
 keep_old_names(__name__)

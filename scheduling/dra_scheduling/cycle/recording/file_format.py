@@ -18,6 +18,7 @@ from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved, WriteResult
+from dra_scheduling.cycle.holds.old_reservations import with_named_states
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.disruption import Create, Step
@@ -95,7 +96,8 @@ def read_header(line: bytes) -> Header:
         raise InvalidRecordingError(f"expected a recording with format {FORMAT}, got {found.get('format')!r}")
     try:
         settings = read_as(SchedulerSettings, found["settings"])
-        return Header(format=FORMAT, settings=settings, state=read_as(SchedulerState, found["state"]))
+        state = with_named_states(read_as(SchedulerState, found["state"]), found["state"])
+        return Header(format=FORMAT, settings=settings, state=state)
     except (KeyError, ValueError) as error:
         raise InvalidRecordingError(_with_problem("expected settings and state", error)) from error
 

@@ -5,6 +5,7 @@ answers. A pod's class has only the numbers of the reservations that are closed 
 """
 
 from collections.abc import Iterable
+from math import inf
 from typing import NamedTuple
 
 from dra_scheduling.allocation.allocator import survey
@@ -82,7 +83,8 @@ def _conflict(prepared: _Prepared, numbers: list[int], node: str) -> Refusal | N
         return reserved_refusal(hold, room, MAY_PASS)
     if _shares_pool(nodes, need, room, state) and not _has_devices_left(nodes, need, room, state):
         return reserved_refusal(hold, room, MAY_PASS | ClusterEvent.DEVICES)
-    return None if _is_left_over(need, room, state) else reserved_refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
+    fits = all(amount <= amount_left_over(name, room, state) for name, amount in need.node.items() if amount)
+    return None if fits else reserved_refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
 
 
 def _shares_pool(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
@@ -109,14 +111,12 @@ def ledger_for(checks: Iterable[Check], node: str, ledger: Ledger) -> Ledger:
     return ledger
 
 
-def _is_left_over(need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
-    """Whether the node has room for the pod beside the reserving job, once the awaited pods are gone."""
-    awaited = [charge.amounts for uid in room.awaited if (charge := state.charges.get(uid))]
-    return all(
-        state.free.get(name, 0) + sum(one.get(name, 0) for one in awaited) >= room.amounts[name] + amount
-        for name, amount in need.node.items()
-        if amount and name in room.amounts and name in state.offered
-    )
+def amount_left_over(resource: str, room: ReservedRoom, state: NodeState) -> float:
+    """Return what the node has beside the reserving job once the awaited pods are gone; inf if none is reserved."""
+    if resource not in room.amounts or resource not in state.offered:
+        return inf
+    awaited = sum(charge.amounts.get(resource, 0) for uid in room.awaited if (charge := state.charges.get(uid)))
+    return state.free.get(resource, 0) + awaited - room.amounts[resource]
 
 
 def reserved_refusal(hold: Hold, room: ReservedRoom, wake: ClusterEvent) -> Refusal:

@@ -791,3 +791,90 @@ the setting says when a job is overdue and holds up a reclaim of its queue:
   steps:
     - {wait: 2}
     - {add: {pods: {small: {gpus: 2, queue: p}}}, says: {small: large has a higher priority}}
+
+a quota that is kept for a reclaim is lent to a job that ends before it is free:
+  nodes: {a: {gpus: 4}, b: {gpus: 3}}
+  quotas: {q: 4, r: 3}
+  pods:
+    guest: {gpus: 4, runs: a, queue: r, started: 4000000}
+    x: {gpus: 1, runs: b, queue: q, started: 0, limit: 600}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 5}
+    - {add: {pods: {y: {gpus: 1, queue: q, limit: 600}}}, started: {y: b}, wait: 11}
+    - {add: {pods: {short: {gpus: 1, queue: q, limit: 20}}}, started: {short: b}}
+    - {end: [x, y, short], evicts: [guest]}
+
+a quota that gives a sooner place is not lent until the reserved node is free:
+  nodes: {a: {gpus: 4}, b: {gpus: 4}, c: {gpus: 4}}
+  quotas: {q: 4, r: 8}
+  eviction: "off"
+  groups: {g: {min: 2, queue: r}}
+  pods:
+    long: {gpus: 4, runs: b, queue: r, started: 0, limit: 3000}
+    longer: {gpus: 4, runs: c, queue: r, started: 0, limit: 6000}
+    m: {gpus: 4, group: g, count: 2}
+    x: *drip
+  steps:
+    - {wait: 15, reserved: {a: g, b: g}}
+    - {add: {pods: {big: {gpus: 4, queue: q, limit: 60}}}, wait: 5}
+    - *second
+    - {add: {pods: {z: {gpus: 1, queue: q, limit: 60}}}, says: {z: "quota of queue q is reserved for Pod default/big"}}
+    - {end: [x, y], started: {big: a}}
+
+higher priorities that fit beside a job have not passed it:
+  nodes: {a: {gpus: 4}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 4}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1}, c1: &no-gpu {cpu: 1, priority: 5}}}, started: {c1: a}, wait: 20}
+    - {add: {pods: {c2: *no-gpu}}, started: {c2: a}, wait: 20}
+    - {add: {pods: {p1: *vip}}, started: {p1: a}}
+    - {end: [x], reserved: {a: big}}
+    - {end: [p1], started: {big: a}}
+
+nor have those that take nothing of its limit:
+  nodes: {a: {gpus: 8}}
+  quotas: *limited
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, says: {big: room in its queue is reserved}}
+    - {add: {pods: {own: {gpus: 1, queue: q}, c1: &unlimited {cpu: 1, priority: 5, queue: q}}}, started: {c1: a}, wait: 20}
+    - {add: {pods: {c2: *unlimited}}, started: {c2: a}, wait: 20}
+    - {add: {pods: {p1: *queued}}, started: {p1: a}}
+    - {end: [x]}
+    - {end: [p1], started: {big: a}}
+
+a kept quota counts on all pods that end before the nodes are free:
+  nodes: {a: {gpus: 4}, b: {gpus: 3}}
+  quotas: {q: 6, r: 1}
+  pods:
+    x: *drip
+    y: {gpus: 2, runs: b, queue: q, started: 0, limit: 300}
+    big: {gpus: 4, queue: q}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {guest: {gpus: 1, queue: r, limit: 600, selector: *on-a}}}, started: {guest: a}}
+    - {add: {pods: {long: {gpus: 1, queue: q}}}, started: {long: b}}
+    - {end: [x, y, guest], started: {big: a}}
+
+a job behind a kept quota does not reserve free nodes:
+  nodes: {a: {gpus: 4}, b: {gpus: 2}}
+  quotas: {q: 4, r: 1}
+  eviction: "off"
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {guest: {gpus: 1, queue: r, selector: *on-a}}}, started: {guest: a}}
+    - {add: {pods: {next: {gpus: 2, queue: q, selector: {kubernetes.io/hostname: b}}}}, wait: 16}
+    - {add: {pods: {other: {gpus: 1, queue: r}}}, started: {other: b}, reserved: {a: big}}
+
+room is lent no more once the job's queue has used up the quota for taking it back:
+  nodes: {a: {gpus: 4}, b: {gpus: 1}}
+  quotas: {q: 4, r: 0}
+  pods: {x: *drip, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 16, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1, queue: q}}}, started: {own: b}}
+    - {add: {pods: {guest: {gpus: 2, queue: r}}}, says: {guest: reserved for Pod default/big}}
+    - {end: [x], started: {big: a}}

@@ -19,6 +19,7 @@ from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_prechecks import present_class
 from dra_scheduling.cycle.allocate import allocate_job, by_steps, other_members
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_settings import SchedulerSettings
 from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
@@ -460,3 +461,45 @@ def test_a_running_gang_gets_a_node_for_its_lost_member_from_a_reserved_limit():
     assert any(hold.node_pools for hold in world.cluster.holds)
     world.take({"end": ["lost"], "remove": "b", "add": {"pods": {"new": {"cpu": 5, "group": "h"}}}, "wait": 1})
     assert len(world.cluster.inventory.claims) == 1
+
+
+@pytest.mark.parametrize(
+    ("flags", "state"),
+    [
+        ({}, "Lending"),
+        ({"isRefused": False}, "TakingBack"),
+        ({"isRefused": True}, "Refused"),
+        ({"lends": False}, "NotLending"),
+    ],
+)
+def test_an_old_recording_resumes_in_the_state_that_its_flags_stood_for(flags, state):
+    world = Waiting(LONE)
+    world.wait(900)
+    header = json.decode(header_line(world.settings, world.scheduler.state))
+    header["state"]["reserve"]["jobs"][0] |= flags
+    world.resume(read_header(json.encode(header)).state)
+    (record,) = world.scheduler.state.reserve.jobs
+    assert record.state.value == state
+    with pytest.warns(DeprecationWarning, match="use state"):
+        assert (record.lends, record.is_refused) == (flags.get("lends", True), flags.get("isRefused"))
+
+
+def test_a_gang_that_a_plan_has_just_refused_gets_its_new_node_once_its_reserved_one_is_free():
+    members = {"small": {"cpu": 6, "group": "g"}, "large": {"cpu": 6, "group": "g", "selector": {"new": "yes"}}}
+    pods = {"x": {"cpu": 1, "runs": "a", "started": 0, "limit": 60}, **members}
+    supply = {"pools": {"default": {"limits": {"nodes": 1}, "labels": {"new": "yes"}}}, "types": {"t": {}}}
+    world = Waiting({"nodes": {"a": {"cpu": 6}}, "pods": pods, "groups": {"g": {"min": 2}}, **supply})
+    world.wait(910)
+    assert world.reserved == {"a": "g"}
+    world.ends("x")
+    world.wait(20)
+    assert len(world.cluster.inventory.claims) == 1
+
+
+def test_a_review_does_not_count_on_a_reclaim_for_which_the_quota_is_not_free():
+    world = Waiting(CASES["a job goes on lending if it lacks the quota to take the room back sooner"])
+    awaited = []
+    world.cluster.holds.watchers.append(lambda _, hold: awaited.append(hold.reservation.awaited))
+    world.wait(900)
+    world.take({"add": {"pods": {"tiny": {"cpu": 1, "queue": "q", "priority": 5}}}, "wait": 1})
+    assert awaited == [("x",)]
