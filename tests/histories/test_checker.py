@@ -189,6 +189,8 @@ BESIDE_QUOTA = [
     *(*pending("v", queue="a"), *pending("w", gpus=4, queue="a")),
 ]
 QUOTA_KEPT = ev.Stopped(reserved=((ev.IN_QUEUES, ("w0",)), ("n", ("w0",))))
+QUOTA_HELD = ev.Held(QUOTA_KEPT.reserved)
+BESIDE_BORROWED = [*BESIDE_QUOTA, ev.NodeSet("o", 3), *pending("y", gpus=3, queue="b"), ev.Bound("y0", "o")]
 
 # A number is the time of the events after it.
 CASES = {
@@ -329,6 +331,10 @@ CASES = {
     ),
     "its quota is kept for a job that nobody has passed": ("start", [*BESIDE_QUOTA, QUOTA_KEPT]),
     "another queue has passed it": ("", [*BESIDE_QUOTA, reserved("w0"), *running("y", queue="b"), QUOTA_KEPT]),
+    "another queue only borrows elsewhere": ("start", [*BESIDE_BORROWED, QUOTA_HELD, QUOTA_KEPT]),
+    "and that lasts": ("waste", [*BESIDE_BORROWED, QUOTA_HELD, 400, LATER]),
+    "its own queue has passed it as well": ("", [*BESIDE_BORROWED, *running("z", queue="a"), QUOTA_HELD, 400, LATER]),
+    "but it keeps no quota": ("waste", [*BESIDE_BORROWED, *running("z", queue="a"), reserved("w0"), 400, LATER]),
     "it is reserved for nobody": ("leak", [ev.Stopped(reserved=(("n", ()),))]),
     "it fits into no rack": ("", [OTHER_RACK, *pending("v", 3, 2, in_one_rack=True), ev.Stopped()]),
     "it is split over racks": (

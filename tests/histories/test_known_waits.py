@@ -210,3 +210,19 @@ def test_a_waiting_surplus_pod_does_not_make_a_gang_stale_while_its_job_backs_of
     steps = [Step(100, "lose", "n1"), Step(200, "repair", "n1")]
     history, faults = judged(plan(gang, steps=steps, nodes=(ev.NodeSet("n0", 1), ev.NodeSet("n1", 4))))
     assert (faults, [one for _, one in history if isinstance(one, ev.Evicted)]) == ([], [])
+
+
+def test_a_quota_is_rightly_kept_beside_a_service_that_the_job_outranks():
+    wishes = {
+        0: Wish("filler", "Pod", "c", gpus=2, run_time=200),
+        10: Wish("first", "Pod", "a", "high", run_time=850),
+        30: Wish("big", "Pod", "a", "high", gpus=4, run_time=100),
+        80: Wish("web", "Deployment", "a", "low"),
+        100: Wish("passer", "Pod", "b", run_time=850),
+        300: Wish("late", "Pod", "a", "high"),
+    }
+    queues = (ev.QueueSet("a", 4), ev.QueueSet("b", 1), ev.QueueSet("c", 0, reclaim_after=600))
+    case = plan(*wishes.values(), nodes=(NODES[0], ev.NodeSet("n1", 2)), queues=queues)
+    history, faults = judged(case._replace(steps=tuple(Step(time, "submit", one.name) for time, one in wishes.items())))
+    starts = {one.pod: time for time, one in history if isinstance(one, ev.Bound)}
+    assert (faults, starts["big"] < 960, starts["late"] > 900) == ([], True, True)

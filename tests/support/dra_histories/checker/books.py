@@ -58,8 +58,10 @@ class Gang:
     lost_gpus: float = 0
     """The GPUs of the members that it has lost since then."""
     waits_until: float = 0.0
-    has_rivals: bool = False
-    """Whether, while it reserved, another queue borrowed, reserved, or took its nodes. Only then is a quota of use."""
+    was_passed: bool = False
+    """Whether it may keep its quota: another queue took its reserved nodes, or it `was_overtaken` beside a borrower."""
+    was_overtaken: bool = False
+    """Whether a pod of its queue was bound while it waited."""
     has_reserved: bool = False
     lost_room: bool = False
     """Its node was lost, cordoned or tainted while its leader waited for the rest. Never whole, it is not stale."""
@@ -217,12 +219,13 @@ class Books:
 
     def _hold(self, event: ev.Held) -> None:
         self.held = event
-        holders = self.reserving.values()
-        rivals = {one.workload.queue for one in holders}
+        holders = self.reserving
+        rivals = {one.workload.queue for one in holders.values()}
         rivals |= {name for name in self.queues if any(self.used(one) > one.quota for one in self.path(name))}
-        for gang in holders:
+        for node, gang in holders.items():
             gang.has_reserved = True
-            gang.has_rivals |= bool(rivals - {gang.workload.queue})
+            if node.startswith(ev.IN_QUEUES):
+                gang.was_passed |= gang.was_overtaken and bool(rivals - {gang.workload.queue})
 
     def _bind(self, pod: Member, event: ev.Bound) -> None:
         time, reached = pod.gang.emptied
@@ -230,8 +233,10 @@ class Books:
             # To the scheduler the gang has never been without a member.
             pod.gang.reached = reached
         pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
+        for gang in {one.gang for one in self.pods.values() if not one.node} - {pod.gang}:
+            gang.was_overtaken |= gang.workload.queue == pod.gang.workload.queue
         if holder := self.reserving.get(pod.node):
-            holder.has_rivals |= holder.workload.queue != pod.gang.workload.queue
+            holder.was_passed |= holder.workload.queue != pod.gang.workload.queue
 
     @property
     def reserving(self) -> dict[str, Gang]:

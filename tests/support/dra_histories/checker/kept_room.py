@@ -103,7 +103,7 @@ def takes_queue_room(books: Books, ask: Ask, holder: Ask, staying: list[Member])
     if not (is_allowed(books, ask, staying, holder) and is_allowed(books, holder, staying, ask)):
         return True
     queue = books.queues[holder.job.queue]
-    if ask.job.queue != queue.name or not holder.gang.has_rivals:
+    if ask.job.queue != queue.name or not holder.gang.was_passed:
         return False
     endless = [one for one in staying if books.is_endless(one) and not books.outranks(holder.job, one.gang.workload)]
     room = queue.quota - sum(holder.sizes)

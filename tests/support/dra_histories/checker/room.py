@@ -127,7 +127,7 @@ def _may(books: Books, gang: Gang, amount: float, ahead: set[Gang]) -> bool:
         rivals = [one for one in ahead if queue in books.path(one.workload.queue)]
         if books.used(queue) + amount + sum(sum(sizes_of(one)) for one in rivals) > queue.limit:
             return False
-        passed = [one for one in rivals if one.has_rivals and one.workload.queue == gang.workload.queue == queue.name]
+        passed = [one for one in rivals if one.was_passed and one.workload.queue == gang.workload.queue == queue.name]
         if any(0 <= queue.quota - sum(sizes_of(one)) < books.used(queue) + amount for one in passed):
             return False
         reserved = sum(sum(sizes_of(one)) for one in rivals if not books.is_preemptible(one.workload))
