@@ -131,8 +131,8 @@ def cause_of(
     found, unmatched = [one for one in known if one[0] not in _LACKING], [one for one in known if one[0] in _LACKING]
     if unmatched and all(one[0] is not _DEVICES for one in found) and not has_devices():
         text = shortage_text(need, NO_SUCH_DEVICE) if (need := asked(0)) else ""
-        # Brackets say why devices are left out, so the nodes may well have them.
-        explained = [one for one in unmatched if one[2].endswith(")")]
+        # Brackets, or a cause that stands alone, say why devices are left out, so the nodes may well have them.
+        explained = [one for one in unmatched if one[2].endswith(")") or refusals.CUT_TO_CAUSE.match(one[2])]
         if text and not explained and cause is not _NEW_NODE and unmatched[0][0] is _NO_MATCH:
             return _NO_MATCH, text
         found = explained or unmatched

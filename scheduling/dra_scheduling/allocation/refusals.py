@@ -35,7 +35,9 @@ SHOWN = 2
 SHOWN_SELECTOR = 120
 NOTHING_PUBLISHED = "the node has published no ResourceSlices"
 _framed_once = lru_cache(maxsize=1024)(framed)
-_SHORTAGE = re.compile(r": needs? \d+ (matching )?free |: wants all matching|shared counter")
+_CUT = r"^(?:[^:(]+: )?"  # A stored message may be cut to its cause, with or without the subject.
+_SHORTAGE = re.compile(rf": needs? \d+ (matching )?free |: wants all matching|shared counter|{_CUT}\d+ matching dev")
+CUT_TO_CAUSE = re.compile(rf"{_CUT}(selector \d|pool \S+/|devices of ResourceSlice|\d+ devices? left out)")
 _TOO_FEW = re.compile(r"(?:^|: )needs (\d{1,9}) matching free devices?(?: \(at most (\d{1,9}) free)?")
 SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
 REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
@@ -174,7 +176,8 @@ def stored_problem(message: str) -> str:
 
 def stored_device_reason(message: str) -> str:
     """Return `NOT_ENOUGH` for the stored message of any shortage of devices, `NO_MATCH` for that one, else nothing."""
-    return NOT_ENOUGH if _SHORTAGE.search(message) else NO_MATCH if ": no device matches" in message else ""
+    is_unmatched = ": no device matches" in message or CUT_TO_CAUSE.match(message)
+    return NOT_ENOUGH if _SHORTAGE.search(message) else NO_MATCH if is_unmatched else ""
 
 
 def stored_counts(message: str) -> tuple[int, int | None] | None:

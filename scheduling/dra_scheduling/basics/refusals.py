@@ -103,7 +103,7 @@ class ReasonFacts(OldFacts, frozen=True, kw_only=True):
     cause: str = ""
     """The detail that says what to mend. A short text keeps it rather than the message."""
     subject: str = ""
-    """The class, resource, claim or attribute that a short text names before `cause`."""
+    """The NodePool and the class, resource, claim or attribute that a short text names before `cause`."""
     answer: str = ""
     """What a provider has said about a failed launch. It takes the place of `cause`."""
     resource: str = ""

@@ -3,10 +3,12 @@
 from collections.abc import Collection, Sequence
 from itertools import islice
 
+from msgspec.structs import replace
+
 from dra_cli.reports.eviction_rows import SHOWN, VictimChoice, choice_of, choice_text, job_title, spared_table
 from dra_cli.reports.explain.shared_cache import ExplainCache
 from dra_cli.terminal.output import Block, Table
-from dra_scheduling.basics.refusals import in_short
+from dra_scheduling.basics.refusals import Wording, in_short, in_words, one_line
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import no_hints
@@ -136,10 +138,13 @@ def _minimum(group: MemberGroup) -> str:
 
 
 def _verdict(job: Job, tried: JobPlacement, domain: str = "") -> str:
-    """Return the result without the names that the reader has before it: those of the job and of the domain."""
+    """Return the result without what the reader has before it: the job, the domain, classes and selectors."""
     refusal = tried.refusal
     if refusal is not None:
         gang = refusal.gang if isinstance(refusal, Refused) else None
+        if gang and (said := [replace(one, message=in_words(one, Wording.NO_CLASS)) for one in refusal.reasons[1:]]):
+            detail = one_line(tuple(replace(one, asides=()) for one in said), sum(one.nodes for one in said))
+            gang = replace(gang, obstacle=replace(gang.obstacle, detail=detail))
         return gang.without_steps().text(domain, is_job_known=True) if gang else job.key.predicate_of(refusal.message)
     return f"fits on {in_short(sorted({one.node for one in tried.assignments}), SHOWN)}"
 

@@ -115,6 +115,9 @@ def merge(said: Iterable[tuple[RefusalSource, Refusal]]) -> tuple[Refusal, ...]:
 
 def _as_one(who: Sequence[RefusalSource], refusals: Sequence[Refusal]) -> Refusal:
     nearest = nearest_of(refusals)
+    if (facts := nearest.facts).cause:
+        subject = f"{_called([who[refusals.index(nearest)]])}: {facts.subject}".removesuffix(": ")
+        nearest = replace(nearest, facts=replace(facts, subject=subject))
     if nearest.reason == REQUIREMENTS_CONFLICT and len({one.details for one in refusals}) > 1:
         nearest = replace(nearest, details=())
     return framed(replace(nearest, wake=wake_of(refusals)), f"{_called(who)}: ")

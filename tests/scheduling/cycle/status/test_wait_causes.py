@@ -347,3 +347,72 @@ def test_a_cause_that_is_cut_keeps_whose_devices_it_is_about(requests, tmp_path)
 
     assert subject.startswith(CLASS if requests == 1 else "claim ")
     assert cause.startswith(f"{5 - requests} matching devices left out for taints that are not tolerated: aaa")
+
+
+def test_the_verdicts_on_a_gang_do_not_repeat_the_selector_of_a_member_that_fits_nowhere(tmp_path):
+    stuck = sound_job(4, 1, 1, is_gang=False)
+    group = {"minMember": 2, "queue": "team", "topologyConstraint": {"topology": "t", "requiredTopologyLevel": "rack"}}
+    stuck.others.append(manifest(POD_GROUPS.api_version, "PodGroup", "g", spec=group))
+    for name, count in (("leader", 1), ("worker", 5)):
+        request = stuck.request | {"count": count, "selectors": [{"cel": {"expression": 'device.driver != "unusual"'}}]}
+        claim = {"devices": {"requests": [{"name": "gpu", "exactly": request}]}}
+        spec = stuck.spec | {"resourceClaims": [{"name": "gpu", "resourceClaimName": name}]}
+        pod = manifest("v1", "Pod", name, spec=spec)
+        pod["metadata"]["annotations"] = {POD_GROUP_ANNOTATION: "g"}
+        stuck.others += [pod, manifest("resource.k8s.io/v1", "ResourceClaim", name, spec=claim)]
+
+    out = dra("explain", "pod", "leader", "-o", "wide", *in_a_file(stuck, tmp_path)).out
+
+    verdict = 'pod worker: 0/4 nodes fit: on 4: claim "worker" request "gpu": needs 5 matching free devices'
+    assert " ".join(out.split()).count(verdict) == 3, out
+
+
+LONG_KEY = "_".join(["architecture"] * 3)
+LONG_FAILURE = f'device.attributes["{CLASS}"]["{LONG_KEY} {LONG_KEY} {LONG_KEY} {LONG_KEY}"] == 1'
+
+
+def with_a_long_failure(stuck):
+    stuck.request["selectors"] = [{"cel": {"expression": LONG_FAILURE}}]
+
+
+def with_long_pool_names(stuck):
+    for one in stuck.slices:
+        one["spec"]["pool"] |= {"name": "/".join([*["a" * 35] * 4, one["spec"]["nodeName"]]), "resourceSliceCount": 2}
+
+
+def with_long_taints(stuck):
+    for device in (each for one in stuck.slices for each in one["spec"]["devices"]):
+        device["taints"] = [{"key": f"{letter * 30}/{letter * 30}", "effect": "NoSchedule"} for letter in "abc"]
+
+
+@pytest.mark.parametrize(
+    ("flaw", "title", "cause"),
+    [
+        (with_a_long_failure, "No device matches", "no such key"),
+        (with_long_pool_names, "No device matches", "pool "),
+        (with_long_taints, "Too few free devices", "left out for taints"),
+    ],
+)
+@pytest.mark.parametrize("nodes", [2, 5])
+def test_a_list_of_jobs_knows_a_message_that_is_cut_to_its_cause(flaw, title, cause, nodes, tmp_path):
+    stuck = sound_job(nodes, 2, 1, is_gang=True)
+    del stuck.slices[2:]
+    flaw(stuck)
+    condition = condition_of(stuck, tmp_path)
+
+    found, text = cause_of("Unschedulable", condition, lambda: flaw is with_long_taints, lambda _: "1 H100")
+
+    assert found.title == title, condition
+    assert cause in text
+
+
+@pytest.mark.parametrize("flaw", [with_a_failing_selector, with_a_long_failure])
+def test_a_cause_that_is_cut_keeps_its_node_pool(flaw, tmp_path):
+    stuck, world = sound_job(1, 1, 1, is_gang=False), World()
+    stuck.nodes[0]["spec"]["unschedulable"] = True
+    flaw(stuck)
+    world.put(node_pool("gpus"), instance_type(gpus=4), *site_of_files(*in_a_file(stuck, tmp_path)).snapshot.objects)
+
+    message = for_people(world.scheduler.cluster, world.rest()).conditions[-1].message
+
+    assert "no such key" in message.partition("no new node: NodePool gpus: ")[2], message
