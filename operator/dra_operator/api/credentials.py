@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+import inspect
 import ssl
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -29,17 +30,10 @@ Reader = Callable[[], Connection | kopf.ConnectionInfo]
 
 
 class Opener(Protocol):
-    """Opens a session for Kopf."""
+    """Opens a session for Kopf. If it has a keyword `tolerates_refusal`, that gets the method of `Access`."""
 
     def __call__(
-        self,
-        headers: Mapping[str, str],
-        tls: None,
-        accepted: Callable[[], None],
-        /,
-        *,
-        connection: Connection,
-        tolerates_refusal: Callable[[], bool],
+        self, headers: Mapping[str, str], tls: None, accepted: Callable[[], None], /, *, connection: Connection
     ) -> aiohttp.ClientSession:
         """Return a session that follows the connection; `accepted` is to be called when the server has let it in."""
 
@@ -111,9 +105,9 @@ class Access:
         if self._logins and not await self.refused():
             return None
         self._logins += 1
-        session = self._open_session(
-            {}, None, self.accepted, connection=self.connection, tolerates_refusal=self.tolerates_refusal
-        )
+        takes_it = "tolerates_refusal" in inspect.signature(self._open_session).parameters
+        optional = {"tolerates_refusal": self.tolerates_refusal} if takes_it else {}
+        session = self._open_session({}, None, self.accepted, connection=self.connection, **optional)
         return kopf.AiohttpSession(server=self.connection.origin, aiohttp_session=session)
 
     async def refused(self) -> bool:

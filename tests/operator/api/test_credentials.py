@@ -1,5 +1,6 @@
 from pathlib import Path
 
+import kopf
 import pytest
 import yaml
 
@@ -105,3 +106,13 @@ async def test_credentials_that_cannot_be_read_for_a_moment_stay_as_they_are() -
     await access.refresh()
 
     assert access.headers() == {"Authorization": "Bearer first"}
+
+
+async def test_an_opener_need_not_know_of_tolerated_refusals():
+    def open_session(_headers, _tls, _accepted, *, connection):
+        return connection
+
+    access = Access(open_session, clock=ManualClock(), read=lambda: kopf.ConnectionInfo(server="http://127.0.0.1:1"))
+    access.find()
+
+    assert (await access.log_in()).aiohttp_session is access.connection
