@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from dra_kube.resources import Kind
 from dra_operator.watch.cache import Cache
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.jobs.shard_scope import ShardScope, named_id, owner_id
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -171,9 +172,7 @@ class LeftOut:
         if known is not None and uid in {"", known.uid}:
             del self._by_kind[kind][_name(key)]
             for place in known.places:
-                self._counts[place] -= 1
-                if not self._counts[place]:
-                    del self._counts[place]
+                add_count(self._counts, place, -1)
 
     def get(self, kind: Kind, key: ObjectKey) -> Omission | None:
         """Return what is remembered under this name."""

@@ -11,7 +11,7 @@ from dra_cli.reports.selected_devices import Selectors, claim_selectors, extende
 from dra_cli.reports.wait_causes import PendingCause, asked_devices, cause_of
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_reason
-from dra_scheduling.basics.mappings import exchange, move_member
+from dra_scheduling.basics.mappings import exchange, grouped, move_member
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.status.fault_messages import fault_condition
@@ -279,10 +279,7 @@ def job_summaries(snapshot: Snapshot) -> JobSummaries:
 
 def cause_totals(jobs: Iterable[JobSummary]) -> list[CauseTotal]:
     """Return the waiting ones of these jobs by cause, the most frequent first."""
-    by_cause: dict[PendingCause, list[JobSummary]] = {}
-    for job in jobs:
-        if job.cause is not None:
-            by_cause.setdefault(job.cause, []).append(job)
+    by_cause = grouped((job.cause, job) for job in jobs if job.cause is not None)
     totals = (
         CauseTotal(cause, len(some), sum(one.pending for one in some), min(some, key=lambda one: (one.since, one.key)))
         for cause, some in by_cause.items()

@@ -9,6 +9,7 @@ from dra_binder.claim_queries import devices_of
 from dra_binder.gang_barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.requirements import matches
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
@@ -137,10 +138,7 @@ class InMemoryView:
             if change.at + self.lag > self._server.clock.elapsed():
                 return
             self._position += 1
-            if change.value is None:
-                self._objects.pop((change.kind, change.key), None)
-            else:
-                self._objects[change.kind, change.key] = change.value
+            exchange(self._objects, (change.kind, change.key), change.value)
 
 
 class InMemoryChange:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.mappings import grouped_by
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal
+from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import usable_claims
@@ -26,8 +26,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
-from dra_scheduling.state.assignments import Unschedulable
-from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.preemptor import Preemptor, waiting_preemptor
 
 NO_MORE = QueueSums()
 
@@ -109,8 +108,7 @@ class Prechecks:
         if known is not None and known.entries is entries:
             return known
         pods = [one.pod for one in entries]
-        refused = [Unschedulable(pod=pod, message="", reasons=(), wake=ClusterEvent.NOTHING) for pod in pods]
-        preemptor = preemptor_of(self._cluster, refused)
+        preemptor = waiting_preemptor(self._cluster, pods)
         if preemptor is None:
             return None
         by_class = grouped_by(pods, lambda pod: self._class_of(pod) if preemptor.classes[1:] else None)

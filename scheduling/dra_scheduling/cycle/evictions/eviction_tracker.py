@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
@@ -112,10 +113,8 @@ class DecidedEvictions(LoopPart):
 
         If the eviction `is_awaited` by holds, even a single pod is followed without the back-off.
         """
-        by_job: dict[ObjectKey, list[Sequence[Pod]]] = {}
-        for unit in units:
-            if unit and (self._settings.brake or unit[1:] or is_awaited):
-                by_job.setdefault(eviction_backoff.record_key(self._cluster, unit[0]), []).append(unit)
+        followed = (unit for unit in units if unit and (self._settings.brake or unit[1:] or is_awaited))
+        by_job = grouped_by(followed, lambda unit: eviction_backoff.record_key(self._cluster, unit[0]))
         names = self._starts.names_of(beneficiaries)
         for key, own in by_job.items():
             pods = [pod for unit in own for pod in unit]
