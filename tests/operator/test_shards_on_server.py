@@ -96,6 +96,7 @@ def test_a_node_that_leaves_the_shard_costs_no_victim_but_one_that_is_deleted_do
     ground.mirror.until(lambda: "ownerReferences" in ground.find_pod("gang-1")["metadata"], "the member's adoption")
     shard = replicas.add("a", roles="scheduler", account="dra-scheduler", shard="a")
     shard.run()
+    replicas.add("binder-of-shards", roles="binder", account="dra-binder").run()
     # Prometheus sees an increase only in a series that was there before.
     for counter in ("watch_repairs", "invalid_objects"):
         assert f'dra_scheduler_{counter}_total{{resource="nodes"}} 0.0' in shard.ask("/metrics")[1]
@@ -103,6 +104,7 @@ def test_a_node_that_leaves_the_shard_costs_no_victim_but_one_that_is_deleted_do
     def has_batch_after_a_cycle(probe: str, nodes: int) -> bool:
         add_pod(ground, probe, "a", cpu=9)
         ground.pending(probe, f"0/{nodes} nodes")
+        assert not api.items("scheduling.run.ai/v1alpha2/bindrequests", namespace=ground.namespace)
         return has_batch()
 
     def has_batch() -> bool:
