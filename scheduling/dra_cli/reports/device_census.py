@@ -1,13 +1,13 @@
 """Which devices a cluster has and what state they are in: those of ResourceSlices, and the GPUs of device plugins."""
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.mappings import grouped, grouped_by
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.restricted_nodes import DOWN_TAINTS
 from dra_scheduling.cluster import Cluster
@@ -173,11 +173,8 @@ def pool_devices(
     cluster: Cluster, pool: Pool, claims: Iterable[ResourceClaim], book: ChargeBook | None
 ) -> Iterator[DeviceEntry]:
     """Yield the devices in the newest generation of a pool, given the claims that have some and who is charged."""
-    results: defaultdict[str, list[tuple[ResourceClaim, DeviceRequestAllocationResult]]] = defaultdict(list)
-    for claim in claims:
-        for result in results_of(claim):
-            if (result.driver, result.pool) == pool.key:
-                results[result.device].append((claim, result))
+    allocated = ((claim, one) for claim in claims for one in results_of(claim))
+    results = grouped((one.device, (claim, one)) for claim, one in allocated if (one.driver, one.pool) == pool.key)
     taken, spent = cluster.ledger.taken_in(pool.key), Counter[CounterKey]()
     for device in filter(None, map(pool.current.device, taken if pool.totals else ())):
         spent.update(dict(charge_of(device)))

@@ -7,7 +7,7 @@ from typing import NamedTuple, TypeVar
 from dra_cli.reports import device_census
 from dra_cli.reports.device_census import CORDONED, FREE, HELD, DeviceCounts, DeviceEntry, results_of
 from dra_cli.sources.snapshots import Snapshot
-from dra_scheduling.basics.mappings import exchange, grouped_by, move_member
+from dra_scheduling.basics.mappings import discard_member, exchange, grouped_by, move_member
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.cluster.pod_mix import mix_of
@@ -18,7 +18,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.model.pods import Node, Pod, claim_keys
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.queues.amounts import MEMORY
 from dra_scheduling.state.node_state import NodeState
@@ -191,10 +191,9 @@ class DeviceTracker:
                     self._stale_pools.add(pool)
 
     def _note_pods(self, pods: Sequence[Pod]) -> None:
-        claims = self._cluster.claims
         for pod in pods:
             self._stale_nodes.update(filter(None, (pod.spec.node_name, pod.status.nominated_node_name)))
-            for claim in (*filter(None, map(claims.get, claim_keys(pod).values())), *claims.special_claims_of(pod)):
+            for claim in self._cluster.claims.of_pod(pod):
                 self._stale_pools.update(PoolKey(one.driver, one.pool) for one in results_of(claim))
 
     def _note_hold(self, before: Hold | None, now: Hold | None) -> None:
@@ -233,16 +232,14 @@ class DeviceTracker:
             known, taken = self._pools.get(key), cluster.ledger.taken(key)
             stamp = None if taken is None else taken.stamp
             if not known or known.version is not pool.version or known.stamp is not stamp or key in self._stale_pools:
-                nodes = defaultdict[str, list[DeviceEntry]](list)
-                for entry in device_census.pool_devices(cluster, pool, self.claims_in(key), book):
-                    nodes[entry.node].append(entry)
-                self._set_pool(key, _PoolRecord(pool.version, stamp, nodes))
+                entries = device_census.pool_devices(cluster, pool, self.claims_in(key), book)
+                self._set_pool(key, _PoolRecord(pool.version, stamp, grouped_by(entries, lambda one: one.node)))
         self._stale_pools.clear()
 
     def _set_pool(self, key: PoolKey, record: _PoolRecord | None) -> None:
         before = exchange(self._pools, key, record)
         for node in before.nodes if before else ():
-            self._pools_on[node].discard(key)
+            discard_member(self._pools_on, node, key)
         for node in record.nodes if record else ():
             self._pools_on[node].add(key)
         self._stale_nodes.update(*(one.nodes for one in (before, record) if one))
@@ -264,8 +261,6 @@ class DeviceTracker:
                 entries = [_closed(one, closed) if one.free else one for one in entries]
             for source in {one.driver for one in entries if one.free} & self._needs.keys():
                 entries = list(self._with_stranded(entries, state, self._needs[source]))
-        if not self._pools_on.get(name):
-            self._pools_on.pop(name, None)
         return node_devices(name, entries) if entries else None
 
     def _with_stranded(self, entries: list[DeviceEntry], node: NodeState, need: UsualNeed) -> Iterator[DeviceEntry]:

@@ -7,6 +7,7 @@ import msgspec
 
 from dra_cli.sources.snapshots import Snapshot
 from dra_cli.sources.written_state import written_figures
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.charges.capacity import ResourceView
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_classes, unlisted_in
 from dra_scheduling.cluster import Cluster
@@ -111,10 +112,8 @@ def tree_lines(tree: QueueTree, named: Iterable[str], top: str | None = None) ->
 
 def queue_loans(states: Sequence[QueueSummary]) -> list[QueueLoan]:
     """Return who borrows among which siblings. CPU and memory count only where one of them has a quota of it."""
-    siblings: dict[tuple[str, str], list[tuple[str, QueueAmounts]]] = {}
-    for state in states:
-        for one in state.resources if state.path else ():
-            siblings.setdefault((state.parent, one.name), []).append((state.name, one))
+    attached = (state for state in states if state.path)
+    siblings = grouped(((state.parent, one.name), (state.name, one)) for state in attached for one in state.resources)
     loans = (
         QueueLoan(*key, tuple(one for one in some if one[1].borrowed), tuple(one for one in some if one[1].unused))
         for key, some in siblings.items()

@@ -5,6 +5,7 @@ from contextlib import suppress
 
 from dra_scheduling.allocation.claims.validation import class_selector_texts, selector_texts
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
@@ -21,8 +22,7 @@ def claim_selectors(cluster: Cluster, pod: Pod) -> Iterator[tuple[Selectors, ...
     classes = cluster.classes.classes
     for claim in filter(None, map(cluster.claims.get, claim_keys(pod).values())):
         for request in claim.spec.devices.requests:
-            every = (request.exactly,) if request.exactly else request.first_available
-            known = (one for one in every if one.device_class_name in classes)
+            known = (one for _, one in alternatives_of(request) if one.device_class_name in classes)
             yield tuple(selector_texts(one, classes[one.device_class_name]) for one in known)
 
 

@@ -141,7 +141,7 @@ class SimulatedApi:
             if name not in stale and (attachment := self.get(VolumeAttachment, ObjectKey("", name))):
                 self.remove(attachment)
         for claim in claims:
-            if _is_made_for(claim, pod):
+            if claim.metadata.is_controlled_by(uid):
                 self.remove(claim)
             elif any(user.uid == uid for user in claim.status.reserved_for):
                 self.put(replace(claim, status=released(claim, uid, None)))
@@ -167,7 +167,7 @@ class SimulatedApi:
             *(_unbound(one) for one in volumes if one),
         ]
         for one in fresh:
-            if _is_made_for(one, pod):
+            if one.metadata.is_controlled_by(meta.uid):
                 owned = replace(one.metadata, owner_references=(owned_by(successor),))
                 self.put(self._renewed(replace(one, metadata=owned)))
         self.put(successor)
@@ -187,8 +187,3 @@ class SimulatedApi:
 
 def _unbound(claim: PersistentVolumeClaim) -> PersistentVolumeClaim:
     return PersistentVolumeClaim(replace(claim.metadata, annotations={}), replace(claim.spec, volume_name=""))
-
-
-def _is_made_for(value: KubernetesObject, pod: Pod) -> bool:
-    owner = value.metadata.controller
-    return owner is not None and owner.uid == pod.metadata.uid

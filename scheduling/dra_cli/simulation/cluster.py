@@ -159,7 +159,6 @@ class SimulatedCluster:
         self._scheduler.observe(LeadershipChanged(is_leading=True), self.api.time)
         self._made: dict[str, None] = {}
         self._tries: Counter[str] = Counter()
-        self._daemon_steps = 0
         self.outcomes: dict[ObjectKey, Assignment | PodCondition] = {}
 
     @property
@@ -171,7 +170,7 @@ class SimulatedCluster:
     @property
     def steps(self) -> int:
         """The search steps so far."""
-        return self._reporter.steps + self._daemon_steps
+        return self._reporter.steps
 
     @property
     def pass_over(self) -> Callable[[Iterable[Pod]], None]:
@@ -272,7 +271,7 @@ class SimulatedCluster:
             ours = replace(pod, spec=replace(pod.spec, scheduler_name=min(self.cluster.scheduler_names)))
             self.cluster.apply(ours)
             outcomes, steps = allocate_job(self.cluster, (ours, *other_members(self.cluster, ours)), by_steps())
-            self._daemon_steps += steps
+            self._reporter.steps += steps
             if not any(isinstance(outcome, Assignment) for outcome in outcomes):
                 self.api.put(pod)
 

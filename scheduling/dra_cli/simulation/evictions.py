@@ -12,6 +12,7 @@ from dra_cli.reports.eviction_rows import PodEviction
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster.collisions import is_staying
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, takes_disruption
 from dra_scheduling.model.base import OwnerReference
@@ -131,7 +132,7 @@ class SimulatedEvictions:
 
     def evict(self, pod: Pod, reason: str, *, is_forced: bool = False) -> None:
         """Evict a running pod for somebody other than the scheduler, if that is forced or its budgets allow it."""
-        if _is_running(pod) and (is_forced or self._budgets_allow([pod])):
+        if is_staying(pod) and (is_forced or self._budgets_allow([pod])):
             self._evict(PodEviction(pod=pod, reason=reason, time=self._api.time))
 
     def _promises(self) -> list[list[BindRequest]]:
@@ -157,7 +158,7 @@ class SimulatedEvictions:
             for request in requests
             if (promise := request.spec.promise)
             for victim in promise.victims
-            if (pod := self._api.get(Pod, victim.key)) and pod.metadata.uid == victim.uid and _is_running(pod)
+            if (pod := self._api.get(Pod, victim.key)) and pod.metadata.uid == victim.uid and is_staying(pod)
         ]
 
     def _evict_tainted(self) -> Iterator[float]:
@@ -172,7 +173,7 @@ class SimulatedEvictions:
 
     def _tainted(self) -> Iterator[tuple[Pod, float]]:
         """Yield the pods that use a device with a NoExecute taint, and for how many seconds they tolerate it."""
-        for pod in filter(_is_running, self._api.of(Pod) if self._tainting else ()):
+        for pod in filter(is_staying, self._api.of(Pod) if self._tainting else ()):
             allocations = filter(None, (claim.status.allocation for claim in self._api.claims_of(pod)))
             for result in (result for one in allocations for result in one.devices.results):
                 for taint in self._api.cluster.pools.taints(result.device_id):
@@ -238,7 +239,3 @@ def _evicts(value: ResourceSlice | DeviceTaintRule) -> bool:
     if isinstance(value, DeviceTaintRule):
         return value.spec.taint.effect == "NoExecute"
     return any(taint.effect == "NoExecute" for device in value.spec.devices for taint in device.taints)
-
-
-def _is_running(pod: Pod) -> bool:
-    return bool(pod.spec.node_name) and not (pod.is_finished or pod.metadata.is_deleting)

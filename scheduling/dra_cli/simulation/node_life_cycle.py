@@ -84,8 +84,8 @@ class SimulatedNodes:
             self._api.remove(claim)
 
     def _drain(self, claim: NodeClaim) -> None:
-        api, state, drained = self._api, self._cluster.node_of(claim), claim.condition(life_cycle.DRAINED)
-        if state is None or (drained is not None and drained.is_true):
+        api, state = self._api, self._cluster.node_of(claim)
+        if state is None or claim.holds(life_cycle.DRAINED):
             self._remove(claim, None if state is None else state.node)
             return
         pods = [pod for pod in self._cluster.placements.pods_on(state.node.name) if pod.spec.node_name]

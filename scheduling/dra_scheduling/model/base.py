@@ -55,6 +55,10 @@ class ObjectMeta(Value, frozen=True):
                 return owner
         return None
 
+    def is_controlled_by(self, uid: str) -> bool:
+        """Whether the object with this UID is its controller."""
+        return (owner := self.controller) is not None and owner.uid == uid
+
 
 class NamespacedObject(Value, frozen=True):
     """An object of a kind that lives in namespaces."""

@@ -82,8 +82,7 @@ class PersistentVolumeClaim(NamespacedObject, frozen=True):
 
     def is_owned_by(self, pod: Pod) -> bool:
         """Return whether the pod controls the claim, as it must for a generic ephemeral volume."""
-        owner = self.metadata.controller
-        return owner is not None and owner.uid == pod.metadata.uid
+        return self.metadata.is_controlled_by(pod.metadata.uid)
 
 
 class ClaimReference(Value, frozen=True):

@@ -82,8 +82,7 @@ class InMemoryView:
 
     def claims_of_pod(self, uid: str) -> Iterable[ResourceClaim]:
         for claim in self.all(ResourceClaim):
-            owner = claim.metadata.controller
-            if (owner is not None and owner.uid == uid) or any(one.uid == uid for one in claim.status.reserved_for):
+            if claim.metadata.is_controlled_by(uid) or any(one.uid == uid for one in claim.status.reserved_for):
                 yield claim
 
     def volume_claim(self, key: ObjectKey) -> PersistentVolumeClaim | None:

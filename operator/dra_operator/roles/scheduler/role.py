@@ -150,7 +150,6 @@ class SchedulerRole:
             loop.cluster, self._term, partial(self._call, self._status.take_turns), settings.autoscaler_turn_seconds
         )
         self._held_nodes = HeldNodeSampler(loop.cluster, partial(self._call, self._marks.submit))
-        self._stored_holds = loop.cluster.stored_holds
         self._stores_holds = HOLD_SETS in served
         if not self._stores_holds:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
@@ -327,7 +326,7 @@ class SchedulerRole:
     def _sample(self, now: float) -> float:
         """Read on the scheduling thread what is written besides decisions; return when to do so again."""
         self._fault_sampler.run(is_leading=self._term.has_taken_over())
-        if (outdated := self._stored_holds.take_outdated()) and self._stores_holds:
+        if (outdated := self._cluster.stored_holds.take_outdated()) and self._stores_holds:
             self._call(self._holds.submit, outdated)
         self._has_lists = self._has_lists or (self._is_listed() and self._thread.inbox.empty())
         if not self._has_lists:

@@ -3,7 +3,6 @@
 For most refusals the remedy follows from the reason. For devices, single changes are tried, and named if they help.
 """
 
-from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, islice
 from typing import NamedTuple, TypeVar
@@ -18,6 +17,7 @@ from dra_scheduling.allocation.outcomes import Chosen
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.refusals import SHOWN_SELECTOR
 from dra_scheduling.allocation.solver.search_space import SearchSpace
+from dra_scheduling.basics.mappings import grouped_by, largest_of
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
@@ -124,37 +124,28 @@ def _remedy(refusal: Refusal) -> str:
 
 
 def _releases(trial: ChangeTrial) -> Iterator[str]:
-    holders = sorted(_holders(trial).items(), key=lambda item: (item[1].devices, item[0]))
-    for holder, held in holders[:MOST_HOLDERS]:
-        if _serves_without(trial, held.sources):
+    for holder, sources in islice(_holders(trial).items(), MOST_HOLDERS):
+        if _serves_without(trial, sources):
             yield f"{_claim_called(trial.cluster, holder)} gives back its devices"
 
 
 def _all_released(trial: ChangeTrial) -> Iterator[str]:
     held = _holders(trial).values()
-    if _serves_without(trial, [source for each in held for source in each.sources]):
+    if _serves_without(trial, [source for sources in held for source in sources]):
         yield f"all {len(held)} claims that have devices there give them back"
 
 
-class _Holding(NamedTuple):
-    sources: list[Source]
-    devices: int
-
-
-def _holders(trial: ChangeTrial) -> dict[str, _Holding]:
-    """Return who has devices of these pools, by holder."""
+def _holders(trial: ChangeTrial) -> dict[str, list[Source]]:
+    """Return what holds devices of these pools, by holder. Those with the fewest devices come first."""
     keys = {pool.key for pool in trial.pools}
-    sources: defaultdict[str, list[Source]] = defaultdict(list)
-    devices: defaultdict[str, int] = defaultdict(int)
     ledger = trial.cluster.ledger
     found = set[Source]()
     for pool in filter(None, map(ledger.taken, keys)):
         found.update(*pool.dedicated.values(), *pool.shared.values())
-    for source in sorted(found):
-        held = ledger.held[source]
-        sources[held.holder].append(source)
-        devices[held.holder] = max(devices[held.holder], sum(device.pool_key in keys for device in held.everything))
-    return {holder: _Holding(said, devices[holder]) for holder, said in sources.items()}
+    sources = grouped_by(sorted(found), lambda source: ledger.held[source].holder)
+    held = (ledger.held[source] for source in found)
+    devices = largest_of((one.holder, sum(device.pool_key in keys for device in one.everything)) for one in held)
+    return {holder: sources[holder] for holder in sorted(sources, key=lambda holder: (devices[holder], holder))}
 
 
 def _serves_without(trial: ChangeTrial, sources: Sequence[Source]) -> bool:

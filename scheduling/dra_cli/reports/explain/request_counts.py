@@ -9,6 +9,7 @@ from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.claims.flat_requests import FlatRequest
 from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.solver.search_space import SearchSpace
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import Refusal, Wording
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
@@ -97,10 +98,8 @@ def counts_of(query: ClaimQuery, board: SearchSpace, ledger: Ledger) -> tuple[Re
 
 def missing_of(counts: Sequence[RequestCount]) -> int:
     """Return how many devices are missing for all requests, of alternatives for the one that misses least."""
-    least: dict[int, int] = {}
-    for count in counts:
-        least[count.place] = min(count.missing, least.get(count.place, count.missing))
-    return sum(least.values())
+    requests = grouped_by(counts, lambda count: count.place).values()
+    return sum(min(count.missing for count in alternatives) for alternatives in requests)
 
 
 def progress_of(counts: Sequence[RequestCount]) -> int:

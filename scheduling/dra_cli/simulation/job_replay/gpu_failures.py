@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_cli.reports.device_census import results_of
 from dra_cli.simulation.api_server import SimulatedApi
 from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
 from dra_cli.simulation.job_replay.options import ReplayOptions
@@ -100,8 +101,7 @@ class GpuFailures:
         return [
             ObjectKey(claim.metadata.namespace, user.name)
             for claim in self._api.of(ResourceClaim)
-            if (allocation := claim.status.allocation)
-            and device in (one.device_id for one in allocation.devices.results)
+            if any(one.device_id == device for one in results_of(claim))
             for user in claim.status.reserved_for
         ]
 

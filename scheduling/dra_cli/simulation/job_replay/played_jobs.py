@@ -22,7 +22,7 @@ from dra_cli.simulation.job_replay.options import ReplayOptions
 from dra_cli.simulation.job_replay.quota_admission import QuotaAdmission
 from dra_cli.simulation.job_replay.result import GpuFailure, JobEviction, JobOutcome, run_seconds
 from dra_cli.simulation.job_tables.rows import JobRow
-from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION
 from dra_scheduling.model.crds.podgroups import PodGroup
@@ -369,10 +369,7 @@ class PlayedJobs:
     def _set_waiting(self, job: _Job, step: int) -> None:
         if (step > 0) == (job.index in self.waiting):
             return
-        if step > 0:
-            self.waiting[job.index] = self._api.time
-        else:
-            del self.waiting[job.index]
+        exchange(self.waiting, job.index, self._api.time if step > 0 else None)
         self.waiting_gpus = round(self.waiting_gpus + step * job.row.gpus, 3)
         for size in set(job.sizes):
             add_count(self.waiting_pods, size, step)

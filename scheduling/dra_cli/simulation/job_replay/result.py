@@ -199,10 +199,8 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def waits_by_size(self) -> dict[str, WaitTimes]:
         """The waits in each of the `SIZES` that has jobs, the smallest first."""
-        found: dict[str, list[JobOutcome]] = {name: [] for name, _ in SIZES}
-        for one in self.jobs:
-            found[next(name for name, most in SIZES if one.gpus <= most)].append(one)
-        return {name: waits_of(jobs) for name, jobs in found.items() if jobs}
+        found = grouped_by(self.jobs, lambda one: next(name for name, most in SIZES if one.gpus <= most))
+        return {name: waits_of(found[name]) for name, _ in SIZES if name in found}
 
 
 def run_seconds(row: JobRow) -> float:

@@ -20,6 +20,7 @@ from dra_cli.simulation.without_nodes import refuse_unknown_nodes
 from dra_cli.terminal.near_names import name_among
 from dra_cli.terminal.output import counted
 from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
@@ -103,11 +104,8 @@ def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]
         raise _refusal("--nodes", f"expected to remove at most {counted(len(there), 'node')}, got {-more}")
     if more <= 0:
         return without_nodes(objects, there[len(there) + more :])
-    parts: dict[str, list[KubernetesObject]] = {name: [] for name in like}
-    for one in objects:
-        if (name := _node_of(one)) in parts and not isinstance(one, NodeClaim):
-            parts[name].append(one)
-    patterns = list(parts.values()) or [_of_type(objects, change.name)]
+    by_node = grouped_by((one for one in objects if not isinstance(one, NodeClaim)), _node_of)
+    patterns = [by_node[name] for name in like] or [_of_type(objects, change.name)]
     taken = {one.name for one in objects if isinstance(one, Node)}
     names = islice((name for number in count(1) if (name := f"added-{number:04d}") not in taken), more)
     return [*objects, *(one for name, own in zip(names, cycle(patterns), strict=False) for one in _copies(own, name))]

@@ -126,11 +126,8 @@ class _NoShapeError(Exception):
 def observed_job(parts: JobParts, name: JobName, gpu: DeviceResource) -> ObservedJob | None:
     """Return the job of that name; None if its objects are no job, or part of another. Raises `InvalidObjectError`."""
     reader = _JobReader(parts, name, gpu)
-    job, workloads, pods = (
-        next(iter(parts.of(name, WholeJob)), None),
-        parts.of(name, KueueWorkload),
-        parts.of(name, Pod),
-    )
+    job = next(iter(parts.of(name, WholeJob)), None)
+    workloads, pods = parts.of(name, KueueWorkload), parts.of(name, Pod)
     if name.kind == "Job":
         uid = job.metadata.uid if job else owner_uid(workloads[-1].metadata) if workloads else ""
         workloads = [one for one in workloads if uid in {"", owner_uid(one.metadata)}]

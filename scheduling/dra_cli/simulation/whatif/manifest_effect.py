@@ -1,7 +1,6 @@
 """Runs `dra simulate` on a cluster with and without a manifest, and reports the difference."""
 
 from argparse import Namespace
-from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from functools import partial
@@ -201,8 +200,7 @@ class _Played:
     def _pods(self) -> tuple[PastedPods, ...]:
         cluster = self.simulation.cluster
         promised = {one.assignment.pod.key: one.assignment for one in cluster.placements.promised()}
-        rows: dict[object, PastedPods] = {}
-        counts = Counter[object]()
+        rows: dict[object, list[PastedPods]] = {}
         for pod in sorted(self._own, key=lambda one: (len(one.key.name), one.key)):
             outcome, job = self.outcomes.get(pod.key), cluster.jobs.job_of(pod)
             row = PastedPods(
@@ -219,9 +217,8 @@ class _Played:
                 row = replace(row, message=self._message_of(outcome))
             owner = pod.metadata.controller
             same = (owner.uid if owner else job.key, row.message) if row.message else pod.key
-            rows.setdefault(same, row)
-            counts[same] += 1
-        return tuple(replace(row, more=counts[same] - 1) for same, row in rows.items())
+            rows.setdefault(same, []).append(row)
+        return tuple(replace(first, more=len(others)) for first, *others in rows.values())
 
     def _victims(self) -> Iterator[WhatIfVictim]:
         cluster = self.simulation.cluster

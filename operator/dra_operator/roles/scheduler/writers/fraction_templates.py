@@ -155,9 +155,8 @@ class FractionTemplateWriter(Writer):
             cache = self._cache
             classes, slices = tuple(cache.of_kind(DeviceClass)), tuple(cache.of_kind(ResourceSlice))
             types = tuple(cache.of_kind(InstanceType))
-            gpus = self._gpus = await asyncio.to_thread(SharedGpus.of, classes, slices, types, self._gpu)
+            self._gpus = await asyncio.to_thread(SharedGpus.of, classes, slices, types, self._gpu)
             self._pause = max(SURVEY_SECONDS, SURVEY_COST_FACTOR * (monotonic() - start))
-            return gpus
         return self._gpus
 
     async def _is_obsolete(self, stored: ResourceClaimTemplate) -> bool:

@@ -56,20 +56,18 @@ class NodeClaimWriter(QueuedWriter):
     async def write(self, order: NodeClaimOrder) -> None:
         """Write one order down and report how it ended."""
         line = _log.bind(nodeclaim=order.claim.name, pods=len(order.nominated))
+        result = WriteResult.LOST
         try:
             result = await retry(partial(self._write_or_find, order, line), WRITES, asyncio.sleep)
         except ApiError as error:
             line.warning("could not write a NodeClaim", error=str(error))
             self.reports.refused(order, str(error))
-            self.reports.ended(order, result_of(error))
-            return
-        except BaseException:
-            self.reports.ended(order, WriteResult.LOST)
-            raise
+            result = result_of(error)
+        finally:
+            self.reports.ended(order, result)
         if result is WriteResult.DONE:
             NODECLAIMS_WRITTEN.labels("created" if order.is_new else "extended").inc()
             line.info("created a NodeClaim" if order.is_new else "nominated more pods to a NodeClaim")
-        self.reports.ended(order, result)
 
     async def take_back(self, double: NodeClaim) -> None:
         """Delete a NodeClaim as it was seen; best effort, since an empty node goes, too."""

@@ -81,6 +81,10 @@ def _has_left(report: _PodReport, pod: Pod) -> bool:
     return bool(pod.spec.node_name) or pod.spec.scheduler_name != report.pod.spec.scheduler_name
 
 
+def _scheduled_condition(pod: Pod) -> PodCondition | None:
+    return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
+
+
 class PodStatusWriter(Writer):
     """The writer that reports on pods why they wait. It runs on the event loop."""
 
@@ -267,22 +271,15 @@ class PodStatusWriter(Writer):
         found = self._cache.get(Pod, report.pod.key)
         return found if found is not None and found.metadata.uid == report.pod.metadata.uid else None
 
-    def _present(self, report: _PodReport) -> PodCondition | None:
-        """Return the condition that the pod has at this moment, as far as that is known."""
-        pod = self._cached(report) or report.pod
-        return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
-
     def _says_so(self, report: _PodReport) -> bool:
+        pod = self._cached(report) or report.pod
         # The condition of a gated pod is the API server's, or what MultiKueue mirrors from another cluster.
-        if report.reason == GATED or (self._cached(report) or report.pod).spec.scheduling_gates:
+        if report.reason == GATED or pod.spec.scheduling_gates:
             return True
-        present = self._present(report)
+        present = _scheduled_condition(pod)
         if present is None or (present.status, present.reason) != ("False", report.reason):
             return False
-        return present.message == report.message and self._shows_node(report)
-
-    def _shows_node(self, report: _PodReport) -> bool:
-        return (self._cached(report) or report.pod).status.nominated_node_name == report.node
+        return present.message == report.message and pod.status.nominated_node_name == report.node
 
     async def _write(self, report: _PodReport) -> None:
         cached = self._cached(report)
@@ -324,7 +321,8 @@ class PodStatusWriter(Writer):
 
     def _patch(self, report: _PodReport, cached: Pod | None) -> Json:
         condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": report.reason, "message": report.message}
-        before = self._present(report)
+        pod = cached or report.pod
+        before = _scheduled_condition(pod)
         if before is None or before.status != "False":
             condition["lastTransitionTime"] = timestamp()
         # The uid makes the server refuse the patch for another pod of that name.
@@ -332,6 +330,6 @@ class PodStatusWriter(Writer):
         if cached is not None:
             # A patch that the pod's Binding overtakes would mark a bound pod as not scheduled.
             body["metadata"]["resourceVersion"] = cached.metadata.resource_version
-        if not self._shows_node(report):
+        if pod.status.nominated_node_name != report.node:
             body["status"]["nominatedNodeName"] = report.node or None
         return body
