@@ -116,7 +116,7 @@ class JobAttempts:
         outcomes = found.values()
         left = [one for one in outcomes if isinstance(one, Refused) and is_for_nodes(self.cluster, one)]
         kept = {one.pod.metadata.uid for one in left}
-        others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
+        of_nodes = decided(*self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now))
         try:
             with self._reporter.timed(Phase.PLAN), lent_by_trial(self.cluster, [one.pod for one in left]):
                 expected = ExpectedDevices(vanished.awaited, self._forced.sources)
@@ -125,7 +125,7 @@ class JobAttempts:
             provisioner.gather_again(left, now)
             for one in left:
                 self._pods.settle(one, now)
-            return self._completed(decided(*others))
+            return self._completed(of_nodes)
         missed = searches.by_key[PLAN].missed if searches.is_planning else ClusterEvent.NOTHING
         searches.end(PLAN)
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
@@ -136,7 +136,6 @@ class JobAttempts:
         self._pods.queue.wake(missed, now)
         if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
-        of_nodes = decided(*others)
         conditions = (*of_nodes.conditions, *plans.conditions)
         return self._completed(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
 

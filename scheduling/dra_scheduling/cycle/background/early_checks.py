@@ -6,11 +6,10 @@ are still the same, and no member's place depends on another node. It checks the
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from itertools import filterfalse, islice
-from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.mappings import grouped_by
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_prechecks import class_of, usable_claims
@@ -85,9 +84,7 @@ class EarlyChecks:
         occupants.refresh(now, only_new={*portion, *islice(unread, part)})
         self._drop_changed()
         by_uid = {pod.metadata.uid: pod for pod in pods}
-        for node, places in grouped_by(
-            (one for one in found.places if one.node in portion), attrgetter("node")
-        ).items():
+        for node, places in grouped((one.node, one) for one in found.places if one.node in portion).items():
             members = [by_uid[one.uid] for one in places if one.uid in by_uid]
             victims = list(filter(None, map(occupants.by_uid.get, dict.fromkeys(portion[node]))))
             for one in victims:

@@ -3,17 +3,18 @@
 from collections.abc import Generator, Iterable, Sequence
 from contextlib import closing
 from functools import partial
+from typing import cast
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.search_budget import IsLate, never
+from dra_scheduling.allocation.search_budget import IsLate
 from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.background.result_checks import pods_basis
 from dra_scheduling.cycle.background.search_results import BackgroundResult
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, plan_in_steps
+from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, planner
 
 PlanSteps = Generator[int, None, ProvisioningResult]
 
@@ -29,7 +30,7 @@ def find_plan(
     if own is not None and own.finding is not None and (plan := _checked(cluster, pods, own.finding)) is not None:
         return plan
     if own is not None and own.is_last:
-        return (yield from plan_in_steps(cluster, pods, options))
+        return (yield from planner.plan_in_steps(cluster, pods, options))
     was_long = False
 
     def is_late() -> bool:
@@ -38,26 +39,19 @@ def find_plan(
         return was_long
 
     short = replace(options, budget=replace(options.budget, is_late=is_late))
-    with closing(plan_in_steps(cluster, pods, short)) as steps:
-        result = _to_the_end(steps, is_late)
-    if result is None or was_long:
-        searches.defer(PLAN, pods, partial(_plan_in_full, cluster, pods, options))
-        raise TooLongError
-    return result
-
-
-def _to_the_end(steps: PlanSteps, is_late: IsLate) -> ProvisioningResult | None:
-    try:
-        while not is_late():
-            next(steps)
-    except StopIteration as end:
-        result: ProvisioningResult = end.value
-        return result
-    return None
+    with closing(planner.plan_in_steps(cluster, pods, short)) as steps:
+        try:
+            while not is_late():
+                next(steps)
+        except StopIteration as end:
+            if not was_long:
+                return cast("ProvisioningResult", end.value)
+    searches.defer(PLAN, pods, partial(_plan_in_full, cluster, pods, options))
+    raise TooLongError
 
 
 def _plan_in_full(cluster: Cluster, pods: Sequence[Pod], options: PlanOptions) -> BackgroundResult:
-    plan = _to_the_end(plan_in_steps(cluster, pods, options), never) or ProvisioningResult()
+    plan = planner.plan(cluster, pods, options)
     return BackgroundResult(basis=_basis(cluster, pods, plan), plan=plan)
 
 

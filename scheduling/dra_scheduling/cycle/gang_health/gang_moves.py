@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.mappings import grouped
 from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import place_hold
@@ -161,11 +162,9 @@ def _choices(
     cluster: Cluster, job: Job, broken: Sequence[MemberGroup], parts: Mapping[str, Sequence[Pod]]
 ) -> list[list[list[Pod]]]:
     """Return the choices of parts that could move, each part as its pods: the innermost subgroups with a loss first."""
-    jobs, by_leaf = cluster.jobs, dict[str, list[Pod]]()
-    for pod in (pod for pods in parts.values() for pod in pods):
-        by_leaf.setdefault(jobs.leaf_of(job, pod), []).append(pod)
+    by_leaf = grouped((cluster.jobs.leaf_of(job, pod), pod) for pods in parts.values() for pod in pods)
     found: list[list[list[Pod]]] = []
-    for groups in _by_depth(broken, jobs.counts(job)):
+    for groups in _by_depth(broken, cluster.jobs.counts(job)):
         members = ([pod for leaf in one.leaves() for pod in by_leaf.get(leaf.name, ())] for one in groups)
         choice = [pods for pods in members if pods and all(_may_come_back(cluster, pod) for pod in pods)]
         if choice and choice not in found:
@@ -192,11 +191,10 @@ def _has_retries(cluster: Cluster, job: Job, moving: Sequence[Pod]) -> bool:
 
 def _by_depth(groups: Sequence[MemberGroup], counts: Counter[str]) -> Iterator[Sequence[MemberGroup]]:
     """Yield the groups, then their children that lack members, and so on."""
-    while True:
-        yield groups
-        if not any(one.children for one in groups):
-            return
+    yield groups
+    while any(one.children for one in groups):
         groups = [child for one in groups for child in one.children or (one,) if not child.is_satisfied(counts)]
+        yield groups
 
 
 def _places(

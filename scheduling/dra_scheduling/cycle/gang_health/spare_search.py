@@ -193,7 +193,7 @@ class SpareSearch:
             refused = trial.refusals_beside_members(budget) or refused
             preemptor = preemptor_of(cluster, refused) if preemption.may_help(refused[0]) else None
             result = None if preemptor is None else preemption.checked(preemptor, now, budget.is_late)
-        if preemptor is not None and result is not None:
+        if result is not None:
             if (found := result.victims) is not None:
                 return None if _needs_real_pod(found) else found
             is_final &= not (result.searched or result.is_delayed)

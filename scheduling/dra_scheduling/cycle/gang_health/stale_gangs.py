@@ -233,8 +233,7 @@ class StaleGangs(GangTimers):
 
     def _awaited(self, key: JobKey, losses: Losses, stale: Container[str], held_back: dict[str, float]) -> set[str]:
         """Return the parts whose replacements are on their way, and check again when that ends by itself."""
-        if held_back:
-            self._held_back[key] = held_back
+        exchange(self._held_back, key, held_back or None)
         ends = {part: since + LAUNCH_SECONDS for part, since in held_back.items() if self.now < since + LAUNCH_SECONDS}
         gone = (seconds_of(pod.metadata.deletion_timestamp) for pod in losses.terminating(self.now))
         for end in (*ends.values(), *gone):
@@ -243,10 +242,8 @@ class StaleGangs(GangTimers):
 
     def _planned(self, job: Job, parts: set[str]) -> Iterator[Pod]:
         """Yield the pending members of parts with a node on its way. A plan has places for a whole minimum or none."""
-        if self._awaits_node is None:
-            return
         for pods in self._pending(job, parts):
-            if any(self._awaits_node(pod, self.now) for pod in pods):
+            if self._awaits_node and any(self._awaits_node(pod, self.now) for pod in pods):
                 yield from pods
 
     def _after_delays(self, job: Job, part: str, until: float) -> Iterator[Pod]:

@@ -6,6 +6,7 @@ Nothing is launched, removed or evicted here. `provisioning/reserved_limits.py` 
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from functools import cache
 from math import inf
 from typing import NamedTuple
 
@@ -157,14 +158,11 @@ class PoolRoom:
         return _Step(max(ends, default=-inf), node, awaited, claim)
 
     def _first_served(self, steps: Sequence[_Step], closed: Collection[str]) -> RoomAndLimits | None:
-        plans: dict[int, _Plan | None] = {}
-
-        def is_served(count: int) -> bool:
-            plans[count] = self._plan(steps[:count], closed)
-            return plans[count] is not None
-
-        count = bisect_left(range(len(steps)), 1, key=is_served) if is_served(len(steps)) else len(steps)
-        return self._room(plan, steps[:count]) if (plan := plans[count]) else None
+        plan_after = cache(lambda count: self._plan(steps[:count], closed))
+        if plan_after(len(steps)) is None:
+            return None
+        least = bisect_left(range(len(steps)), 1, key=lambda count: plan_after(count) is not None)
+        return self._room(plan, steps[:least]) if (plan := plan_after(least)) else None
 
     def _plan(self, steps: Sequence[_Step], closed: Collection[str]) -> _Plan | None:
         cluster, pods = self._cluster, self._preemptor.pods

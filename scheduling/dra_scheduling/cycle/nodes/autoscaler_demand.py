@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum, auto
 from math import inf
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.queue_limits import CLAIM_OF_ANOTHER_QUEUE, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, QueueSums, Stage
@@ -214,12 +215,10 @@ class AutoscalerDemand:
         self._changes |= dict.fromkeys((pod.metadata.uid for pod in request.pods), request in self._turns)
 
     def _add_refused(self, refused: Iterable[Pod]) -> None:
-        jobs: dict[JobKey, tuple[Job, list[Pod]]] = {}
-        for pod in refused:
-            if pod.key in self._requests or self._counts(pod):
-                job = self._cluster.jobs.job_of(pod)
-                jobs.setdefault(job.key, (job, []))[1].append(pod)
-        for job, pods in jobs.values():
+        job_of = self._cluster.jobs.job_of
+        counted = (pod for pod in refused if pod.key in self._requests or self._counts(pod))
+        for pods in grouped_by(counted, lambda pod: job_of(pod).key).values():
+            job = job_of(pods[0])
             counts = self._cluster.jobs.counts(job) if job.is_gang else Counter[str]()
             lacking = job.root.lacking(counts) if job.is_gang else 0
             if lacking:

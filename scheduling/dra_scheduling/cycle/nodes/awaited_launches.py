@@ -154,13 +154,12 @@ class AwaitedLaunches(LoopPart):
         nodes = self._cluster.nodes
         names = nodes.keys() if self._fresh is None else self._fresh
         self._fresh = {name for name in names if name in nodes and is_fresh(nodes[name].node, now)}
-        return set(self._fresh)
+        return self._fresh
 
     def _holds(self, gangs: Sequence[ShortGang], before: Sequence[Hold], now: float) -> list[Hold]:
         cluster, found = self._cluster, list[Hold]()
-        fresh = self._fresh_nodes(now) if gangs else set()
-        fresh |= {one.node for one in before if one.node in cluster.nodes}
-        if not (gangs and fresh):
+        held = {one.node for one in before if one.node in cluster.nodes}
+        if not gangs or not (fresh := self._fresh_nodes(now) | held):
             return found
         with cluster.statement() as trial:
             cluster.holds.lift(before)

@@ -186,16 +186,12 @@ class Disruptor(LoopPart):
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
         steps = disruption.next_steps(view, WhatIfOptions(now=time_of(now // 1)))
-        if steps and is_deciding:
-            self._decides_at = now + CARRY_SECONDS
         confirmed = self._confirmed(steps, now)
-        if self._successors.are_expected:
-            # They will need room that others must not be moved to meanwhile.
+        # Successors will need room that others must not be moved to meanwhile.
+        if self._successors.are_expected or (steps and is_deciding):
             self._decides_at = now + CARRY_SECONDS
             return confirmed
-        if steps or not is_deciding:
-            return confirmed
-        return self._decided(view, now)
+        return self._decided(view, now) if is_deciding else confirmed
 
     def _confirmed(self, steps: tuple[Step, ...], now: float) -> tuple[Step, ...]:
         """Leave out what takes a decision back until the next check has confirmed it.

@@ -1,14 +1,11 @@
 """What becomes of NodeClaims that pods wait for: which are over, which never got a machine, which nobody needs."""
 
-from collections.abc import Iterator
-
 import msgspec
 
 from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.nodes.nomination_messages import not_launched
 from dra_scheduling.cycle.pending.scheduling_queue import backoff
-from dra_scheduling.inventory import Nominee, nominees_of
 from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -105,23 +102,17 @@ class NodeClaimTracker:
         if claim is None or name in self._over:
             return ()
         self._over.add(name)
-        refused = tuple(self._back_off(claim, now)) if was_never_launched(claim) else ()
+        pods = list(filter(self._cluster.is_pending, self._cluster.nominated_pods(claim)))
+        paused = [pod for pod in pods if self._back_off(pod.metadata.uid, now)] if was_never_launched(claim) else ()
         # Karpenter deletes a NodeClaim that fails before its types are backed off.
         if is_delegated(claim) or not (claim.metadata.is_deleting or has_failed(claim)):
-            for one in filter(self._is_waiting, nominees_of(claim)):
-                self.arriving[one.uid] = max(now + ARRIVAL_SECONDS, self.arriving.get(one.uid, 0.0))
-        return refused
+            for uid in (pod.metadata.uid for pod in pods):
+                self.arriving[uid] = max(now + ARRIVAL_SECONDS, self.arriving.get(uid, 0.0))
+        return tuple(not_launched(pod, claim) for pod in paused)
 
-    def _back_off(self, claim: NodeClaim, now: float) -> Iterator[Unschedulable]:
-        """Let pods wait whose NodeClaims cannot be launched, longer each time; after the first one they do not."""
-        for nominee in filter(self._is_waiting, nominees_of(claim)):
-            before = self._unlaunched.get(nominee.uid, 0)
-            self._unlaunched[nominee.uid] = before + 1
-            pod = self._cluster.pod(nominee.key)
-            if before and pod is not None:
-                self.arriving[nominee.uid] = now + backoff(before)
-                yield not_launched(pod, claim)
-
-    def _is_waiting(self, nominee: Nominee) -> bool:
-        pod = self._cluster.pod(nominee.key)
-        return pod is not None and pod.metadata.uid == nominee.uid and self._cluster.is_pending(pod)
+    def _back_off(self, uid: str, now: float) -> bool:
+        """Count a failed launch, and return whether the pod has to wait: not after the first, then longer each time."""
+        if before := self._unlaunched.get(uid, 0):
+            self.arriving[uid] = now + backoff(before)
+        self._unlaunched[uid] = before + 1
+        return before > 0

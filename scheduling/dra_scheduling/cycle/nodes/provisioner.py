@@ -388,11 +388,10 @@ class Provisioner:
         if not changes:
             return
         # What is out of date already is planned for when its time has come.
-        current = [(uid, one.refused) for uid, one in self._refusals.state.items() if one.is_current]
-        for uid, refused in current:
-            if any(nodes_that_may_help(self._cluster, refused.pod, changes)):
+        for uid, one in self._refusals.state.items():
+            if one.is_current and any(nodes_that_may_help(self._cluster, one.refused.pod, changes)):
                 self._refusals.drop(uid)
-                self._batch.gather(uid, refused, now)
+                self._batch.gather(uid, one.refused, now)
 
     def _plans(
         self, pods: Sequence[Pod], expected: ExpectedDevices, now: float, find: FindPlan = plan_in_steps

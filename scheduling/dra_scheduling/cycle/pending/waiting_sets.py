@@ -10,7 +10,7 @@ from math import inf
 from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.keyed_heap import KeyedHeap
-from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.basics.mappings import grouped, move_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.cycle.pending.queue_state import EquivalenceKey, QueueEntry, SetSeat, SetTerms
 from dra_scheduling.cycle.pending.sort_keys import JobSortKey
@@ -54,11 +54,7 @@ class WaitingSets:
         self.change = ClusterEvent.NOTHING
         self.new_terms = ClusterEvent.NOTHING
         """The part of `change` that is rare, and may change why a job waits."""
-        jobs: dict[SetSeat, list[QueueEntry]] = {}
-        for entry in entries:
-            if entry.seat is not None:
-                jobs.setdefault(entry.seat, []).append(entry)
-        for seat, own in jobs.items():
+        for seat, own in grouped((one.seat, one) for one in entries if one.seat is not None).items():
             self.join(seat, own)
 
     def __len__(self) -> int:

@@ -242,14 +242,10 @@ class _Forecaster:
     def _is_ahead(self, attempt: ForecastAttempt, other: ForecastAttempt) -> bool:
         if self._shares is None:
             return attempt.job.priority > other.job.priority
-        return self._rank(attempt) < self._rank(other)
-
-    def _rank(self, attempt: ForecastAttempt) -> ShareRank:
-        if self._shares is None:
-            return ShareRank.WITHIN_QUOTA
-        if attempt.kind not in self._ranks:
-            self._ranks[attempt.kind] = share_rank(self._shares, attempt.job.queue, attempt.demand)
-        return self._ranks[attempt.kind]
+        for one in (attempt, other):
+            if one.kind not in self._ranks:
+                self._ranks[one.kind] = share_rank(self._shares, one.job.queue, one.demand)
+        return self._ranks[attempt.kind] < self._ranks[other.kind]
 
     def _is_refused(self, attempt: ForecastAttempt, closed: _Nodes) -> bool:
         """Whether it is known, or found cheaply, that the attempt does not fit outside of these nodes."""
@@ -278,8 +274,7 @@ class _Forecaster:
         """Assume the attempt's pods outside of these nodes, and return where; nothing if they do not fit."""
         cluster, trial, pods = self._cluster, self._trial, attempt.pods
         start = trial.checkpoint()
-        own = list(places_for(cluster, pods).values())
-        cluster.holds.lift(own)
+        cluster.holds.lift(places_for(cluster, pods).values())
         if len(pods) > 1 and attempt.pod_class is not None:
             attempt.may_fit = attempt.may_fit or room_check(cluster, trial, pods, _SEARCH, cluster.nodes)
             self._steps -= 4 * CHECK_STEPS
