@@ -234,6 +234,15 @@ def term_matches(term: NodeSelectorTerm, name: str, labels: Mapping[str, str]) -
     )
 
 
+def pinned_node(selectors: Iterable[NodeSelector | None]) -> str | None:
+    """Return the node of the first selector that allows only one, by its name."""
+    for terms in (one.node_selector_terms for one in selectors if one is not None):
+        for field in terms[0].match_fields if len(terms) == 1 else ():
+            if (field.key, field.operator, len(field.values)) == (NODE_NAME_FIELD, "In", 1):
+                return field.values[0]
+    return None
+
+
 def whole_number(text: str) -> int | None:
     """Return the 64-bit number written in `text` as Kubernetes reads it (a sign and ASCII digits), or None."""
     digits = text[1:] if text[:1] in {"+", "-"} else text

@@ -197,11 +197,10 @@ class Cluster:
         self.failed_starts = FailedStarts(self.jobs)
         view = view._replace(waste=self.waste, reservations=self.reservations, failed_starts=self.failed_starts)
         self.rejections = KubeletRejections()
-        view = view._replace(rejections=self.rejections)
         names, self.contested = self.scheduler_names, ContestedRoom()
         self.inbound = InboundPods(names, yield_seconds, self.pools, self.classes) if yield_seconds else None
         """The unbound pods of other schedulers, where we yield to them."""
-        self._rulebook = Rulebook(rules, view._replace(contested=self.contested), profile)
+        self._rulebook = Rulebook(rules, view._replace(rejections=self.rejections, contested=self.contested), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_signatures = self._new_node_signatures()
         self.runs = Runs(self.node_signatures)

@@ -124,9 +124,8 @@ class FaultyPods:
         selectors = [None if one is None else one.spec.device_selector for one in (before, rule)]
         exchange(self._rules, name, rule)
         move_member(self._rules_by_pool, name, *(None if one is None else one.pool or ANY_POOL for one in selectors))
-        for selector in selectors:
-            if selector is not None:
-                self._retaint(selector)
+        for selector in filter(None, selectors):
+            self._retaint(selector)
 
     def _retaint(self, selector: DeviceTaintSelector) -> None:
         """Read the pods again that have one of these devices."""

@@ -113,7 +113,7 @@ def assignment_of(
     assignment = Assignment(pod=pod, node=node, claims=claims, claim_keys=keys, extended=extended)
     if cluster.pools.features.has(NODE_ALLOCATABLE):
         assignment = _with_node_resources(cluster, assignment)
-    if pod.spec.volumes:
+    if pod.spec.volumes and pod.has_storage:
         assignment = _with_volumes(cluster, assignment)
     job = cluster.jobs.kubernetes.named_by(pod)
     if job is None or not job.claims:
@@ -139,8 +139,6 @@ def _with_node_resources(cluster: Cluster, assignment: Assignment) -> Assignment
 def _with_volumes(cluster: Cluster, assignment: Assignment) -> Assignment:
     """Return the assignment with a volume for each unbound claim of its pod."""
     pod, node = assignment.pod, assignment.node
-    if not pod.has_storage:
-        return assignment
     bindings = find_bindings(cluster.volumes, pod, node, cluster.nodes[node].node.metadata.labels)
     if isinstance(bindings, Refusal):
         raise TypeError(f"node {node} was found to fit {pod.key}, and then: {bindings.message}")

@@ -238,8 +238,9 @@ class Statement:
             raise ValueError(f"Pod {pod.key} was not evicted by this statement")
         self._note(self._evicted, pod.metadata.uid, None)
         self._put_pod(eviction.pod, eviction.plan)
-        for key in self._keys_of(eviction.pod):
-            self._settle_claim(key)
+        for claim in self._claims.of_pod(eviction.pod):
+            if claim.key in self._originals:
+                self._settle_claim(claim.key)
 
     def assume(self, assignment: Assignment) -> None:
         """Count the pod as placed, with its devices."""
@@ -382,12 +383,6 @@ class Statement:
         named = (self._claims.get(key) for key in dict.fromkeys(claim_keys(pod).values()))
         used = (one for one in named if one is not None and (one.status.reserved_for or one.key in self._originals))
         return (*used, *self._claims.special_claims_of(pod))
-
-    def _keys_of(self, pod: Pod) -> tuple[ObjectKey, ...]:
-        """Return the claims of the pod that the statement has changed."""
-        special = (claim.key for claim in self._claims.special_claims_of(pod) if claim.key in self._originals)
-        named = (key for key in claim_keys(pod).values() if key in self._originals)
-        return tuple(dict.fromkeys((*named, *special)))
 
     def _settle_claim(self, key: ObjectKey) -> None:
         """Let the claim be what follows from its state at first, from who is gone, and from what it was given."""

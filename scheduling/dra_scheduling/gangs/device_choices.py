@@ -112,7 +112,7 @@ def placement_with(
     state = cluster.nodes.get(node)
     if state is None or isinstance(need := pod_class.needs.on(state.offered, cluster.classes), Refusal):
         return None
-    host = _AllocatedHost(pod_class, ClaimDevices(cluster.pools, cluster.ledger, cluster.classes), WHOLE_BUDGET)
+    host = _AllocatedHost(pod_class, cluster.node_signatures.devices, WHOLE_BUDGET)
     allocated = None
     if need.query is not None:
         pools = cluster.pools.on_node(state.place)

@@ -99,11 +99,8 @@ def _demands(cluster: Cluster, pod: Pod, shared: Container[ObjectKey]) -> Iterat
     claims = filter(None, (cluster.claims.get(key) for key in claim_keys(pod).values() if key not in shared))
     for claim in (one for one in claims if one.status.allocation is None):
         for one in filter(None, (request.exactly for request in claim.spec.devices.requests)):
-            if (
-                (known := classes.classes.get(one.device_class_name))
-                and one.mode == EXACT_COUNT
-                and not one.admin_access
-            ):
+            known = classes.classes.get(one.device_class_name)
+            if known and one.mode == EXACT_COUNT and not one.admin_access:
                 yield LeastAmount(one.wanted, devices=selection(selector_texts(one, known)))
 
 

@@ -176,9 +176,7 @@ def _demands(
 
 
 def _needs(least: LeastNeed) -> Counter[Supply]:
-    found: Counter[Supply] = Counter()
-    for name, amount in least.resources.items():
-        found[name] = amount
+    found: Counter[Supply] = Counter(least.resources)
     for request in least.requests:
         if len(request) == 1:
             found[request[0].alternative.criteria, request[0].alternative.class_name] += fewest_devices(request)

@@ -18,7 +18,6 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, assignment_o
 from dra_scheduling.cluster.pod_prechecks import class_of, present_class, usable_claims
 from dra_scheduling.cluster.statement import Checkpoint, Statement
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
-from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSearch, SearchPass
@@ -272,8 +271,7 @@ def _on_same_node(cluster: Cluster, first: Assignment) -> Assignment | None:
     resolved = usable_claims(cluster, first.pod)
     if isinstance(resolved, Refusal) or isinstance(pod_class := class_of(cluster, first.pod, resolved), Refusal):
         return None
-    devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
-    found = find_placement(pod_class, cluster.nodes[first.node], devices)
+    found = find_placement(pod_class, cluster.nodes[first.node], cluster.node_signatures.devices)
     return assignment_of(cluster, first.pod, first.node, resolved, found) if isinstance(found, NodePlacement) else None
 
 

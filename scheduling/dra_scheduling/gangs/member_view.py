@@ -1,13 +1,10 @@
 """The nodes for one member in one state of a search: the best one, and the room for pods like it."""
 
-from collections.abc import Iterator
-
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.requirements import NODE_NAME_FIELD
+from dra_scheduling.basics.requirements import pinned_node
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.evaluate import Evaluator
-from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.node_ranking import Fit, Summary, Unknown, Verdict
@@ -44,7 +41,7 @@ class MemberView:
         self._shared = frozenset(
             index for index, item in enumerate(resolved.unallocated) if item.claim.key in step.shared_claims
         )
-        self.only = next(_pinned_nodes(resolved), None)
+        self.only = pinned_node(item.allocation.node_selector for item in resolved.claims if item.allocation)
         """The one node that may take the pod, if that is known. Then no other is evaluated."""
         self._closing = [one for key, one in terms_of_class(pod_class).items() if key not in step.opening]
         self._evaluator: Evaluator | None = None
@@ -125,7 +122,7 @@ class MemberView:
     def _evaluate(self, node: str) -> Verdict | None:
         cluster, effort = self._cluster, self._effort
         if self._evaluator is None:
-            devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+            devices = cluster.node_signatures.devices
             budget = effort.budget.after(effort.steps)
             self._evaluator = Evaluator(self.pod_class, cluster.nodes, devices, budget, cluster.changes)
         before = self._evaluator.steps
@@ -133,13 +130,3 @@ class MemberView:
         effort.steps += self._evaluator.steps - before
         effort.is_undecided |= type(verdict) is Unknown
         return verdict
-
-
-def _pinned_nodes(resolved: ResolvedClaims) -> Iterator[str]:
-    """Yield the node of each allocated claim that only one node can use."""
-    for item in resolved.claims:
-        selector = item.allocation.node_selector if item.allocation is not None else None
-        if selector is not None and len(selector.node_selector_terms) == 1:
-            for field in selector.node_selector_terms[0].match_fields:
-                if (field.key, field.operator, len(field.values)) == (NODE_NAME_FIELD, "In", 1):
-                    yield field.values[0]

@@ -120,10 +120,8 @@ class PartialGang:
         summary = view.summary() if self.has_varying_charges and self.refused is None else None
         for one in summary.folded if summary else ():
             if one.reason in {OVER_LIMIT, OVER_QUOTA}:
-                self.refused = (
-                    view.pod,
-                    Refusal(reason=one.reason, message=one.message, wake=FREES_QUOTA, queue=one.queue),
-                )
+                refusal = Refusal(reason=one.reason, message=one.message, wake=FREES_QUOTA, queue=one.queue)
+                self.refused = view.pod, refusal
 
     def planned_nodes(self, pod: Pod) -> list[str]:
         """Return the nodes that were promised to the pod or are meant for it."""

@@ -47,11 +47,9 @@ def waits_in_vain(
 
 def _ending(cluster: Cluster, node: str, job: Job, now: float) -> list[Pod]:
     jobs = cluster.jobs
-    others = (
-        pod for pod in cluster.placements.pods_on(node) if pod.metadata.is_deleting or jobs.job_of(pod).key != job.key
-    )
     return [
         pod
-        for pod in others
-        if pod.metadata.is_deleting or now < endless_from(jobs, pod, now) or end_of(jobs, pod, now)
+        for pod in cluster.placements.pods_on(node)
+        if pod.metadata.is_deleting
+        or (jobs.job_of(pod).key != job.key and (now < endless_from(jobs, pod, now) or end_of(jobs, pod, now)))
     ]

@@ -12,7 +12,6 @@ from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.claims import AllocationResult, DeviceRequest
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.pods import claim_keys
 from dra_scheduling.state.assignments import Assignment
 
 Share = tuple[DeviceID, str]
@@ -36,7 +35,7 @@ def shares_of_other_members(cluster: Cluster, job: Job, placed: Iterable[Assignm
     for pod in cluster.jobs.members(job):
         if pod.key in new or pod.is_finished or pod.metadata.is_deleting:
             continue
-        for claim in (*filter(None, map(book.get, claim_keys(pod).values())), *book.special_claims_of(pod)):
+        for claim in book.of_pod(pod):
             if allocation := claim.status.allocation or book.intended_allocation(claim.key):
                 found.update(_shares(cluster, claim.spec.devices.requests, allocation))
     return found

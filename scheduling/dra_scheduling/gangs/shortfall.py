@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
+from dra_scheduling.basics.mappings import summed
 from dra_scheduling.basics.refusals import ClusterEvent, Refusal, framed
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
@@ -222,9 +223,7 @@ class NextStep:
         children = sorted(filter(None, map(self._lacking, candidates)), key=lambda child: not child.anchors)
         if len(children) < needed:
             return None
-        pending: Counter[MemberKind] = Counter()
-        for child in children:
-            pending.update(child.pending)
+        pending = summed(child.pending for child in children)
         return Shortfall(
             name=group.name,
             levels=self._levels.get(group.name),

@@ -4,7 +4,7 @@ Only the node's own rules, amounts and devices are judged. Volumes, ports and ru
 wrong "fits" costs time, and a wrong "does not fit" gives room twice.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Mapping
 from hashlib import blake2b
 
 import msgspec
@@ -15,6 +15,7 @@ from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.outcomes import Impossible
 from dra_scheduling.basics.features import COMPARISON_OPERATORS, Features
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.requirements import pinned_node
 from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -25,7 +26,6 @@ from dra_scheduling.fit.rules import NODE_RULES, BarePod, first_refusal, prepare
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Pod, claim_names
 from dra_scheduling.state.node_state import NodeState
 
@@ -90,15 +90,9 @@ def demand_of(
         pod=pod,
         claims=tuple(wanted),
         has_special_claim=extended is not None,
-        node=pod.spec.node_name or next(_named_nodes(selectors), ""),
+        node=pod.spec.node_name or pinned_node(selectors) or "",
         is_chosen=bool(pod.spec.node_name),
     )
-
-
-def _named_nodes(selectors: Iterable[NodeSelector | None]) -> Iterator[str]:
-    for terms in (one.node_selector_terms for one in selectors if one is not None):
-        fields = terms[0].match_fields if len(terms) == 1 else ()
-        yield from (one.values[0] for one in fields if one.operator == "In" and len(one.values) == 1)
 
 
 class DemandFit:

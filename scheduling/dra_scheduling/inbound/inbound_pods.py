@@ -413,12 +413,13 @@ class InboundPods:
             self.departures += 1
 
     def _set_followed(self, uid: str, followed: FollowedPod | None) -> None:
-        for key in _claims_of(self._pods.pop(uid, None)):
-            discard_member(self._users, key, uid)
+        if (before := self._pods.pop(uid, None)) is not None:
+            for key in _claims_of(before):
+                discard_member(self._users, key, uid)
         if followed is not None:
             self._pods[uid] = followed
-        for key in _claims_of(followed):
-            self._users.setdefault(key, set()).add(uid)
+            for key in _claims_of(followed):
+                self._users.setdefault(key, set()).add(uid)
 
 
 def _nominee(uid: str) -> str:
@@ -441,7 +442,5 @@ def _special_key(followed: FollowedPod) -> ObjectKey | None:
     return named if pod.spec.node_name else followed.special or named
 
 
-def _claims_of(followed: FollowedPod | None) -> set[ObjectKey]:
-    return (
-        set() if followed is None else set(filter(None, (*claim_keys(followed.pod).values(), _special_key(followed))))
-    )
+def _claims_of(followed: FollowedPod) -> set[ObjectKey]:
+    return set(filter(None, (*claim_keys(followed.pod).values(), _special_key(followed))))

@@ -106,8 +106,7 @@ class WaitingPods:
 
     def note_served(self, name: str, now: float) -> None:
         """Take note that the pod has got something, which the equal pods that waited with it may get next."""
-        key = self.key_of[name]
-        self._note(self.served.setdefault(key, []), self.by_key[key].ways[name].arrived, now)
+        self._note(self.served.setdefault(self.key_of[name], []), self.way_of(name).arrived, now)
 
     def note_progress(self, scheduler: str, start: float, now: float) -> None:
         """Take note that the scheduler has got to a pod that set out at `start`."""

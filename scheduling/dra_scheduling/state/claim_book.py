@@ -7,7 +7,7 @@ published or not.
 from collections.abc import Callable, Collection, Iterable
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.basics.mappings import move_member, remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import NO_NODE
@@ -190,10 +190,8 @@ class ClaimBook:
             freed += self.hold(_intent_source(pod_uid, intent), NOTHING_HELD)
             key = intent.claim
             if key is not None and key in self._intents:
-                self._intents[key].pop((pod_uid, intent.entry), None)
+                remove_member(self._intents, key, (pod_uid, intent.entry))
                 self._touch(key)
-                if not self._intents[key]:
-                    del self._intents[key]
         return self._help_since(before, intents, freed)
 
     def hold(self, source: Source, now: Held) -> list[DeviceID]:
@@ -272,13 +270,12 @@ class ClaimBook:
         return len(consumers | self.intended_consumers(key)) >= MAX_CONSUMERS_PER_CLAIM
 
     def _disown(self, claim: ResourceClaim) -> None:
-        if self.of_groups:
-            self.of_groups.pop(claim.key, None)
-        if self.of_several:
-            self.of_several.pop(claim.key, None)
-        self._touch(claim.key)
+        key = claim.key
+        self.of_groups.pop(key, None)
+        self.of_several.pop(key, None)
+        self._touch(key)
         if owner := special_owner(claim):
-            move_member(self._special, claim.key, owner, None)
+            move_member(self._special, key, owner, None)
 
     def _note(self, freed: list[DeviceID], taken: list[DeviceID]) -> None:
         nodes = NO_NODE.nodes

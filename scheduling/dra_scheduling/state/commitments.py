@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable
 
 import msgspec
 
-from dra_scheduling.basics.mappings import add_count, exchange
+from dra_scheduling.basics.mappings import add_count, exchange, remove_member
 from dra_scheduling.basics.refusals import ClusterEvent
 from dra_scheduling.model.crds.bindrequests import (
     FAILED,
@@ -216,11 +216,10 @@ class Commitments:
         key = self._pod_of.pop(name, None)
         if key is None:
             return ClusterEvent.NOTHING
-        request = self._requests[key].pop(name)
+        request = self._requests[key][name]
+        remove_member(self._requests, key, name)
         if (pod := self._owner_of(request)) is not None:
             self.plans.follow(pod, request, None)
-        if not self._requests[key]:
-            del self._requests[key]
         return self._settle(key)
 
     def assume(self, assignment: Assignment) -> None:

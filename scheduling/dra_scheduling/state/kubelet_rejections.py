@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from math import inf
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.basics.mappings import grouped, move_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import ADMISSION_ERROR, OUT_OF, Pod
@@ -139,11 +139,8 @@ def _concerned(pod: Pod, resources: Iterable[str]) -> tuple[Concerned, ...]:
 
 
 def _avoidances(rejections: Iterable[KubeletRejection]) -> Iterator[tuple[Concerned, Avoidance]]:
-    found: dict[Concerned, list[KubeletRejection]] = {}
-    for one in sorted(rejections, key=lambda one: (one.time, one.uid)):
-        for concerned in one.concerned:
-            found.setdefault(concerned, []).append(one)
-    for concerned, some in found.items():
+    by_time = sorted(rejections, key=lambda one: (one.time, one.uid))
+    for concerned, some in grouped((each, one) for one in by_time for each in one.concerned).items():
         recent = [one for one in some if one.time >= some[-1].time - WINDOW_SECONDS]
         if len(recent) >= MOST_REJECTIONS and (concerned.namespace or len({one.namespace for one in recent}) > 1):
             yield concerned, Avoidance(recent[-1].time + AVOID_SECONDS, recent[-1].reason)

@@ -196,9 +196,7 @@ class RoomTimes:
             low, high = 0, min(self._preemptor.count, len(leaving))
             while not (is_found := fits(high)) and high < len(leaving) and not trials.is_spent:
                 low, high = high + 1, min(2 * high, len(leaving))
-            found = None
-            if is_found:
-                found = _tried(trials, leaving[: bisect_left(range(high), 1, low, key=fits)], nodes)
+            found = _tried(trials, leaving[: bisect_left(range(high), 1, low, key=fits)], nodes) if is_found else None
             # Closing these nodes is of no use if the job also needs pods elsewhere to end.
             if found:
                 awaited, own = found.ends, self._own.intersection(nodes)
