@@ -233,16 +233,11 @@ def _given_up(
 def _left_over(view: DisruptionView, claim: NodeClaim, now: float) -> Iterator[Step]:
     """Yield what is to be done about a replacement whose nodes do not all say that they go."""
     record = record_of(claim, REPLACES)
-    if record is None:
+    if record is None or not (staying := _staying(view, record)) or _was_given_up(view, record):
         return
-    claims = view.cluster.inventory.claims
     late = now > seconds_of(record.since) + WRITING_SECONDS
-    staying = _staying(view, record)
-    if not staying or _was_given_up(view, record):
-        return
-    if all(name in claims for name in record.replacements):
-        for one in staying:
-            yield _mark(one, record)
+    if all(name in view.cluster.inventory.claims for name in record.replacements):
+        yield from (_mark(one, record) for one in staying)
     elif late and not _is_useful(view, claim):
         yield Remove(claim=claim, reason=GIVEN_UP, notice="other NodeClaims that it was to come with were not made")
 

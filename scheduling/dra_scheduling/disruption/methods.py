@@ -207,7 +207,7 @@ def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], ke
     if total is None:
         return "what it costs is not known"
     host = opened[0]
-    names = {machine.name for machine in host.spec.table.members(host.types)}
+    names = host.spec.table.names(host.types)
     # Several nodes that end in one of a type that one of them has already had better lose only the others.
     equivalent = [one.price for one in group if one.instance_type in names and one.price is not None]
     limit = min([total - kept, *equivalent]) if len(group) > 1 else total - kept

@@ -1,6 +1,5 @@
 """How many nodes of a NodePool may be taken away at once: the smallest of its budgets that count now."""
 
-from collections.abc import Iterator
 from datetime import UTC, datetime
 from functools import lru_cache
 
@@ -132,20 +131,15 @@ def is_open(schedule: Schedule, duration: float, now: float) -> bool:
 
     A window is open from its beginning until just before its end. One that began over a year ago is not looked for.
     """
-    return any(now - duration < begin <= now for begin in _begins(schedule, now, duration))
-
-
-def _begins(schedule: Schedule, now: float, duration: float) -> Iterator[int]:
-    """Yield the last begin of every day that a window now could have begun on, the latest first."""
     today = int(now // DAY)
     for number in range(min(int(duration // DAY) + 2, LONGEST_WALK)):
         start = (today - number) * DAY
         at = datetime.fromtimestamp(start, UTC)
         if schedule.is_on(at.month, at.day, at.isoweekday() % 7):
             begins = (start + hour * HOUR + minute * MINUTE for hour in schedule.hours for minute in schedule.minutes)
-            last = max((begin for begin in begins if begin <= now), default=None)
-            if last is not None:
-                yield last
+            if any(now - duration < begin <= now for begin in begins):
+                return True
+    return False
 
 
 def _values(field: str, least: int, most: int, names: tuple[str, ...] = ()) -> frozenset[int]:

@@ -49,22 +49,12 @@ def keep_cheaper(host: PlannedNode, limit: float, context: PlanContext, *, but_n
     Capacity types in `but_not` are taken away. One under which no type is cheap enough goes as well, or else a node
     could come out that costs more than the one that it replaces.
     """
-    cheaper = {value: _cheaper(host, value, limit) for value in _capacity_types(host).difference(but_not)}
+    offered = host.spec.table.values_of(CAPACITY_TYPE_LABEL, host.types, host.requirements)
+    cheaper = {value: _cheaper(host, value, limit) for value in offered - set(but_not)}
     kept = frozenset(value for value, mask in cheaper.items() if mask)
     types = reduce(or_, cheaper.values(), 0)
     requirements = host.requirements.narrowed((Requirement(key=CAPACITY_TYPE_LABEL, values=kept),))
     return bool(types) and host.narrow(types, requirements, context)
-
-
-def _capacity_types(host: PlannedNode) -> set[str]:
-    return {
-        value
-        for machine in host.spec.table.members(host.types)
-        for offering in machine.offerings
-        for one in offering.requirements
-        if one.key == CAPACITY_TYPE_LABEL
-        for value in one.values
-    }
 
 
 def _cheaper(host: PlannedNode, capacity_type: str, limit: float) -> int:

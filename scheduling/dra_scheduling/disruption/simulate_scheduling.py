@@ -22,7 +22,7 @@ from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions
-from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import PlanContext, PlannedNode
 from dra_scheduling.provisioning.planner import Planner, planning_order
 from dra_scheduling.provisioning.result import Nomination
@@ -110,7 +110,7 @@ class SchedulingSimulation:
     `relied_on` are the initialized nodes that would take pods of these or of others that are going.
     """
 
-    __slots__ = ("_planner", "_pods", "_situation", "_stuck", "_view", "moves", "nodes", "relied_on")
+    __slots__ = ("_planner", "_pods", "_stuck", "moves", "nodes", "relied_on")
 
     def __init__(
         self, view: DisruptionView, statement: Statement, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS
@@ -122,16 +122,15 @@ class SchedulingSimulation:
         others = [pod for name in sorted(leaving) for pod in view.moving_from(name)]
         own = [pod for name in self.nodes for pod in view.moving_from(name)]
         moved = [*others, *own]
-        self._view = view
         self._pods = {pod.metadata.uid: pod for pod in own}
-        self._situation = view.take_away(statement, frozenset(self.nodes), moved)
+        situation = view.take_away(statement, frozenset(self.nodes), moved)
         existing = {pod.metadata.uid: "" for pod in moved}
         plan_options = PlanOptions(now=options.now, budget=options.budget, existing=existing)
         limits = view.limits.without(frozenset(self.nodes))
         self._stuck: list[Stuck] = []
         self.moves: list[Move] = []
         self.relied_on: set[str] = set()
-        self._planner = Planner(cluster, plan_options, self._situation, limits)
+        self._planner = Planner(cluster, plan_options, situation, limits)
         nominated = self._nominated_elsewhere()
         asked = [*self._asked(pod for pod in others if pod.metadata.uid not in nominated), *self._asked(own)]
         for one, verdict in self._planner.place_all(asked).items():
@@ -190,7 +189,7 @@ class SchedulingSimulation:
     def _asked(self, pods: Iterable[Pod]) -> list[PendingPod]:
         asked = []
         for pod in pods:
-            found = ask(self._view.cluster, pod, self._situation.replanning)
+            found = self._planner.ask(pod)
             if isinstance(found, Refusal):
                 self._note_stuck(pod, (found,))
             else:

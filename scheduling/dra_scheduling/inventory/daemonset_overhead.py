@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import summed
+from dra_scheduling.basics.mappings import exchange, largest_of, summed
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged, on_new_nodes, under_present_name
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
@@ -50,8 +50,7 @@ def overhead_of(daemon: DaemonSet, living: Pod | None) -> DaemonSetOverhead:
     pod = daemon.pod
     requests, ports = pod_requests(pod).amounts, host_ports(pod)
     if living is not None:
-        seen = pod_requests(living).amounts
-        requests = {name: max(requests.get(name, 0), seen.get(name, 0)) for name in (*requests, *seen)}
+        requests = largest_of((*requests.items(), *pod_requests(living).items()))
         ports = tuple(dict.fromkeys((*ports, *host_ports(living))))
     return DaemonSetOverhead(
         key=daemon.key,
@@ -149,8 +148,7 @@ class DaemonSets:
 
     def apply(self, value: DaemonSet) -> bool:
         """Add a DaemonSet or take over its new state."""
-        before = self.by_key.get(value.key)
-        self.by_key[value.key] = value
+        before = exchange(self.by_key, value.key, value)
         if before is not None and before.spec == value.spec:
             return False
         self._overheads[value.key] = overhead_of(value, self._pods.newest(value.key))

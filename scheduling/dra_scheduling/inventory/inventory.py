@@ -111,8 +111,7 @@ class Inventory:
                 return self._forget_answers() if self._daemons.apply(value) else ClusterEvent.NOTHING
             case ResourceClaimTemplate():
                 key = ObjectKey(value.metadata.namespace, value.metadata.name)
-                known = self.claim_templates.get(key)
-                self.claim_templates[key] = value
+                known = exchange(self.claim_templates, key, value)
                 return ClusterEvent.NOTHING if known is not None and known.spec == value.spec else self._of_daemons(key)
             case NodeClaim():
                 return self._apply_claim(value)
@@ -147,7 +146,7 @@ class Inventory:
     def assume(self, claim: NodeClaim) -> None:
         """Count a NodeClaim as decided, new or with more nominated pods, until the API shows as much or `forget`."""
         self._pending[claim.name] = claim
-        self._settle(claim.name, self._known.get(claim.name))
+        self._settle(claim.name)
 
     def assumed(self) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims as they were decided that the API does not show yet."""
@@ -161,7 +160,7 @@ class Inventory:
         """Count what was decided about a NodeClaim no longer: it could not be written down."""
         if self._pending.pop(name, None) is None:
             return ClusterEvent.NOTHING
-        return self._settle(name, self._known.get(name))
+        return self._settle(name)
 
     def templates(self) -> tuple[PoolTemplate, ...]:
         """Return the NodePools that nodes may be made for: by weight, the heaviest first, then by name.
@@ -254,8 +253,7 @@ class Inventory:
         return tuple(dict.fromkeys((*self._by_node.get(node.name, ()), *machine, *unlaunched)))
 
     def _apply_pool(self, pool: NodePool) -> ClusterEvent:
-        before = self.pools.get(pool.name)
-        self.pools[pool.name] = pool
+        before = exchange(self.pools, pool.name, pool)
         if (
             before is not None
             and _written_from(before) == _written_from(pool)
@@ -265,8 +263,7 @@ class Inventory:
         return self._forget_answers()
 
     def _apply_type(self, value: InstanceType) -> ClusterEvent:
-        before = self.instance_types.get(value.name)
-        self.instance_types[value.name] = value
+        before = exchange(self.instance_types, value.name, value)
         if before is not None and before.spec == value.spec:
             if before.metadata.labels != value.metadata.labels:
                 return self._forget_answers()
@@ -282,26 +279,23 @@ class Inventory:
         pending = self._pending.get(claim.name)
         if pending is not None and set(nominees_of(pending)) <= set(nominees_of(claim)):
             del self._pending[claim.name]
-        wake = self._settle(claim.name, claim)
+        wake = self._settle(claim.name)
         return wake if before is not None and _prospects(before) == _prospects(claim) else wake | ClusterEvent.SUPPLY
 
     def _remove_claim(self, name: str) -> ClusterEvent:
         self._pending.pop(name, None)
         self._known.pop(name, None)
-        return self._settle(name, None) if name in self.claims else ClusterEvent.NOTHING
+        return self._settle(name) if name in self.claims else ClusterEvent.NOTHING
 
-    def _settle(self, name: str, known: NodeClaim | None) -> ClusterEvent:
+    def _settle(self, name: str) -> ClusterEvent:
         """Let the NodeClaim be what the API says, with what was decided about it since."""
-        before = self.claims.get(name)
-        if before is not None:
-            self._unlist(before)
-        pending = self._pending.get(name)
+        known, pending = self._known.get(name), self._pending.get(name)
         now = known if pending is None else pending if known is None else _with_decided(known, pending)
+        if (before := exchange(self.claims, name, now)) is not None:
+            self._unlist(before)
         self.foreign.set_claim(name, now)
         if now is None:
-            self.claims.pop(name, None)
             return ClusterEvent.SUPPLY
-        self.claims[name] = now
         if is_replacement(now):
             self.replacements[name] = now
         for nominee in nominees_of(now):

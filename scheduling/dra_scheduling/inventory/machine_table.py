@@ -9,7 +9,7 @@ from operator import or_
 
 import msgspec
 
-from dra_scheduling.basics.mappings import keep_bounded, largest_of
+from dra_scheduling.basics.mappings import Key, add_amounts, keep_bounded, largest_of
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import mask_of, members
@@ -71,14 +71,9 @@ class MachineRoom:
 
     def _ladder(self, name: str) -> tuple[list[int], list[int]]:
         """Return the distinct amounts of a resource in ascending order, each with the machines that have as much."""
-        having: dict[int, int] = {}
-        for number, own in enumerate(self._amounts):
-            amount = own.get(name, 0)
-            having[amount] = having.get(amount, 0) | 1 << number
-        amounts, masks, above = sorted(having), list[int](), 0
-        for amount in reversed(amounts):
-            above |= having[amount]
-            masks.append(above)
+        having = _masks_by(own.get(name, 0) for own in self._amounts)
+        amounts = sorted(having)
+        masks = list(accumulate((having[amount] for amount in reversed(amounts)), or_))
         return amounts, masks[::-1]
 
 
@@ -215,9 +210,8 @@ class MachineTable(OldMachineTable):
     def by_attach_limit(self, driver: str) -> Mapping[int, int]:
         """Return the machines that have an attach limit for a CSI driver, by that limit."""
         if driver not in self._by_attach_limit:
-            limits = [machine.volume_attach_limits.get(driver) for machine in self.machines]
-            known = {limit for limit in limits if limit is not None}
-            self._by_attach_limit[driver] = {limit: mask_of(one == limit for one in limits) for limit in known}
+            masks = _masks_by(machine.volume_attach_limits.get(driver) for machine in self.machines)
+            self._by_attach_limit[driver] = {limit: mask for limit, mask in masks.items() if limit is not None}
         return self._by_attach_limit[driver]
 
     def room(self, requirements: Requirements) -> MachineRoom:
@@ -321,11 +315,8 @@ class MachineTable(OldMachineTable):
         """Return the sets of machines that offer the same of these resources, the largest first."""
         found = self._by_offer.get(names)
         if found is None:
-            groups: dict[frozenset[str], int] = {}
-            for number, machine in enumerate(self.machines):
-                offer = frozenset(name for name in names if machine.allocatable.get(name, 0) > 0)
-                groups[offer] = groups.get(offer, 0) | 1 << number
-            ordered = sorted(groups.items(), key=lambda item: (-item[1].bit_count(), sorted(item[0])))
+            offers = (frozenset(name for name in names if one.allocatable.get(name, 0) > 0) for one in self.machines)
+            ordered = sorted(_masks_by(offers).items(), key=lambda item: (-item[1].bit_count(), sorted(item[0])))
             found = self._by_offer[names] = tuple(ordered)
         return found
 
@@ -353,11 +344,13 @@ class MachineTable(OldMachineTable):
         return Resources(largest_of(one for machine in self.members(mask) for one in machine.capacity.items()))
 
 
+def _masks_by(keys: Iterable[Key]) -> dict[Key, int]:
+    """Return the machines that have each key, given the key of each machine in order."""
+    return add_amounts({}, ((key, 1 << number) for number, key in enumerate(keys)))
+
+
 def _classes_of(machines: Sequence[Machine]) -> Iterator[MachineClass]:
-    masks: dict[Hashable, int] = {}
-    for number, machine in enumerate(machines):
-        key = machine.equivalent, machine.device_daemons
-        masks[key] = masks.get(key, 0) | 1 << number
+    masks = _masks_by((machine.equivalent, machine.device_daemons) for machine in machines)
     return (MachineClass(first=machines[next(members(mask))], members=mask) for mask in masks.values())
 
 

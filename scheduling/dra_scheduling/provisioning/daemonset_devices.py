@@ -196,13 +196,10 @@ class DaemonSetDevices:
 
     def _asked_by(self, pod: Pod, key: ObjectKey) -> PendingPod | None:
         cluster = self._cluster
-        found: list[PodClaim] = []
-        for entry in pod.spec.resource_claims:
-            claim = self._claim_of(entry, key)
-            if claim is None:
-                return None
-            found.append(claim)
-        resolved = ResolvedClaims(tuple(found))
+        found = [self._claim_of(entry, key) for entry in pod.spec.resource_claims]
+        if None in found:
+            return None
+        resolved = ResolvedClaims(tuple(filter(None, found)))
         if admin_refusal(resolved, cluster.namespaces.get(key.namespace)) is not None:
             return None
         pod_class = cluster.pod_classes.class_of(pod, resolved, cluster.classes)

@@ -12,7 +12,7 @@ import msgspec
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import plus
+from dra_scheduling.basics.mappings import add_amounts, exchange, plus
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
@@ -162,8 +162,7 @@ class PlannedNode:
             volumes = HostVolumes(context.volumes, asked.pod, self.spec, narrowed or self.requirements, self.types)
             context.volumes.set_use(asked.pod.key, volumes.use())
         self._note_state(context, asked.pod.metadata.uid)
-        for name, amount in need.node.items():
-            self.used[name] = self.used.get(name, 0) + amount
+        add_amounts(self.used, need.node.items())
         self._amounts[asked.pod.metadata.uid] = need.node.amounts
         self.ports += asked.pod_class.ports
         self.pods.append(asked.pod)
@@ -285,9 +284,7 @@ class PlannedNode:
             # The list is only ever added to, or another one takes its place.
             del pods[count:]
             self.pods = pods
-            self._amounts.pop(uid, None)
-            if amounts is not None:
-                self._amounts[uid] = amounts
+            exchange(self._amounts, uid, amounts)
 
         context.journal.note_private(put_back)
 

@@ -1,5 +1,6 @@
 """Queue limits in a plan: what planned devices will be charged, and what that leaves to the next pod."""
 
+from dra_scheduling.basics.pod_requests import raise_to
 from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.charges.device_measure import ClaimResults
 from dra_scheduling.cluster import Cluster
@@ -29,8 +30,5 @@ def planned_charges(
         for use in () if isinstance(machine.uses, Refusal) else machine.uses:
             if claim := claims.get(use.entry):
                 held, amounts = ClaimResults(claim.spec.devices.requests, use.results), most.setdefault(claim.key, {})
-                for name, amount in book.reader.measure.of_results(
-                    held, machine.device_of, machine.counters_of
-                ).items():
-                    amounts[name] = max(amount, amounts.get(name, 0))
+                raise_to(amounts, book.reader.measure.of_results(held, machine.device_of, machine.counters_of))
     return most

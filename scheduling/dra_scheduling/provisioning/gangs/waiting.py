@@ -4,9 +4,10 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import grouped_by
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import nominees_of
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import nominated_nodeclaim
@@ -75,11 +76,8 @@ def by_priority(cluster: Cluster, pods: Sequence[PendingPod]) -> Iterator[tuple[
 
     Within a priority gangs come first, and of these the ones that have NodeClaims: they count on existing room.
     """
-    members: dict[JobKey | None, list[PendingPod]] = {None: []}
-    for asked in pods:
-        job = gang_of(cluster, asked.pod)
-        members.setdefault(job.key if job else None, []).append(asked)
-    lone, gangs = members[None], gangs_of(cluster, (one.pod for one in pods))
+    members = grouped_by(pods, lambda asked: job.key if (job := gang_of(cluster, asked.pod)) else None)
+    lone, gangs = members.get(None, []), gangs_of(cluster, (one.pod for one in pods))
     for job in sorted(gangs, key=lambda job: (-job.priority, not awaits_nodes(cluster, job), job.rank)):
         if earlier := [one for one in lone if one.pod.spec.priority > job.priority]:
             yield None, earlier

@@ -124,7 +124,8 @@ class Hosts:
         for asked in owed:
             host.remove_pod(asked, self.context)
         for asked in owed:
-            placement = self._placement(host, asked)
+            # Its domains were settled when it was nominated, and it is counted in them.
+            placement = _first_placement(host, asked, asked.variants, self.local_context)
             if placement is not None:
                 host.reserve(asked, placement, self.context)
                 self.placed(host, asked, placement)
@@ -208,13 +209,12 @@ class Hosts:
         self._owed[host.spec.name] = owed
         self._owing.update(owing)
 
-    def _placement(self, host: PlannedNode, asked: PendingPod) -> HostPlacement | None:
-        # Its domains were settled when it was nominated, and it is counted in them.
-        for variant in asked.variants:
-            found = evaluate_host(host, asked, variant, self.local_context)
-            if isinstance(found, HostPlacement):
-                return found
-        return None
+
+def _first_placement(
+    host: PlannedNode, asked: PendingPod, variants: Sequence[Variant], context: PlanContext
+) -> HostPlacement | None:
+    answers = (evaluate_host(host, asked, variant, context) for variant in variants)
+    return next((answer for answer in answers if isinstance(answer, HostPlacement)), None)
 
 
 def _common_features(cluster: Cluster) -> frozenset[str]:
@@ -359,8 +359,9 @@ class ExistingNodes:
         """Return this node if it takes the pod from now on."""
         self._hosts.replay_for(asked)
         host = self._host(name)
-        placement = self._placement(host, asked) if host is not None else None
-        if host is None or placement is None:
+        # A node that is there already is good enough without what the pod only prefers.
+        demanded = [one for one in asked.variants if not one.avoids] or asked.variants
+        if host is None or (placement := _first_placement(host, asked, demanded, self._hosts.context)) is None:
             return None
         host.reserve(asked, placement, self._hosts.context)
         self._hosts.placed(host, asked, placement)
@@ -376,9 +377,3 @@ class ExistingNodes:
                 return None
             host = self._there[name] = host_of_node(state)
         return host
-
-    def _placement(self, host: PlannedNode, asked: PendingPod) -> HostPlacement | None:
-        # A node that is there already is good enough without what the pod only prefers.
-        demanded = [one for one in asked.variants if not one.avoids] or asked.variants
-        answers = (evaluate_host(host, asked, variant, self._hosts.context) for variant in demanded)
-        return next((answer for answer in answers if isinstance(answer, HostPlacement)), None)
