@@ -105,7 +105,7 @@ def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]
     if more <= 0:
         return without_nodes(objects, there[len(there) + more :])
     by_node = grouped_by((one for one in objects if not isinstance(one, NodeClaim)), _node_of)
-    patterns = [by_node[name] for name in like] or [_of_type(objects, change.name)]
+    patterns = [list[KubernetesObject](by_node[name]) for name in like] or [_of_type(objects, change.name)]
     taken = {one.name for one in objects if isinstance(one, Node)}
     names = islice((name for number in count(1) if (name := f"added-{number:04d}") not in taken), more)
     return [*objects, *(one for name, own in zip(names, cycle(patterns), strict=False) for one in _copies(own, name))]
