@@ -5,6 +5,7 @@ from asyncio import sleep
 import pytest
 
 from dra_histories.manifests import manifest
+from dra_kube.api import MERGE_PATCH
 from dra_soak.small_site import SmallSite
 
 
@@ -53,6 +54,18 @@ def test_gpus_that_could_be_partitions_count_as_the_published_ones_do(published:
         assert asking(site) == pods
 
     backlog(published, DRA_GPU="gpu.nvidia.com,nvidia.com/gpu,counter=memory").run(story)
+
+
+def test_the_gpus_of_a_node_that_is_down_still_show_what_one_counts() -> None:
+    async def story(site: SmallSite) -> None:
+        set_limit(site, 7)
+        await sleep(10)
+        assert asking(site) == "a"
+
+    site = backlog(DRA_GPU="gpu.nvidia.com,nvidia.com/gpu,counter=memory")
+    down = {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}
+    site.server.call("PATCH", "/api/v1/nodes/node/status", down, MERGE_PATCH)
+    site.run(story)
 
 
 def test_the_demand_follows_the_limit_and_what_the_queue_runs() -> None:

@@ -42,6 +42,7 @@ class _NodeCapacity(NamedTuple):
     own: Amounts = NO_AMOUNTS
     views: tuple[ResourceView, ...] = ()
     barrier: NodeBarrier = OPEN
+    uncounted: tuple[ResourceView, ...] = ()
 
 
 class Capacity:
@@ -63,6 +64,7 @@ class Capacity:
         self._by_node: dict[str, _NodeCapacity] = {}
         # Counted in two steps, so that a pool which thousands of nodes reach is walked once.
         self._viewers: dict[ResourceView, dict[NodeBarrier, int]] = {}
+        self._uncounted: dict[ResourceView, int] = {}
         self._cards_in: dict[ResourceView, frozenset[_Card]] = {}
         self._cards: dict[_Card, dict[NodeBarrier, int]] = {}
         self._is_all_touched = False
@@ -92,19 +94,29 @@ class Capacity:
         return [view for view, cards in self._cards_in.items() if cards]
 
     def views(self, resource: DeviceResource) -> Iterator[PoolOnNode]:
-        """Yield the pools with devices of the resource, once for all nodes that reach the same of them."""
-        return (view for own, view in self.all_views() if own is resource)
+        """Yield the pools with devices of the resource, each once. Without any, those of nodes that are down."""
+        down = (view for own, view in self._uncounted if own is resource and any(self._cards_of(own, view)))
+        return iter([view for own, view in self.all_views() if own is resource] or down)
+
+    def has_devices(self, name: str) -> bool:
+        """Whether a device shows what one counts in this resource."""
+        views = (view for one in self._all_criteria if one.name == name for view in self.views(one))
+        return name in self.total or next(views, None) is not None
 
     def _read(self, name: str) -> _NodeCapacity | None:
         state = self._nodes.get(name)
-        if state is None or not has_capacity(state.node):
+        if state is None or state.node.is_being_set_up:
             return None
         own, pools = self._measure.of_requests(state.allocatable.items()), self.pools.on_node(state.place)
         views = tuple((one, view) for one in self._all_criteria if one.name not in own for view in pools)
+        if not has_capacity(state.node):
+            return _NodeCapacity(uncounted=views)
         return _NodeCapacity(own, views, barrier_of(state.node))
 
     def _count(self, node: _NodeCapacity, step: int) -> None:
         self._add(node.barrier, node.own, step)
+        for view in node.uncounted:
+            add_count(self._uncounted, view, step)
         for view in node.views:
             if view not in self._viewers:
                 self._cards_in[view] = frozenset(self._cards_of(*view))

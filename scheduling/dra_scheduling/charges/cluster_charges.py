@@ -77,6 +77,10 @@ class ClusterCharges:
         book = self.book()
         return dict(sorted(book.parts, reverse=True)) if book and book.parts else NO_AMOUNTS
 
+    def has_devices(self, resource: str) -> bool:
+        """Whether a node has devices of the resource, even if it is down."""
+        return bool(self.book() and self._capacity and self._capacity.has_devices(resource))
+
     def device_views(self) -> list[ResourceView]:
         """Return the pools that the capacity comes from, each with its device resource."""
         return self._capacity.all_views() if self.book() and self._capacity else []

@@ -274,7 +274,7 @@ class AutoscalerDemand:
         """Whether the expected charge is a guess: a claim has alternatives, or no device shows what one counts."""
         claims = filter(None, (self._cluster.claims.get(key) for pod in pods for key in claim_keys(pod).values()))
         has_alternatives = any(one.first_available for claim in claims for one in claim.spec.devices.requests)
-        return has_alternatives or not all(map(self._cluster.charges.total().get, resources))
+        return has_alternatives or not all(map(self._cluster.charges.has_devices, resources))
 
     def _remove(self, keys: set[ObjectKey]) -> float | None:
         """Take pods out of their requests, and return when the first of their turns would have ended."""
