@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
-from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.basics.mappings import add_count, discard_member
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
@@ -237,6 +237,7 @@ class Occupants:
         """The members of each group that count towards its minimum, by leaf."""
         self.being_bound: dict[tuple[JobKey, str], int] = {}
         """How many of these are not bound yet, by group and leaf."""
+        self.binding: dict[VictimAttributes, set[Occupant]] = {}
         self.attribute_counts = Counter[VictimAttributes]()
         self.shared_pools: dict[str, frozenset[PoolKey]] = {}
         """By node, the pools that other nodes reach too. Most nodes have no entry."""
@@ -357,14 +358,12 @@ class Occupants:
             del self.by_uid[uid]
             if one.is_placed_member:
                 self.groups[one.job.key][one.leaf].remove(one)
-                self._count_bind(one, -1)
                 self._group_changed(one.job)
+            if one.attributes.state is OccupantState.BINDING:
+                discard_member(self.binding, one.attributes, one)
+                add_count(self.being_bound, (one.job.key, one.leaf), -one.is_grouped)
             add_count(self.attribute_counts, one.attributes, -1)
         return found
-
-    def _count_bind(self, member: Occupant, step: int) -> None:
-        if member.attributes.state is OccupantState.BINDING:
-            add_count(self.being_bound, (member.job.key, member.leaf), step)
 
     def _drop_entries(self, node: str) -> None:
         for table in self._tables.values():
@@ -407,7 +406,9 @@ class Occupants:
                 if one.job.key in self.groups:
                     self._group_changed(one.job)
                 self.groups.setdefault(one.job.key, {}).setdefault(one.leaf, set()).add(one)
-                self._count_bind(one, 1)
+            if one.attributes.state is OccupantState.BINDING:
+                self.binding.setdefault(one.attributes, set()).add(one)
+                add_count(self.being_bound, (one.job.key, one.leaf), one.is_grouped)
         if times := [one.overdue_at for one in found if self.now <= one.overdue_at < inf]:
             self._overdue_at[node] = min(times)
         pools = cluster.pools.on_node(cluster.nodes[node].place)

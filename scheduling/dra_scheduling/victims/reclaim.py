@@ -20,7 +20,7 @@ from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, Victi
 from dra_scheduling.victims.eviction_units import FREE, Unit, occupants_of, units_of
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, VictimAttributes, job_key_of
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.rights import BEING_BOUND, Rights
 
 GUESSED = "holds parts of devices whose size is unknown until their ResourceSlices are back"
 
@@ -57,6 +57,9 @@ class Reclaim(Rights):
         if not self.refusal:
             self._rank_queues()
         super().__init__(occupants, preemptor)
+        binding = (some for key, some in occupants.binding.items() if self.verdicts[key] == BEING_BOUND)
+        unbound = cluster.charges.freed_by(one.pod for some in binding for one in some if one.job.queue != job.queue)
+        self._unbound = [VictimCharge(queue=queue, amounts=amounts) for queue, amounts in unbound.items()]
 
     @staticmethod
     def may_apply(occupants: Occupants, job: Job, least: Amounts) -> bool:
@@ -119,9 +122,9 @@ class Reclaim(Rights):
         return f"{refusal.message} (queue {victim.queue} also {GUESSED})" if is_guessed else refusal.message
 
     def _tally(self, rights: ReclaimRights) -> VictimTally:
-        """Return an empty set of victims. A charge that is only guessed justifies none."""
+        """Return an empty set of victims. A charge that is only guessed, or whose bind may fail, justifies none."""
         tally = rights.tally()
-        tally.write_off(self._guessed)
+        tally.write_off(self._guessed + self._unbound)
         return tally
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:

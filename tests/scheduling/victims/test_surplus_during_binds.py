@@ -1,12 +1,14 @@
-"""A member that is being bound makes no other member surplus, since its bind may still fail."""
+"""A pod that is being bound makes no other pod surplus in its gang or queue, since its bind may still fail."""
 
 import pytest
 
 from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.queue_tables import queue
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.final_check import left_behind
 
+QUEUE = "kai.scheduler/queue"
 ONE, TWO = {"min": 1}, {"min": 2}
 # The gang, and the groups of `victim`, of `late`, which is being bound, and of further running members.
 NEEDED = {
@@ -66,3 +68,19 @@ def test_the_final_check_does_not_count_on_the_bind_either(name):
     victim = cluster.pod(ObjectKey("default", "victim"))
 
     assert {pod.key.name for pod in left_behind(cluster, cluster.jobs.job_of(victim), [victim])} == {"late", "other-0"}
+
+
+def test_a_queue_that_only_a_bind_takes_above_its_quota_loses_no_running_pod():
+    pods = {"running": {"runs": "n", "gpus": 1, "labels": {QUEUE: "a"}}, "late": {"gpus": 1, "labels": {QUEUE: "a"}}}
+    queues = queue("a", quota=1), queue("b", quota=1)
+    world = VictimWorld([*queues, *objects_of({"nodes": {"n": {"gpus": 2}}, "pods": pods})])
+    world.run()
+    assert world.placed == {"late": "n"}
+
+    world.put(*objects({"pods": {"owner": {"gpus": 1, "labels": {QUEUE: "b"}}}}))
+    world.run(1)
+    assert world.victims == []
+
+    world.carry_out(world.requests["late"])
+    world.run(3)
+    assert world.victims == ["late"]
