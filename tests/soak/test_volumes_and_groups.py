@@ -69,7 +69,7 @@ CASES = {
 }
 SLOW_CASES = {
     "no-readmission": (ADMITTED, "waste", "gang waits"),
-    "kept-attachment": (VOLUMES, "start", "late stays pending"),
+    "kept-attachment": (VOLUMES, "waste", "late waits"),
 }
 
 
