@@ -168,9 +168,10 @@ class ControlPlane:
     def start_scheduler(self, *, is_stock: bool = False) -> Component:
         """The real kube-scheduler, for pods of ``default-scheduler``, with the rights it has in every cluster."""
         config = self.kubeconfig_for_user("system:kube-scheduler")
-        return self.run(
-            "kube-scheduler", scheduler_command(self._programs, config, self.folder, self._gates, is_stock=is_stock)
-        )
+        command = scheduler_command(self._programs, config, self.folder, self._gates, is_stock=is_stock)
+        # A newer one would wait for ever for kinds that the API server does not serve.
+        command += (flag for flag in self._apiserver_flags if flag.startswith("--emulated-version="))
+        return self.run("kube-scheduler", command)
 
     def end(self, name: str) -> None:
         """Kills a program, which nothing waits for any more."""
