@@ -137,6 +137,18 @@ CASES = {
         plan([4], [Wish("w", "MPI", gpus=2, is_staged=True, warm_up=100)], Step(50, "scale", "w", 2)),
         [],
     ),
+    **{
+        f"workers grow on {gpus} GPUs while their driver awaits a scheduler that is down": (
+            plan(
+                [gpus],
+                [Wish("w", "JobSet", size=2, head_gpus=1, is_staged=True, warm_up=100)],
+                Step(90, "restart", "", 70),
+                Step(105, "scale", "w", 3),
+            ),
+            evicted,
+        )
+        for gpus, evicted in ((3, ["w-work-0-0-0", "w-work-0-1-1"]), (4, []))
+    },
     "one of two Jobs of a JobSet has room to grow before the driver is created": (
         plan(
             [4, 2],

@@ -89,6 +89,8 @@ def reached_minimums(jobs: JobIndex, job: Job, known: ReachedMinimums | None) ->
     if not all(map(minimums.get, later)):
         # The later members wait for all of a raised minimum, so the gang cannot work by the earlier one.
         minimums |= {name: groups[name].minimum for name in minimums.keys() & groups.keys() - later}
+    elif _has_grown_before_start(jobs, job, minimums):
+        minimums = {name: group.minimum for name, group in groups.items()}
     if "" in minimums and (replicas := _replicas_of_owner(jobs, job, pods[0])) is not None:
         # The pods that a scale-down takes away are not lost.
         minimums[""] = min(minimums[""], replicas)
@@ -98,6 +100,13 @@ def reached_minimums(jobs: JobIndex, job: Job, known: ReachedMinimums | None) ->
         {name: minimums[name] for name in groups if name in minimums},
         tuple(sorted(groups.keys() & {*done, *lasting})),
     )
+
+
+def _has_grown_before_start(jobs: JobIndex, job: Job, minimums: Mapping[str, int]) -> bool:
+    """Whether a minimum was raised while later members that the gang needs exist, but have never had a place."""
+    unplaced = {name for name in jobs.starting_leaves(job.key) if not (minimums.get(name) or jobs.counts(job)[name])}
+    others = {leaf.name: leaf.minimum for leaf in job.root.leaves() if leaf.name not in unplaced} if unplaced else {}
+    return any(0 < minimums.get(name, 0) < now for name, now in others.items()) and not job.root.is_satisfied(others)
 
 
 def _replicas_of_owner(jobs: JobIndex, job: Job, pod: Pod) -> int | None:
