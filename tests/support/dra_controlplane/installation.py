@@ -95,9 +95,8 @@ def opt_in_policy(api: ApiClient, namespace: str, objects: Iterable[Json] = ()) 
         yield
     finally:
         _delete_policies(api, policies)
-        if objects:
-            # It may match the namespaces of later tests.
-            wait_until(lambda: not is_in_force(), "the opt-in to end")
+        # A later test would take it for its own policy.
+        wait_until(lambda: not is_in_force(), "the opt-in to end")
 
 
 def trial_pod(api: ApiClient, namespace: str, given: Json | None = None) -> Json:
