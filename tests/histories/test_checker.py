@@ -168,6 +168,32 @@ def reserving_beside_service(**terms):
     return [node, *service, *pending("w", 4, **terms), *pending("p"), reserved("w0"), 400, LATER]
 
 
+def with_h100(queue, **terms):
+    return queue._replace(models=(ev.ModelTerms("h100", **terms),))
+
+
+def beside_t4(*others, t4=None, **terms):
+    """Queue a has all H100s, and its equal b wants two. Nobody has a quota."""
+    pods = (event for name in "vwxy" for event in running(name, queue="a", model="h100"))
+    job = pending("p", **{"gpus": 2, "queue": "b", "model": "h100"} | terms)
+    return [H100, t4 or T4, *NO_QUOTAS, *pods, *job, *others, 400, LATER]
+
+
+def stranded(gpus=2, cpus=10, **terms):
+    """A pod without GPUs has nearly all CPUs, and a job of `b` waits."""
+    return [A, B, *running("v", gpus=0, cpus=60, queue="a", **terms), *pending("p", gpus=gpus, cpus=cpus, queue="b")]
+
+
+def trickle(seconds):
+    """Small jobs without GPUs overlap, and keep the CPUs from a job that borrows."""
+    events = stream(seconds, *NO_QUOTAS, queue="b", gpus=0, cpus=30)
+    return [one._replace(cpus=40) if one == ev.Submitted("w", "a") else one for one in events]
+
+
+H100, T4 = NODE._replace(model="h100"), ev.NodeSet("m", 4, model="t4")
+NO_QUOTAS = [ev.QueueSet(name, 0) for name in "abc"]
+ONE_H100 = [H100, T4, with_h100(A, limit=1)]
+H100_QUOTAS = [H100, T4, with_h100(A._replace(quota=4), quota=2), with_h100(B, quota=2)]
 SMALL_NODE = ev.NodeSet("m", 1)
 IN_VAIN = [*running("w"), *preempted("w0"), ev.Gone("w0"), ev.Gone("p0")]
 LATER = ev.Acted("restart")
@@ -429,6 +455,53 @@ CASES = {
     "the other queue weighs more": ("", sharing(weight=3)),
     "a third queue asks for its share": ("", sharing(*pending("q", gpus=4, queue="c"))),
     "its pod fits no node": ("phantom", sharing(*pending("q", gpus=5, queue="c"))),
+    "its replicas are non-preemptible, and beyond its quota": (
+        "phantom",
+        sharing(*pending("q", gpus=4, queue="c", priority=100)),
+    ),
+    "it asks for a model that nobody has": ("share", sharing(*pending("q", gpus=4, queue="c", model="h200"))),
+    "a borrower reclaims from a queue above its share": (
+        "",
+        [*NO_QUOTAS, *running("v", gpus=3, queue="a"), *reclaimed("v0")],
+    ),
+    "that queue is within its share": ("fair", [*NO_QUOTAS, *running("v", gpus=2, queue="a"), *reclaimed("v0")]),
+    "a job waits for its part of one model, while another is idle": ("share", beside_t4()),
+    "partitions are idle": ("share", beside_t4(t4=T4._replace(has_dra=True, has_mig=True, is_split=True), model="")),
+    "it wants more than its part of the model": ("", beside_t4(gpus=3)),
+    "its queue has all of the other model": ("", beside_t4(*on_m("q", gpus=4, queue="b"))),
+    "it could use the idle model": ("waste", beside_t4(model="")),
+    "its queue may not": ("share", beside_t4(ev.QueueSet("b", 0, models=(ev.ModelTerms("t4", limit=0),)), model="")),
+    "a pod gets another model than it asks for": ("device", [H100, *running("v", model="t4")]),
+    "a queue reaches its limit of a model": ("", [*ONE_H100, *running("v", queue="a"), *on_m("w", queue="a")]),
+    "it exceeds that": ("limit", [*ONE_H100, *running("v", 2, queue="a")]),
+    "its child does": ("limit", [*ONE_H100, B._replace(parent="a"), *running("v", 2, queue="b")]),
+    "a gang waits at that limit": ("", [*ONE_H100, *pending("v", 6, queue="a"), 400, ev.Stopped()]),
+    "it fits on both models together": ("waste start", [*ONE_H100, *pending("v", 5, queue="a"), 400, ev.Stopped()]),
+    "a queue above its quota of a model loses it": (
+        "",
+        [*H100_QUOTAS, *running("v", gpus=3, queue="a"), *reclaimed("v0")],
+    ),
+    "it only borrows another model": (
+        "quota",
+        [*H100_QUOTAS, *running("v", gpus=2, queue="a"), *on_m("w", gpus=4, queue="a"), *reclaimed("v0")],
+    ),
+    "a job waits for its quota of a model": (
+        "invert",
+        [*H100_QUOTAS, *running("v", gpus=4, queue="a"), *pending("p", queue="b", model="h100"), 200, LATER],
+    ),
+    "a queue with a mistyped parent loses its quota": (
+        "quota",
+        [A, B, *GANG, A._replace(parent="x"), *reclaimed("v0", "v1")],
+    ),
+    "a job within its quota waits for a pod without GPUs": ("strand", [*stranded(), 200, LATER]),
+    "that pod is not preemptible": ("", [*stranded(priority=100), 400, ev.Stopped()]),
+    "the job is above its quota": ("", [*stranded(gpus=3), 400, ev.Stopped()]),
+    "the pod without GPUs goes": ("", [*stranded(), *evicted("v0", reason="Reclaim")]),
+    "it goes, though the job has CPUs enough": ("right", [*stranded(cpus=0), *evicted("v0", reason="Reclaim")]),
+    "it goes for a job without GPUs": ("right", [*stranded(gpus=0), *evicted("v0", reason="Reclaim")]),
+    "both get the CPUs": ("device", [*stranded(), *bound("p", 0)]),
+    "jobs without GPUs pass a borrower for a while": ("", trickle(2500)),
+    "they never stop": ("starve", trickle(3000)),
     "the only victim would take its queue below the quota": (
         "invert",
         [A, B, *running("v", gpus=4, queue="a"), *pending("p", queue="b"), 200, LATER],

@@ -27,7 +27,7 @@ def shrunk(plan: Plan, invariant: str) -> Plan:
     position, futile = 0, 0
     while futile < len(candidates := list(_smaller(plan))):
         candidate = candidates[position % len(candidates)]
-        if any(one.invariant == invariant for one in judged(candidate)[1]):
+        if _defines_its_models(candidate) and any(one.invariant == invariant for one in judged(candidate)[1]):
             plan, futile = candidate, 0
         else:
             position, futile = position + 1, futile + 1
@@ -56,9 +56,9 @@ def _smaller(plan: Plan) -> Iterator[Plan]:
     named = {*(one.queue for one in plan.wishes), *(one.parent for one in plan.queues), *(s.target for s in plan.steps)}
     yield from (plan._replace(queues=_without(plan.queues, one)) for one in plan.queues if one.name not in named)
     for field, fixed in (
-        ("wishes", {"queue", "size", "has_claims", "every", "run_time"}),
+        ("wishes", {"queue", "size", "has_claims", "every", "run_time", "cpus"}),
         ("queues", {"parent"}),
-        ("nodes", set()),
+        ("nodes", {"model"}),
     ):
         values = getattr(plan, field)
         for value in values:
@@ -72,10 +72,22 @@ def _smaller(plan: Plan) -> Iterator[Plan]:
                     yield plan._replace(**{field: tuple(plainer if one is value else one for one in values)})
 
 
+def _defines_its_models(plan: Plan) -> bool:
+    """Whether each model that a queue names has a definition that finds all its GPUs."""
+    entries = [one for queue in plan.queues for one in queue.models]
+    of_plugins = {one.model for one in plan.nodes if not one.has_dra}
+    defined = {
+        one.name for one in entries if one.defined_by == ev.BY_LABEL or (one.defined_by and one.name not in of_plugins)
+    }
+    return defined >= {one.name for one in entries}
+
+
 def _is_free(value, name: str) -> bool:
     """Whether the field means nothing to the others: a fraction needs its claim, and a stream its times."""
     if name == "has_claims":
         return value.gpus >= 1 and not value.is_mig
+    if name == "cpus":
+        return bool(value.gpus)
     return name == "run_time" and value.kind != "Stream"
 
 

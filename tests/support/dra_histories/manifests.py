@@ -2,12 +2,12 @@
 
 from math import ceil, inf
 
-from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.checker.events import BY_LABEL, BY_SELECTOR, NODE_CPUS, ModelTerms, NodeSet, QueueSet
 from dra_histories.plans import PRIORITIES, SYSTEM_CLASS, SYSTEM_PRIORITY
 
 GPU, DRIVER, NAMESPACE = "nvidia.com/gpu", "gpu.nvidia.com", "default"
 FAULT = "gpu.nvidia.com/xid"
-RACK = "example.com/rack"
+RACK, PRODUCT = "example.com/rack", "nvidia.com/gpu.product"
 RESOURCES, GROUPS = "resource.k8s.io/v1", "scheduling.k8s.io/v1beta1"
 MIG, UNREACHABLE = "mig.nvidia.com", "node.kubernetes.io/unreachable"
 CARD_GIB = 80
@@ -48,20 +48,33 @@ def mig_classes() -> list[dict]:
     ]
 
 
-def claim_spec(gpus: float, *, is_mig: bool = False) -> dict:
+def model_attributes(model: str) -> dict:
+    return {"attributes": {"productName": {"string": model}}} if model else {}
+
+
+def _model_selectors(model: str) -> list[dict]:
+    is_model = f'device.attributes["{DRIVER}"].productName == "{model}"'
+    return [{"cel": {"expression": f'device.driver == "{DRIVER}" && {is_model}'}}]
+
+
+def claim_spec(gpus: float, *, is_mig: bool = False, model: str = "") -> dict:
     request = {"deviceClassName": MIG if is_mig else DRIVER, "count": ceil(gpus)}
+    request |= {"selectors": _model_selectors(model)} if model else {}
     if gpus < 1 and not is_mig:
         request["capacity"] = {"requests": {"memory": f"{gpus * CARD_GIB:g}Gi"}}
     return {"devices": {"requests": [{"name": "gpu", "exactly": request}]}}
 
 
 def node_objects(node: NodeSet) -> list[dict]:
-    allocatable = {"cpu": "64", "memory": "256Gi", "pods": "110"} | ({} if node.has_dra else {GPU: str(node.gpus)})
+    allocatable = {"cpu": str(NODE_CPUS), "memory": "256Gi", "pods": "110"} | (
+        {} if node.has_dra else {GPU: str(node.gpus)}
+    )
     status = {
         "allocatable": allocatable,
         "conditions": [{"type": "Ready", "status": "Unknown" if node.is_dead else "True"}],
     }
     labels = {"labels": {"kubernetes.io/hostname": node.name, RACK: f"r{node.rack}"}}
+    labels["labels"] |= {PRODUCT: node.model} if node.model else {}
     unreachable = {"taints": [{"key": UNREACHABLE, "effect": one} for one in ("NoSchedule", "NoExecute")]}
     spec = unreachable if node.is_dead else {"unschedulable": node.is_cordoned}
     spec |= {"providerID": f"cloud://{node.name}"} if node.has_provider else {}
@@ -71,17 +84,19 @@ def node_objects(node: NodeSet) -> list[dict]:
         taints = [{"key": FAULT, "effect": "NoSchedule"}]
         names = (f"gpu-{index}" for index in range(node.gpus))
         # Claims that name no amount take a share of all the memory.
-        shared = SHAREABLE if node.has_shares else {}
+        shared = (SHAREABLE if node.has_shares else {}) | model_attributes(node.model)
         devices = [{"name": name, "taints": taints if name in node.tainted else [], **shared} for name in names]
         spec = {"driver": DRIVER, "nodeName": node.name, "pool": pool, "devices": devices}
         found += (
-            _with_partitions(spec) if node.has_mig else [manifest(RESOURCES, "ResourceSlice", node.name, spec=spec)]
+            _with_partitions(spec, is_split=node.is_split)
+            if node.has_mig
+            else [manifest(RESOURCES, "ResourceSlice", node.name, spec=spec)]
         )
     return found
 
 
-def _with_partitions(spec: dict) -> list[dict]:
-    """Return slices in which each GPU is published whole and as two halves."""
+def _with_partitions(spec: dict, *, is_split: bool) -> list[dict]:
+    """Return slices in which each GPU is published as two halves, and unless it `is_split` also whole."""
 
     def memory(part: float) -> dict:
         return {"memory": {"value": f"{part * CARD_GIB:g}Gi"}}
@@ -89,8 +104,9 @@ def _with_partitions(spec: dict) -> list[dict]:
     cards, node, devices = spec.pop("devices"), spec["nodeName"], []
     for card in cards:
         whole, half = ({"consumesCounters": [{"counterSet": card["name"], "counters": memory(n)}]} for n in (1, 0.5))
-        half["attributes"] = {"profile": {"string": "half"}}
-        devices += [card | whole, *(card | half | {"name": f"{card['name']}-mig-{index}"} for index in range(2))]
+        half["attributes"] = card.get("attributes", {}) | {"profile": {"string": "half"}}
+        devices += [] if is_split else [card | whole]
+        devices += (card | half | {"name": f"{card['name']}-mig-{index}"} for index in range(2))
     counters = [{"name": one["name"], "counters": memory(1)} for one in cards]
     return [
         manifest(RESOURCES, "ResourceSlice", f"{node}-counters", spec=spec | {"sharedCounters": counters}),
@@ -103,4 +119,14 @@ def queue_object(queue: QueueSet) -> dict:
     runtimes = {"preemptMinRuntime": queue.preempt_after, "reclaimMinRuntime": queue.reclaim_after}
     spec = {"parentQueue": queue.parent, "resources": {"gpu": terms}}
     spec |= {name: f"{seconds}s" for name, seconds in runtimes.items() if seconds is not None}
+    spec |= {"deviceResources": [_model_entry(one, queue.weight) for one in queue.models]} if queue.models else {}
     return manifest("scheduling.run.ai/v2", "Queue", queue.name, spec=spec)
+
+
+def _model_entry(terms: ModelTerms, weight: int) -> dict:
+    definitions = {BY_LABEL: {PRODUCT: terms.name}, BY_SELECTOR: _model_selectors(terms.name)}
+    entry = {"name": terms.name, "overQuotaWeight": weight}
+    entry |= {terms.defined_by: definitions[terms.defined_by]} if terms.defined_by else {}
+    return (
+        entry | ({"quota": terms.quota} if terms.quota else {}) | ({"limit": terms.limit} if terms.limit < inf else {})
+    )

@@ -8,7 +8,8 @@ from dra_histories.checker.events import SMALL_SECONDS, NodeSet, QueueSet
 from dra_histories.failed_starts import FIRST_UNLUCKY, with_failed_starts
 from dra_histories.foreign_plans import FIRST_FOREIGN, with_foreign_jobs
 from dra_histories.guest_plans import FIRST_GUESTS, with_guests
-from dra_histories.plans import Plan, Step, Wish, random_plan, random_queues, random_steps, random_wish
+from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
+from dra_histories.plans import Plan, Step, Wish, leaves_of, random_plan, random_queues, random_steps, random_wish
 from dra_histories.rival_plans import FIRST_SHARED, crowded_plan, with_rival
 from dra_histories.slow_plans import FIRST_SLOW, slow_plan
 from dra_soak.cluster_objects import MACHINE_GPUS
@@ -22,6 +23,9 @@ MAY_BE_FRACTIONS = {"Pod", "Notebook", "Deployment", "Job", "Gang", "Stream"}
 
 
 def plan_of(seed: int) -> Plan:  # noqa: PLR0911  one for each range
+    if seed >= FIRST_MODELS:
+        plan = with_models((contested_plan, random_plan, contested_plan, mixed_plan, random_plan)[seed % 5](seed), seed)
+        return plan if seed % 7 else with_guests(with_foreign_jobs(plan, seed), seed)
     if seed >= FIRST_SLOW:
         return slow_plan(seed)
     if seed >= FIRST_UNLUCKY:
@@ -47,7 +51,7 @@ def mixed_plan(seed: int) -> Plan:
     nodes = _nodes(dice)
     capacity, machines = sum(one.gpus for one in nodes), dice.choice([0, 0, 0, 1])
     queues = _queues(dice, capacity + machines * MACHINE_GPUS)
-    leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
+    leaves = leaves_of(queues)
     home = leaves[0] if leaves else ""
     residents = [resident(dice, index, leaves) for index in range(dice.choice([0, 1, 1, 2, 3]))]
     large = _large(dice, nodes, machines, next((one for one in queues if one.name == home), None))

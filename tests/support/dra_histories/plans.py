@@ -1,5 +1,6 @@
 """What a history is played from: nodes, queues, and what comes from outside when. A seed gives a plan."""
 
+from collections.abc import Sequence
 from math import inf
 from random import Random
 from typing import NamedTuple
@@ -74,6 +75,9 @@ class Wish(NamedTuple):
     """A Job with `backoffLimitPerIndex`, in which a crash fails the index for good."""
     share_by: str = ""
     """In the soak, how its template asks for a share. Its Workload of Kueue then has that template."""
+    model: str = ""
+    """The only GPU model that it takes: by a selector of its claims if it has some, or else of its nodes."""
+    cpus: int = 0
 
 
 class Step(NamedTuple):
@@ -132,7 +136,7 @@ def random_plan(seed: int) -> Plan:
     nodes = [one._replace(rack=index // 2) for index, one in enumerate(nodes)]
     capacity = sum(one.gpus for one in nodes)
     queues = random_queues(dice, capacity)
-    leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
+    leaves = leaves_of(queues)
     wishes: list[Wish] = []
     wanted = capacity * dice.uniform(1, 1.7)
     while len(wishes) < 2 or (len(wishes) < 7 and sum(one.gpus * one.size * one.copies for one in wishes) < wanted):
@@ -182,6 +186,10 @@ def _scattered(
     large = wishes[-1]._replace(gpus=dice.choice([3, 4, 4]), size=min(wishes[-1].size, nodes - 1), surplus=0, copies=1)
     steps = [("submit", one.name) for one in (filler, *small)]
     return [filler, *small, large], [*steps, ("cancel", filler.name), ("submit", large.name)]
+
+
+def leaves_of(queues: Sequence[QueueSet]) -> list[str]:
+    return [one.name for one in queues if all(other.parent != one.name for other in queues)]
 
 
 def random_queues(dice: Random, capacity: int) -> list[QueueSet]:

@@ -18,7 +18,7 @@ from dra_histories.manifests import mig_classes, queue_object
 from dra_histories.plans import Plan, Step
 from dra_histories.stage import settings_of
 from dra_histories.world import World
-from dra_soak.cluster_objects import MACHINE_GPUS, MACHINE_RACK, POOL, instance_type, node_pool
+from dra_soak.cluster_objects import MACHINE, instance_type, node_pool
 from dra_soak.late_scheduler import LateScheduler
 
 ENDING_SECONDS = 5
@@ -51,7 +51,7 @@ def play(plan: Plan) -> ev.History:
     for raw in mig_classes() if any(one.has_mig for one in plan.nodes) else ():
         world.save(raw)
     if plan.machines:
-        world.machine = ev.NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK)
+        world.machine = MACHINE
         world.note(ev.PoolSet(plan.machines, world.machine))
         world.save(instance_type())
         world.save(node_pool(plan.machines))
@@ -79,6 +79,7 @@ class Outside:
         self._world = world
         self._nodes, self._lost = {one.name: one for one in plan.nodes}, set()
         self._queues: dict[str, ev.QueueSet] = {}
+        self._parents = {one.name: one.parent for one in plan.queues}
         self._wishes = {one.name: one for one in plan.wishes}
         self._workloads: dict[str, Workload] = {}
         for node in plan.nodes:
@@ -99,12 +100,9 @@ class Outside:
             world.stop_operator(step.number)
         elif step.verb in {"collide", "reject"}:
             world.failed_starts.arm(step)
-        elif step.verb == "quota":
+        elif step.verb in {"quota", "mistype", "correct", "branch"}:
             world.note(ev.Acted(step.verb, step.target))
-            queue = self._queues[step.target]
-            for one in (queue, *filter(None, [self._queues.get(queue.parent)])):
-                more = step.number - queue.quota
-                self._set_queue(one._replace(quota=one.quota + more, limit=one.limit + max(more, 0)))
+            self._on_queue(step, self._queues[step.target])
         elif step.target in self._nodes:
             self._on_node(step, self._nodes[step.target])
         elif workload is not None and step.verb in {"take back", "admit"} and not workload.has_ended:
@@ -113,6 +111,17 @@ class Outside:
             workload.wake()
         elif workload is not None and not workload.is_stopped:
             self._on_workload(step, workload)
+
+    def _on_queue(self, step: Step, queue: ev.QueueSet) -> None:
+        parent = self._parents[queue.name]
+        if step.verb == "quota":
+            more = max(step.number, sum(one.quota for one in queue.models)) - queue.quota
+            for one in (queue, *filter(None, [self._queues.get(parent)])):
+                self._set_queue(one._replace(quota=one.quota + more, limit=one.limit + max(more, 0)))
+        elif step.verb == "branch":
+            self._set_queue(ev.QueueSet(f"{queue.name}-child", 0, parent=queue.name))
+        else:
+            self._set_queue(queue._replace(parent="mistyped" if step.verb == "mistype" else parent))
 
     def _set_queue(self, queue: ev.QueueSet) -> None:
         self._queues[queue.name] = queue

@@ -1,11 +1,11 @@
 """The objects that a soak has beyond those of a history: a NodePool, its machines, and devices that all nodes reach."""
 
 from dra_histories.checker.events import NodeSet
-from dra_histories.manifests import DRIVER, RACK, RESOURCES, manifest
+from dra_histories.manifests import DRIVER, PRODUCT, RACK, RESOURCES, manifest, model_attributes
 
 FABRIC, FABRIC_DEVICES = "fabric.example.com", 2
 POOL, MACHINE_GPUS, MACHINE_RACK, MACHINE_ZONE = "pool", 4, 9, "zone-a"
-MACHINE = NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK)
+MACHINE = NodeSet(POOL, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK, model="h100")
 
 
 def fabric() -> list[dict]:
@@ -32,7 +32,11 @@ def instance_type(attach_limits: dict[str, int] | None = None) -> dict:
     spec = {
         "offerings": [{"zone": MACHINE_ZONE, "price": "4"}],
         "capacity": {"cpu": "64", "memory": "256Gi"},
-        "devices": {"groups": [{"driver": DRIVER, "name": "gpu-{index}", "count": MACHINE_GPUS}]},
+        "devices": {
+            "groups": [
+                {"driver": DRIVER, "name": "gpu-{index}", "count": MACHINE_GPUS, **model_attributes(MACHINE.model)}
+            ]
+        },
     }
     spec |= {"volumeAttachLimits": attach_limits} if attach_limits else {}
     return manifest("dra-scheduler.dev/v1alpha1", "InstanceType", "four-gpus", spec=spec)
@@ -41,7 +45,7 @@ def instance_type(attach_limits: dict[str, int] | None = None) -> dict:
 def node_pool(machines: int, edition: int = 0) -> dict:
     """Return the NodePool. The machines of an earlier `edition` have drifted."""
     template = {
-        "metadata": {"labels": {RACK: f"r{MACHINE_RACK}", "example.com/edition": str(edition)}},
+        "metadata": {"labels": {RACK: f"r{MACHINE_RACK}", PRODUCT: MACHINE.model, "example.com/edition": str(edition)}},
         "spec": {
             "nodeClassRef": {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"},
             "requirements": [],

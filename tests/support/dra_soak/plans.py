@@ -8,6 +8,7 @@ from dra_histories.foreign_plans import with_foreign_jobs
 from dra_histories.guest_plans import with_guests
 from dra_histories.manifests import DRIVER, GPU, MIG
 from dra_histories.mixed_plans import MONTH, mixed_plan, resident
+from dra_histories.model_plans import FIRST_MODELS, contested_plan, with_models
 from dra_histories.plans import (
     ANNOTATION,
     COSCHEDULING,
@@ -15,9 +16,11 @@ from dra_histories.plans import (
     KUEUE,
     OWN_CLAIM,
     VOLCANO,
+    Plan,
     Rival,
     Step,
     Wish,
+    leaves_of,
     random_queues,
     random_steps,
     random_wish,
@@ -135,20 +138,25 @@ class SoakPlan(NamedTuple):
 
 
 def soak_plan(seed: int) -> SoakPlan:
+    if seed >= FIRST_MODELS:
+        return _alone(seed)
     is_shared = seed >= FIRST_SHARED and (seed < FIRST_WITH_GUESTS or seed % 2 == 0)
     return with_rival(_alone(seed), seed) if is_shared else _alone(seed)
 
 
 def _alone(seed: int) -> SoakPlan:
-    plan = _history(seed) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
+    history = contested_plan if seed >= FIRST_MODELS and seed % 3 == 1 else mixed_plan
+    plan = _history(seed, history(seed)) if seed >= FIRST_MIXED and seed % 3 else _waves(seed)
+    if seed >= FIRST_MODELS:
+        plan = with_models(plan, seed)
     if seed < FIRST_FULL or plan.is_sharded:
         return plan
     dice, known = Random(f"full {seed}"), plan.steps
     for add in (_with_other_groups, _with_volumes, _with_forced_deletions):
-        plan = add(dice, plan) if dice.random() < 0.75 else plan
-    if seed >= FIRST_AUTOSCALED and not plan.machines:
+        plan = add(dice, plan) if dice.random() < (0.75 if seed < FIRST_MODELS else 0.25) else plan
+    if FIRST_AUTOSCALED <= seed < FIRST_MODELS and not plan.machines:
         plan = _with_node_group(dice, plan)
-    if seed >= FIRST_WITH_GUESTS:
+    if FIRST_WITH_GUESTS <= seed < FIRST_MODELS:
         plan = _with_fractions(dice, with_guests(plan, seed))
     # Idle replicas cost time.
     steps = sorted((one for one in plan.steps if one.time < known[-1].time + 120), key=lambda one: one.time)
@@ -219,14 +227,14 @@ def _with_forced_deletions(dice: Random, plan: SoakPlan) -> SoakPlan:
     )
 
 
-def _history(seed: int) -> SoakPlan:
-    """Return the mixed history of this seed, with faults around a few of its steps, and calm times between them."""
-    dice, plan = Random(f"soak {seed}"), mixed_plan(seed)
+def _history(seed: int, plan: Plan) -> SoakPlan:
+    """Return the history with faults around a few of its steps, and calm times between them."""
+    dice = Random(f"soak {seed}")
     # Blows take the place of restarts.
     steps = [one._replace(time=_sooner(one.time)) for one in plan.steps if one.verb != "restart"]
     times = sorted({one.time for one in steps})
     # The large job reserves between two steps.
-    times.append(next(one.time for one in steps if one.target == "large") + plan.reservation_seconds)
+    times += [one.time + plan.reservation_seconds for one in steps if one.target == "large"][:1]
     lease, storms, blows = dice.choice([60, 90]), [], []
     verbs = {"driver": USER_VERBS["driver"]} | (MACHINE_VERBS if plan.machines else {})
     for time in sorted({*dice.choices(times, k=3)}):
@@ -260,7 +268,7 @@ def _waves(seed: int) -> SoakPlan:
         NodeSet(f"n{i}", dice.choice([2, 4, 4]), dice.random() < dra, rack=i // 2) for i in range(dice.randint(2, 4))
     ]
     queues = random_queues(dice, sum(one.gpus for one in nodes))
-    leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
+    leaves = leaves_of(queues)
     machines = dice.choice([0, 0, 1, 2])
     # Renewals are most of what an idle replica does, so few seeds have the default.
     lease = dice.choice([15, 60, 60, 60, 90, 90])

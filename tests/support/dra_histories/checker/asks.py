@@ -2,11 +2,12 @@
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
-from math import ceil, inf
+from math import inf
 from typing import NamedTuple
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
+from dra_histories.checker.packing import packs_on
 from dra_histories.checker.room import serves, sizes_of
 
 
@@ -16,6 +17,8 @@ class Ask(NamedTuple):
     gang: Gang
     sizes: list[float]
     driver: Member | None = None
+    account: str | None = None
+    """If set, only the GPUs of this account are looked at."""
 
     @property
     def job(self) -> ev.Submitted:
@@ -59,12 +62,11 @@ def fits(books: Books, ask: Ask, staying: Collection[Member], kept: Mapping[str,
 
     Of some nodes, so many GPUs are `kept`. It is exact for whole GPUs, and gives each fraction a GPU of its own.
     """
-    kept, sizes = kept or {}, sorted(map(ceil, ask.sizes), reverse=True)
+    kept = kept or {}
     for nodes in _domains(books, ask, staying):
-        free = {
-            one.name: _room(one, ask, staying) - kept.get(one.name, 0) for one in nodes if kept.get(one.name) != inf
-        }
-        if free and _packs(sizes, [*free.values()]) and books.can_mount(ask.gang, len(sizes), free):
+        free = {one: _room(one, ask, staying) - kept.get(one.name, 0) for one in nodes if kept.get(one.name) != inf}
+        by_name = {one.name: room for one, room in free.items()}
+        if packs_on(books, ask.job, ask.sizes, free, staying) and books.can_mount(ask.gang, len(ask.sizes), by_name):
             return True
     return False
 
@@ -73,16 +75,16 @@ def may_start(books: Books, ask: Ask, staying: Collection[Member]) -> bool:
     """Whether the job could start at best: with fractions side by side, any volumes, and a driver with no child."""
     if ask.job.child_gpus and not ask.gang.running:
         ask = ask._replace(sizes=ask.sizes[:-1])
-    sizes, room = sorted(map(ceil, ask.sizes), reverse=True), _slots if ask.is_fraction else _room
-    rooms = ([room(one, ask, staying) for one in nodes] for nodes in _domains(books, ask, staying))
-    return is_allowed(books, ask, staying) and any(_packs(sizes, free) for free in rooms)
+    room = _slots if ask.is_fraction else _room
+    rooms = ({one: room(one, ask, staying) for one in nodes} for nodes in _domains(books, ask, staying))
+    return is_allowed(books, ask, staying) and any(packs_on(books, ask.job, ask.sizes, free, staying) for free in rooms)
 
 
 def _domains(books: Books, ask: Ask, staying: Collection[Member]) -> Iterable[list[ev.NodeSet]]:
     """Return each set of nodes over which the job may spread."""
     job = ask.job
-    nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned]
-    nodes += (books.pool.like._replace(name=f"new-{index}") for index in range(books.machines_left()))
+    nodes = [one for one in books.all_nodes() if one.gpus and not one.is_cordoned]
+    nodes = [one for one in nodes if ask.account in {None, books.account_of(one.model)}]
     rivals = [
         one for one in staying if job.is_lws and one.gang.workload.is_lws and one.node and one.gang is not ask.gang
     ]
@@ -108,7 +110,12 @@ def is_allowed(books: Books, ask: Ask, staying: Collection[Member], beside: Ask 
 
 
 def is_in_quota(books: Books, ask: Ask, staying: Collection[Member]) -> bool:
-    return all(gpus(books.below(one, staying)) + sum(ask.sizes) <= one.quota for one in books.path(ask.job.queue))
+    """Whether it is so on every model that it may use. A queue guarantees no CPUs."""
+    return not books.has_only_cpus(ask.job) and all(
+        gpus(books.below(one, staying, account)) + sum(ask.sizes) <= books.quota(one, account)
+        for one in books.path(ask.job.queue)
+        for account in (books.accounts(ask.job.model) if ask.account is None else [ask.account])
+    )
 
 
 def can_start(books: Books, ask: Ask, staying: Collection[Member], kept: Mapping[str, float] | None = None) -> bool:
@@ -126,7 +133,11 @@ def victims_of(books: Books, ask: Ask, running: list[Member]) -> list[Member]:
         if victim.budget or is_young or not books.is_preemptible(victim) or not gang.is_whole:
             continue
         left = [one for one in running if one not in found and one not in pods]
-        is_borrowed = victim.queue != job.queue and all(gpus(books.below(one, left)) >= one.quota for one in path)
+        is_borrowed = victim.queue != job.queue and all(
+            gpus(books.below(one, left, account)) >= books.quota(one, account)
+            for one in path
+            for account in books.accounts_of(pods)
+        )
         if books.outranks(job, victim) or (may_reclaim and is_borrowed and not victim.is_guest):
             found += pods
     return found
@@ -150,10 +161,3 @@ def _slots(node: ev.NodeSet, ask: Ask, staying: Collection[Member]) -> float:
     """Return how many of the job's fractions the node could take."""
     taken = {**loads(staying, node.name), **dict.fromkeys(node.tainted, 1)}
     return sum(max(1 - load, 0) // max(ask.sizes) for load in (*taken.values(), *[0] * (node.gpus - len(taken))))
-
-
-def _packs(sizes: list[int], free: list[float]) -> bool:
-    if not sizes or not sizes[0]:
-        return True
-    places = {room: index for index, room in enumerate(free) if room >= sizes[0]}
-    return any(_packs(sizes[1:], [*free[:at], room - sizes[0], *free[at + 1 :]]) for room, at in places.items())

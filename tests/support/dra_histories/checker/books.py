@@ -221,11 +221,14 @@ class Books:
         self.held = event
         holders = self.reserving
         rivals = {one.workload.queue for one in holders.values()}
-        rivals |= {name for name in self.queues if any(self.used(one) > one.quota for one in self.path(name))}
+        rivals |= {name for name in self.queues if any(map(self._borrows, self.path(name)))}
         for node, gang in holders.items():
             gang.has_reserved = True
             if node.startswith(ev.IN_QUEUES):
                 gang.was_passed |= gang.was_overtaken and bool(rivals - {gang.workload.queue})
+
+    def _borrows(self, queue: ev.QueueSet) -> bool:
+        return any(self.used(queue, one) > self.quota(queue, one) for one in self.accounts())
 
     def _bind(self, pod: Member, event: ev.Bound) -> None:
         time, reached = pod.gang.emptied
@@ -299,16 +302,41 @@ class Books:
         found = self.queues.get(queue)
         return [found, *self.path(found.parent)] if found else []
 
-    def below(self, queue: ev.QueueSet, pods) -> list[Member]:
+    def children(self, parent: str) -> list[ev.QueueSet]:
+        """Return the queues right below this one, or those at the top."""
+        return [one for one in self.queues.values() if (one.parent if one.parent in self.queues else "") == parent]
+
+    def account_of(self, model: str) -> str:
+        """Return whose quotas hold on the model's GPUs: its own if any queue has one, else "" for those of `gpu`."""
+        return model if model and any(one.terms(model).quota for one in self.queues.values()) else ""
+
+    def accounts(self, model: str = "") -> list[str]:
+        """Return the accounts that a job may use which is tied to this model, or to none."""
+        return sorted({self.account_of(model or one.model) for one in self.all_nodes()})
+
+    def accounts_of(self, pods: list[Member]) -> set[str]:
+        """Return the accounts on which these bound pods have GPUs."""
+        return {self.account_of(self.nodes[one.node].model) for one in pods if one.made.gpus} or {""}
+
+    def quota(self, queue: ev.QueueSet, account: str) -> float:
+        if not account:
+            return queue.quota
+        return queue.terms(account).quota or sum(self.quota(one, account) for one in self.children(queue.name))
+
+    def below(self, queue: ev.QueueSet, pods, model: str = "") -> list[Member]:
+        """Return the queue's pods, or those on this model. A pod whose node is not known may be on any."""
+        if model:
+            others = {name for name, one in self.nodes.items() if one.model != model}
+            pods = (one for one in pods if (one.node or one.nomination[1]) not in others)
         names = {name for name in self.queues if queue in self.path(name)}
         return [one for one in pods if one.gang.workload.queue in names]
 
-    def used(self, queue: ev.QueueSet) -> int:
-        return gpus(self.below(queue, (one for one in self.pods.values() if one.runs)))
+    def used(self, queue: ev.QueueSet, model: str = "") -> int:
+        return gpus(self.below(queue, (one for one in self.pods.values() if one.runs), model))
 
-    def charged(self, queue: ev.QueueSet) -> int:
+    def charged(self, queue: ev.QueueSet, model: str = "") -> int:
         """Return what the queue uses, and what it is promised."""
-        return self.used(queue) + gpus(self.below(queue, self.promised))
+        return self.used(queue, model) + gpus(self.below(queue, self.promised, model))
 
     def held_for_later(self, queue: ev.QueueSet) -> int:
         """Return what the queue is charged for the later pods of leaders that are bound or nominated."""
@@ -326,7 +354,15 @@ class Books:
         return sum(one.lost_gpus for one in broken)
 
     def is_within_quota(self, workload: ev.Submitted, more: int = 0) -> bool:
-        return all(self.charged(one) + more <= one.quota for one in self.path(workload.queue))
+        """Whether it is so on every model that it may use. A queue guarantees no CPUs."""
+        return not self.has_only_cpus(workload) and all(
+            self.charged(one, account) + more <= self.quota(one, account)
+            for one in self.path(workload.queue)
+            for account in self.accounts(workload.model)
+        )
+
+    def has_only_cpus(self, job: ev.Submitted) -> bool:
+        return bool(job.cpus) and not gpus(one for one in self.known.values() if one.gang.workload is job)
 
     def is_preemptible(self, workload: ev.Submitted) -> bool:
         return not (workload.is_system or workload.is_kueues or workload.is_rivals) and (
@@ -354,6 +390,11 @@ class Books:
         if node.has_dra:
             return node.gpus - len({*node.tainted, *loads(pods, node.name)})
         return node.gpus - gpus(one for one in pods if one.node == node.name)
+
+    def all_nodes(self) -> list[ev.NodeSet]:
+        """Return the nodes, and those that the NodePool may add."""
+        new = (self.pool.like._replace(name=f"new-{index}") for index in range(self.machines_left()))
+        return [*self.nodes.values(), *new]
 
     def machines_left(self) -> int:
         """Return how many more nodes the NodePool may add."""

@@ -5,6 +5,17 @@ from math import inf
 from typing import NamedTuple
 
 STALE, MOVED, GANG_MOVED = "Stale", "Consolidate", "GangMoved"
+BY_LABEL, BY_SELECTOR = "nodeSelector", "selectors"
+NODE_CPUS = 64
+
+
+class ModelTerms(NamedTuple):
+    """A queue's entry for a GPU model. Unless it is `defined_by` a field, it only names the model."""
+
+    name: str
+    quota: int = 0
+    limit: float = inf
+    defined_by: str = BY_LABEL
 
 
 class QueueSet(NamedTuple):
@@ -17,6 +28,10 @@ class QueueSet(NamedTuple):
     weight: int = 1
     preempt_after: int | None = None
     reclaim_after: int | None = None
+    models: tuple[ModelTerms, ...] = ()
+
+    def terms(self, model: str) -> ModelTerms:
+        return next((one for one in self.models if one.name == model), ModelTerms(model))
 
 
 FAULTY = "DeviceFault"
@@ -38,6 +53,9 @@ class NodeSet(NamedTuple):
     """Each GPU can also be had as two halves."""
     is_dead: bool = False
     has_provider: bool = False
+    model: str = ""
+    is_split: bool = False
+    """With `has_mig`, its GPUs can only be had as halves."""
 
     @property
     def has_shares(self) -> bool:
@@ -94,6 +112,10 @@ class Submitted(NamedTuple):
     """It has no queue, and only a higher priority evicts it: beside queues, that of a guest or a system pod."""
     is_rivals: bool = False
     """The second scheduler places its pods, and they are never victims."""
+    model: str = ""
+    """The only GPU model that it can use."""
+    cpus: int = 0
+    """Of each pod, if they matter. They come in tens, so a node always has some left for the other pods."""
 
 
 SMALL_SECONDS = 600

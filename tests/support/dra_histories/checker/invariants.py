@@ -11,6 +11,7 @@ from dra_histories.checker.launches import Launches
 from dra_histories.checker.places import Places
 from dra_histories.checker.rights import Evictions, awaits_victims_until
 from dra_histories.checker.room import bind_faults, idle_faults
+from dra_histories.checker.shares import unfair_reclaims
 from dra_histories.checker.waits import Waits
 
 INVARIANTS = {
@@ -18,6 +19,7 @@ INVARIANTS = {
     "part": "no gang starts, is left or stays in part",
     "rest": "a cluster without arrivals comes to rest",
     "quota": "a workload within its quota is evicted only for a higher priority of its queue, or a system pod",
+    "fair": "a job above its quota reclaims nothing from a queue within its fair share",
     "moved": "a workload is moved only if it survives that",
     "place": "a gang within its quota keeps its place when a pod fails",
     "start": "a gang that has room starts",
@@ -29,6 +31,7 @@ INVARIANTS = {
     "starve": "a job with a right to room starts within a bound behind a stream of small jobs",
     "waste": "room is kept only if lending it could delay a job that can be expected to start",
     "invert": "a job with a right to victims waits only as long as their protections demand",
+    "strand": "a job within its GPU quota does not wait for preemptible pods without GPUs",
     "share": "a job within its fair share gets the GPUs that other queues hold above theirs",
     "phantom": "pods that can never start take no share from a job that could",
     "failure": "no move or repair uses up a workload's last retry while another way exists",
@@ -79,6 +82,7 @@ class _Reader:
         yield from self._overdue()
         if kind is ev.Evicted:
             yield from Evictions(books, events, self._disturbed_at).faults()
+            yield from unfair_reclaims(books, events)
             yield from self._places.evicting(events)
             yield from self._repeated(events)
             self._disturbed_at = time

@@ -1,11 +1,12 @@
 """Judges a job that has room but for reservations. It may be kept out only if it could delay a job that goes first."""
 
-from collections.abc import Mapping
-from math import ceil
+from collections.abc import Iterable, Mapping
+from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, fits, is_allowed, is_in_quota, may_start, min_runtime
 from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.room import contested_nodes
 
 MARGIN_SECONDS = 300.0
 """A job that ends so long before the awaited pods surely delays nobody."""
@@ -30,6 +31,7 @@ class KeptRoom:
         """Whether the job fits beside all that the holders need whom it could delay."""
         books, ask = self._books, self._ask
         kept = {node: self._most_taken(one, node) for node, one in self._rightful.items()}
+        kept |= kept_models(books, ask, self._rightful.values(), self._staying)
         has_quota = not any(takes_queue_room(books, ask, one, self._staying) for one in self._rightful.values())
         return has_quota and fits(books, ask, self._staying, {**kept, **closed})
 
@@ -79,7 +81,9 @@ class KeptRoom:
         return not is_outside and victim.queue != holder.job.queue and self._books.is_preemptible(victim)
 
     def _most_taken(self, holder: Ask, node: str) -> float:
-        """Return the most GPUs that the holder could take of a node."""
+        """Return the most GPUs that the holder could take of a node; all of it, if both need many CPUs."""
+        if holder.job.cpus and self._ask.job.cpus:
+            return inf
         sizes, room = [ceil(one) for one in holder.sizes if one], self._books.nodes.get(node)
         if room is None or len({*sizes}) != 1:
             return sum(sizes)
@@ -93,7 +97,14 @@ def goes_first(books: Books, ask: Ask, holder: Ask, staying: list[Member]) -> bo
         return job.priority > holder.job.priority
     # The children of a driver are not asked for yet.
     is_borrower = queue is not None and sum(holder.sizes) - holder.job.child_gpus > queue.quota
+    is_borrower |= queue is not None and books.has_only_cpus(holder.job) and books.is_preemptible(holder.job)
     return is_borrower and job.queue in books.queues and is_in_quota(books, ask, staying)
+
+
+def kept_models(books: Books, ask: Ask, holders: Iterable[Ask], staying: list[Member]) -> dict[str, float]:
+    """Return as closed the nodes on which the job would take what a holder needs of a model's limit."""
+    found = (contested_nodes(books, ask.gang, sum(ask.sizes), one.gang, sum(one.sizes), staying) for one in holders)
+    return {node: inf for nodes in found for node in nodes}
 
 
 def takes_queue_room(books: Books, ask: Ask, holder: Ask, staying: list[Member]) -> bool:

@@ -105,25 +105,34 @@ class Evictions:
             yield "right", "within the min-runtime of its queue"
 
     def _reclaimed(self, pod: Member, preemptor: Member) -> Iterator[tuple[str, str]]:
-        books = self._books
-        path = books.path(pod.gang.workload.queue)
-        side = _side(books, pod.gang.workload, preemptor.gang.workload)
-        displaced = [one for one in books.displaced_by(preemptor.gang) if books.is_preemptible(one.gang.workload)]
-        for queue in dict.fromkeys([side[0], path[0]]):
-            # Only the last victim may take its queue below the quota.
-            lost = Counter[Gang]()
-            for one in books.below(queue, self._victims):
-                lost[one.gang] += one.made.gpus * self._is_reclaimed(one)
-            charged = books.charged(queue) + books.held_for_later(queue) + books.held_for_lost(queue)
-            # A promised job is a victim like any other, but its withdrawal is told before the evictions.
-            for one in books.below(queue, displaced):
-                charged += one.made.gpus
-                lost[one.gang] += one.made.gpus
-            if charged - lost.total() + max(lost.values()) <= queue.quota:
-                yield "quota", f"for {preemptor.made.pod}, though queue {queue.name} is within its quota"
+        books, victim, job = self._books, pod.gang.workload, preemptor.gang.workload
+        if books.has_only_cpus(job):
+            yield "right", f"for {preemptor.made.pod}, which asks for no GPUs"
+        if books.has_only_cpus(victim):
+            if not job.cpus:
+                yield "right", f"for {preemptor.made.pod}, which lacks no CPUs"
+        else:
+            accounts = books.accounts_of([one for one in pod.gang.running if one in self._victims])
+            for queue in dict.fromkeys([_side(books, victim, job)[0], books.queues[victim.queue]]):
+                if not any(self._is_above_quota(queue, one, preemptor) for one in accounts):
+                    yield "quota", f"for {preemptor.made.pod}, though queue {queue.name} is within its quota"
         for queue in books.path(preemptor.gang.workload.queue):
             if books.used(queue) - gpus(books.below(queue, self._victims)) + preemptor.made.gpus > queue.limit:
                 yield "right", f"for {preemptor.made.pod}, which is over the limit of queue {queue.name}"
+
+    def _is_above_quota(self, queue: ev.QueueSet, account: str, preemptor: Member) -> bool:
+        """Whether it is so until the last victim goes. Only that may take its queue below the quota."""
+        books, lost = self._books, Counter[Gang]()
+        for one in books.below(queue, self._victims, account):
+            if account in books.accounts_of([one]):
+                lost[one.gang] += one.made.gpus * self._is_reclaimed(one)
+        charged = books.charged(queue, account) + books.held_for_later(queue) + books.held_for_lost(queue)
+        # A promised job is a victim like any other, but its withdrawal is told before the evictions.
+        for one in books.below(queue, books.displaced_by(preemptor.gang), account):
+            if books.is_preemptible(one.gang.workload):
+                charged += one.made.gpus
+                lost[one.gang] += one.made.gpus
+        return charged - lost.total() + max(lost.values(), default=0) > books.quota(queue, account)
 
     def _is_reclaimed(self, pod: Member) -> bool:
         eviction = self._victims[pod]
@@ -188,7 +197,12 @@ def _may_take(books: Books, job: ev.Submitted, gang: Gang) -> bool:
     if job.is_guest or victim.is_guest:
         return books.outranks(job, victim)
     side = _side(books, victim, job)[:1] if victim.queue != job.queue else ()
-    if books.outranks(job, victim) or any(books.charged(one) + books.held_for_later(one) > one.quota for one in side):
+    borrows = any(
+        books.charged(one, account) + books.held_for_later(one) > books.quota(one, account)
+        for one in side
+        for account in books.accounts_of(gang.running)
+    )
+    if books.outranks(job, victim) or borrows or books.has_only_cpus(victim):
         return True
     running = [one for one in books.pods.values() if one.runs]
     nodes = (one for one in books.nodes.values() if not one.is_cordoned)

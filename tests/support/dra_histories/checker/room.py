@@ -1,11 +1,12 @@
 """Judges binds against nodes, devices, limits and minimums, and finds gangs that wait beside room that is theirs."""
 
 from collections import Counter
-from collections.abc import Callable, Container, Iterator, Sequence
+from collections.abc import Callable, Collection, Container, Iterator, Sequence
 from math import ceil
 
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has, loads
-from dra_histories.checker.events import IN_QUEUES
+from dra_histories.checker.events import IN_QUEUES, NODE_CPUS
+from dra_histories.checker.packing import model_room, packs_on
 from dra_histories.checker.rivals import collision_fault, collisions
 
 CanMount = Callable[[Gang, int, dict[str, int]], bool]
@@ -30,8 +31,7 @@ def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
             yield "device", f"{name} gets a tainted GPU of {pod.node}"
         if len(pod.devices) != ceil(pod.made.gpus) * node.has_dra:
             yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
-        if pod.made.gpus and (over := next((q for q in books.path(workload.queue) if books.used(q) > q.limit), None)):
-            yield "limit", f"{name} takes queue {over.name} over its limit"
+        yield from excess_faults(books, pod)
     for gang in dict.fromkeys(one.gang for one in bound):
         pods = gang.running
         begun = {one.made.part for one in bound if one.gang is gang}
@@ -40,6 +40,35 @@ def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
             yield "part", f"{gang.name} is bound in part"
         if gang.workload.in_one_rack and len({books.nodes[one.node].rack for one in pods}) > 1:
             yield "part", f"{gang.name} is split over racks"
+
+
+def excess_faults(books: Books, pod: Member) -> Iterator[tuple[str, str]]:
+    """Yield what a pod that was just bound must not have: another model, or more than its queues or its node allow."""
+    name, job, model = pod.made.pod, pod.gang.workload, books.nodes[pod.node].model
+    if pod.made.gpus and job.model not in {"", model}:
+        yield "device", f"{name} asks for {job.model}, and gets {model}"
+    if sum(one.gang.workload.cpus for one in books.peers(pod)) > NODE_CPUS:
+        yield "device", f"{name} gets CPUs of {pod.node} that other pods have"
+    for queue in books.path(job.queue) if pod.made.gpus else ():
+        if books.used(queue) > queue.limit:
+            yield "limit", f"{name} takes queue {queue.name} over its limit"
+        if books.used(queue, model) > queue.terms(model).limit:
+            yield "limit", f"{name} takes queue {queue.name} over its limit of {model}"
+
+
+def contested_nodes(
+    books: Books, gang: Gang, amount: float, other: Gang, more: float, staying: Collection[Member]
+) -> set[str]:
+    """Return the nodes of the models of which common queues do not allow both gangs these amounts."""
+    jobs = gang.workload, other.workload
+    nodes = (
+        one
+        for one in books.all_nodes()
+        if one.model and books.share_a_queue(*jobs) and jobs[1].model in {"", one.model}
+    )
+    return {
+        one.name for one in nodes if any(model_room(books, job, one.model, staying) < amount + more for job in jobs)
+    }
 
 
 def idle_faults(
@@ -56,14 +85,21 @@ def idle_faults(
         closed = {node for node, pods in reserved if own.isdisjoint(pods)}
         ahead = {one for one in in_queues if one is not gang}
         sizes = _replacements(gang) if gang.running else sizes_of(gang)
+        for other in ahead:
+            running = [one for one in books.pods.values() if one.runs]
+            closed |= contested_nodes(books, gang, sum(sizes), other, sum(sizes_of(other)), running)
         if sizes and _fits(books, gang, sizes, closed, can_mount) and _may(books, gang, sum(sizes), ahead):
             yield "start", f"{gang.name} stays pending, though it has room"
 
 
 def serves(node, gang: Gang, sizes: list[float]) -> bool:
     """Whether the node has the kind of GPUs that the pods ask for."""
+    if gang.workload.model not in {"", node.model}:
+        return False
     if gang.workload.needs_mig:
         return node.has_mig
+    if node.has_mig and node.is_split and any(sizes):
+        return False
     return node.has_shares if any(0 < one < 1 for one in sizes) else node.has_dra or not gang.workload.needs_dra
 
 
@@ -108,8 +144,12 @@ def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str], 
     nodes = [one for one in nodes if one.rack not in closed]
     racks = {books.nodes[one.node].rack for one in gang.running} or {one.rack for one in nodes}
     domains = [[one for one in nodes if one.rack == rack] for rack in racks] if gang.workload.in_one_rack else [nodes]
-    rooms = ({one.name: books.free(one) for one in domain} for domain in domains)
-    return any(packs([*map(ceil, sizes)], [*one.values()]) and can_mount(gang, len(sizes), one) for one in rooms)
+    bound = [one for one in books.pods.values() if one.node]
+    return any(
+        packs_on(books, gang.workload, sizes, {one: books.free(one) for one in domain}, bound)
+        and can_mount(gang, len(sizes), {one.name: books.free(one) for one in domain})
+        for domain in domains
+    )
 
 
 def packs(sizes: list[int], free: list[int]) -> bool:

@@ -1,37 +1,121 @@
 """Fair shares in GPUs: each queue gets its quota as far as it asks for it, and its weighted part of the rest."""
 
-from collections.abc import Collection
+from collections import Counter
+from collections.abc import Collection, Iterator
+from math import floor
+from typing import NamedTuple
 
 from dra_histories.checker import events as ev
-from dra_histories.checker.books import Books, Member, gpus
+from dra_histories.checker.asks import Ask
+from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.packing import model_room
+from dra_histories.checker.room import serves
 
 
-def fair_shares(books: Books, pods: Collection[Member]) -> dict[str, float]:
-    """Return the share of each queue, not rounded, if these pods run or wait."""
-    closed = {name for name, one in books.nodes.items() if one.is_cordoned}
-    total = sum(one.gpus - len(one.tainted) for one in books.nodes.values() if one.gpus and not one.is_cordoned)
-    for pod in (one for one in pods if one.node):
-        is_on_open_gpu = pod.node not in closed and not books.is_faulty(pod)
+class Parts(NamedTuple):
+    """Each queue's fair part of some nodes, at least and at most. Pods that could go elsewhere leave it open."""
+
+    nodes: frozenset[str]
+    least: dict[str, float]
+    most: dict[str, float]
+
+
+def fair_parts(books: Books, ask: Ask, pods: Collection[Member]) -> Parts:
+    """Return how the GPUs that the job could use are to be divided, if these pods run or wait."""
+    account = ask.account or ""
+    usable = _usable(books, ask.gang, max(ask.sizes))
+    nodes = frozenset(one for one in usable if books.account_of(books.nodes[one].model) == account)
+    there = [one for one in pods if one.node in nodes]
+    # What its own queue holds elsewhere counts against it.
+    own = [one for one in pods if one.node and one.node not in nodes and one.gang.workload.queue == ask.job.queue]
+    reach = {one: _usable(books, one.gang, one.made.gpus) for one in pods if not one.node}
+    possible = [one for one, its in reach.items() if its & nodes]
+    certain = [one for one, its in reach.items() if its == nodes or one.gang is ask.gang]
+    least, most = (fair_shares(books, [*there, *more], nodes, account) for more in ([*own, *possible], certain))
+    return Parts(nodes, least, {name: max(share, least[name]) for name, share in most.items()})
+
+
+def unfair_reclaims(books: Books, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:
+    """Yield where a borrower reclaims from a queue that is within its fair part, however much the others want."""
+    victims = [books.pods[one.pod] for one in evicted]
+    staying = [one for one in books.pods.values() if one.runs and one not in victims]
+    for pod, eviction in zip(victims, evicted, strict=True):
+        if eviction.reason != "Reclaim" or not pod.made.gpus:
+            continue
+        by = books.known[eviction.preemptor]
+        theirs, ours = (books.path(one.gang.workload.queue) for one in (pod, by))
+        losers, winners = [one for one in theirs if one not in ours], [one for one in ours if one not in theirs]
+        account, *more = books.accounts_of(pod.gang.running)
+        if more or not losers or not winners:
+            continue
+        loser, winner = losers[-1], winners[-1]
+        if gpus(books.below(winner, staying, account)) + by.made.gpus <= books.quota(winner, account):
+            continue
+        both = _usable(books, pod.gang, pod.made.gpus) & _usable(books, by.gang, by.made.gpus)
+        nodes = {one for one in both if books.account_of(books.nodes[one].model) == account}
+        wishes = (Member(one.made._replace(gpus=1000), one.gang) for one in books.pods.values() if one.made.gpus)
+        share = fair_shares(books, [*books.pods.values(), *wishes], nodes, account)[loser.name]
+        if books.charged(loser, account) + books.held_for_later(loser) + books.held_for_lost(loser) <= floor(share):
+            yield "fair", f"{pod.made.pod} goes for {by.made.pod}, though queue {loser.name} is within its fair share"
+
+
+def without_excess(books: Books, pods: Collection[Member]) -> list[Member]:
+    """Return the pods, less the non-preemptible ones that wait behind others which fill their quota."""
+    found, asked = [], Counter[str]()
+    for pod in sorted(pods, key=lambda one: not one.node):
+        job = pod.gang.workload
+        if job.queue in books.queues and not books.is_preemptible(job):
+            if not pod.node and asked[job.queue] + pod.made.gpus > books.queues[job.queue].quota:
+                continue
+            asked[job.queue] += pod.made.gpus
+        found.append(pod)
+    return found
+
+
+def fair_shares(
+    books: Books, pods: Collection[Member], nodes: Collection[str] | None = None, account: str = ""
+) -> dict[str, float]:
+    """Return the share that each queue has of these nodes or of all, not rounded, if these pods run or wait."""
+    shared = {name: one for name, one in books.nodes.items() if nodes is None or name in nodes}
+    total = sum(one.gpus - len(one.tainted) for one in shared.values() if one.gpus and not one.is_cordoned)
+    for pod in (one for one in pods if one.node in shared):
+        is_on_open_gpu = not shared[pod.node].is_cordoned and not books.is_faulty(pod)
         total -= pod.made.gpus * (is_on_open_gpu and pod.gang.workload.queue not in books.queues)
         total += pod.made.gpus * (not is_on_open_gpu and pod.gang.workload.queue in books.queues)
-    return _below(books, "", total, pods)
+    return _Division(books, pods, {one.model for one in shared.values()}, account).below("", total)
 
 
-def _below(books: Books, parent: str, total: float, pods: Collection[Member]) -> dict[str, float]:
-    asked = {one: _request(books, one, pods) for one in books.queues.values() if one.parent == parent}
-    safe = [one for one in pods if one.node and not books.is_preemptible(one.gang.workload)]
-    # A quota may have been lowered beneath pods that nobody can evict.
-    parts = {one: max(min(one.quota, amount), gpus(books.below(one, safe))) for one, amount in asked.items()}
-    left, weights = max(total - sum(parts.values()), 0), sum(one.weight for one in asked)
-    shares = {}
-    for queue in sorted(asked, key=lambda one: (asked[one] - parts[one]) / one.weight):
-        more = min(max(asked[queue] - parts[queue], 0), left * queue.weight / weights)
-        left, weights = left - more, weights - queue.weight
-        shares[queue.name] = round(parts[queue] + more, 6)
-        shares |= _below(books, queue.name, shares[queue.name], pods)
-    return shares
+def _usable(books: Books, gang: Gang, size: float) -> set[str]:
+    """Return the nodes that have GPUs for such a pod, of a model that its queues allow it."""
+    nodes = (one for one in books.nodes.values() if one.gpus and serves(one, gang, [size]))
+    return {one.name for one in nodes if model_room(books, gang.workload, one.model, ()) >= size}
 
 
-def _request(books: Books, queue: ev.QueueSet, pods: Collection[Member]) -> float:
-    of_children = sum(_request(books, one, pods) for one in books.queues.values() if one.parent == queue.name)
-    return min(queue.limit, of_children + gpus(one for one in pods if one.gang.workload.queue == queue.name))
+class _Division(NamedTuple):
+    books: Books
+    pods: Collection[Member]
+    models: set[str]
+    account: str
+
+    def below(self, parent: str, total: float) -> dict[str, float]:
+        books = self.books
+        asked = {one: self._request(one) for one in books.children(parent)}
+        safe = [one for one in self.pods if one.node and not books.is_preemptible(one.gang.workload)]
+        # A quota may have been lowered beneath pods that nobody can evict.
+        parts = {
+            one: max(min(books.quota(one, self.account), amount), gpus(books.below(one, safe)))
+            for one, amount in asked.items()
+        }
+        left, weights = max(total - sum(parts.values()), 0), sum(one.weight for one in asked)
+        shares = {}
+        for queue in sorted(asked, key=lambda one: (asked[one] - parts[one]) / one.weight):
+            more = min(max(asked[queue] - parts[queue], 0), left * queue.weight / weights)
+            left, weights = left - more, weights - queue.weight
+            shares[queue.name] = round(parts[queue] + more, 6)
+            shares |= self.below(queue.name, shares[queue.name])
+        return shares
+
+    def _request(self, queue: ev.QueueSet) -> float:
+        of_children = sum(map(self._request, self.books.children(queue.name)))
+        own = gpus(one for one in self.pods if one.gang.workload.queue == queue.name)
+        return min(queue.limit, sum(queue.terms(one).limit for one in self.models), of_children + own)

@@ -5,10 +5,10 @@ from math import ceil, inf
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, is_in_quota, victims_of
-from dra_histories.checker.books import Books, Gang, Member
+from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.kept_room import goes_first
 from dra_histories.checker.room import serves
-from dra_histories.checker.shares import fair_shares
+from dra_histories.checker.shares import fair_parts
 
 
 def lasting_pods(books: Books, ask: Ask, running: list[Member]) -> list[Member] | None:
@@ -57,7 +57,8 @@ def is_set_back(books: Books, ask: Ask, event: ev.Event) -> bool:
             return name in books.nodes and _needs_node(books, ask, name)
         case ev.Bound(name, node):
             pod = books.pods[name]
-            return bool(pod.made.gpus) and _competes(books, ask, pod.gang, node) and _may_pass(books, pod, ask)
+            takes_room = bool(pod.made.gpus or (pod.gang.workload.cpus and ask.job.cpus))
+            return takes_room and _competes(books, ask, pod.gang, node) and _may_pass(books, pod, node, ask)
     return False
 
 
@@ -70,7 +71,7 @@ def _competes(books: Books, ask: Ask, gang: Gang, node: str) -> bool:
     return _needs_node(books, ask, node) or books.share_a_queue(ask.job, gang.workload)
 
 
-def _may_pass(books: Books, pod: Member, ask: Ask) -> bool:
+def _may_pass(books: Books, pod: Member, node: str, ask: Ask) -> bool:
     job, other = ask.job, pod.gang.workload
     if other.is_rivals or other.is_system:
         return True
@@ -82,7 +83,12 @@ def _may_pass(books: Books, pod: Member, ask: Ask) -> bool:
     lasting = [one for one in books.pods.values() if one.runs and not one.gang.workload.is_small]
     if is_in_quota(books, ask, lasting):
         return False
-    if (queue := books.queues.get(other.queue)) is None:
-        return True
-    shares = fair_shares(books, books.pods.values())
-    return books.used(queue) + pod.made.gpus <= max(queue.quota, ceil(shares[queue.name]))
+    queue = books.queues.get(other.queue)
+    return queue is None or (bool(pod.made.gpus) and _is_within_share(books, queue, pod, node))
+
+
+def _is_within_share(books: Books, queue: ev.QueueSet, pod: Member, node: str) -> bool:
+    account = books.account_of(books.nodes[node].model)
+    parts = fair_parts(books, Ask(pod.gang, [pod.made.gpus], account=account), books.pods.values())
+    held = books.below(queue, (one for one in books.pods.values() if one.runs and one.node in parts.nodes))
+    return gpus(held) + pod.made.gpus <= max(books.quota(queue, account), ceil(parts.most[queue.name]))

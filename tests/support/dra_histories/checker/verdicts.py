@@ -7,8 +7,8 @@ from typing import NamedTuple
 from dra_histories.checker.asks import Ask, ask_of, can_start, may_start
 from dra_histories.checker.books import Books, Gang, Member, gpus
 from dra_histories.checker.exemptions import exemptions
-from dra_histories.checker.kept_room import KeptRoom, goes_first, takes_queue_room
-from dra_histories.checker.shares import fair_shares
+from dra_histories.checker.kept_room import KeptRoom, goes_first, kept_models, takes_queue_room
+from dra_histories.checker.shares import fair_parts, fair_shares, without_excess
 from dra_histories.checker.starvation import awaits_long_job, lasting_pods
 from dra_histories.checker.victims import Victims
 
@@ -112,14 +112,14 @@ class Verdicts:
         books = self._books
         if not may_start(books, ask, ask.gang.running):
             return Verdict(RIGHT, "it is too large for the cluster or its queue")
-        if not self._right_to(ask, Victims(books, ask, staying, closed, is_sure=False)):
+        if not self._right_to(ask, staying, closed, is_sure=False):
             if ask.is_fraction and may_start(books, ask, staying):
                 return Verdict(UNJUDGED, "its fractions might fit")
             return Verdict(RIGHT, "it has neither room nor victims")
         ahead = {node: one for node, one in holders.items() if not goes_first(books, ask, one, staying)}
-        victims = Victims(books, ask, staying, closed | dict.fromkeys(ahead, inf))
+        closed = closed | dict.fromkeys(ahead, inf) | kept_models(books, ask, ahead.values(), staying)
         is_behind = any(takes_queue_room(books, ask, one, staying) for one in ahead.values())
-        if not is_behind and (verdict := self._right_to(ask, victims)):
+        if not is_behind and (verdict := self._right_to(ask, staying, closed)):
             return self._on_contest(ask, staying) or verdict
         return Verdict(UNJUDGED, "its victims may be in reserved room" if ahead else "its right to victims is in doubt")
 
@@ -127,8 +127,6 @@ class Verdicts:
         others = list(filter(None, self.waiting.values()))
         if any(self._would_take(one, ask, staying, self._shares) for one in others):
             return Verdict(UNJUDGED, "another job might take its victims' place")
-        if any(self._would_take(one, ask, staying, self._shares_of_all) for one in others):
-            return _phantom(ask)
         return None
 
     def _would_take(self, other: Ask, ask: Ask, staying: list[Member], shares: dict[str, float]) -> bool:
@@ -146,27 +144,29 @@ class Verdicts:
         is_unfair = ours > shares[job.queue] and theirs <= ceil(shares[rival.queue])
         return rival.queue != job.queue and is_unfair and can_start(books, other, left)
 
-    def _right_to(self, ask: Ask, victims: Victims) -> Verdict | None:
-        name = ask.gang.name
-        if victims.by_priority_or_quota():
-            return Verdict("invert", f"{name} waits, though it may evict pods that would make room")
-        if not victims.has_room_in_other_queues or not victims.by_share(self._shares):
-            return None
-        if victims.by_share(self._shares_of_all):
-            return Verdict("share", f"{name} waits within its fair share, for GPUs that others hold above theirs")
-        return _phantom(ask)
-
-    @cached_property
-    def _shares_of_all(self) -> dict[str, float]:
-        return fair_shares(self._books, self._books.pods.values())
+    def _right_to(
+        self, ask: Ask, staying: list[Member], closed: dict[str, float], *, is_sure: bool = True
+    ) -> Verdict | None:
+        books, name = self._books, ask.gang.name
+        for there in (ask._replace(account=one) for one in books.accounts(ask.job.model)):
+            victims = Victims(books, there, staying, closed, is_sure=is_sure)
+            if victims.by_priority_or_quota():
+                return Verdict("invert", f"{name} waits, though it may evict pods that would make room")
+            if victims.by_stranded_gpus():
+                return Verdict("strand", f"{name} waits within its quota for preemptible pods without GPUs")
+            if victims.has_room_in_other_queues and victims.by_share(fair_parts(books, there, self._claimants)):
+                if not victims.by_share(fair_parts(books, there, books.pods.values())):
+                    return Verdict("phantom", f"{name} waits for a share that goes to pods which can never start")
+                return Verdict("share", f"{name} waits within its fair share, for GPUs that others hold above theirs")
+        return None
 
     @cached_property
     def _shares(self) -> dict[str, float]:
-        """The fair shares without the pods that can never start."""
+        return fair_shares(self._books, self._claimants)
+
+    @cached_property
+    def _claimants(self) -> list[Member]:
+        """All pods but those that can never start."""
         books = self._books
         hopeless = {gang for gang, ask in self.waiting.items() if ask and not may_start(books, ask, gang.running)}
-        return fair_shares(books, [one for one in books.pods.values() if one.node or one.gang not in hopeless])
-
-
-def _phantom(ask: Ask) -> Verdict:
-    return Verdict("phantom", f"{ask.gang.name} waits for a share that goes to pods which can never start")
+        return without_excess(books, [one for one in books.pods.values() if one.node or one.gang not in hopeless])

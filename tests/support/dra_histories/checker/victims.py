@@ -7,13 +7,17 @@ from math import ceil, floor
 from dra_histories.checker import events as ev
 from dra_histories.checker.asks import Ask, can_start, is_in_quota, min_runtime, victims_of
 from dra_histories.checker.books import Books, Gang, Member, gpus
+from dra_histories.checker.shares import Parts
 
 MOST_JOBS = 4
 """Every set of up to so many jobs is tried as the victims of a reclaim."""
 
 
 class Victims:
-    """With `is_sure`, only victims count to which the right is beyond doubt. Otherwise all do that it may have."""
+    """With `is_sure`, only victims count to which the right is beyond doubt. Otherwise all do that it may have.
+
+    It reclaims on the account of the `ask` alone.
+    """
 
     def __init__(
         self, books: Books, ask: Ask, staying: list[Member], kept: Mapping[str, float], *, is_sure: bool = True
@@ -27,30 +31,43 @@ class Victims:
         self._charged = staying if is_sure and books.is_preemptible(ask.job) else self._staying
         self._has_lower = bool(lower)
         others = books.queues.keys() - {ask.job.queue} if ask.job.queue in books.queues else ()
-        self._foreign = [one for one in exposed if one.workload.queue in others and gpus(one.running)]
+        foreign = [one for one in exposed if one.workload.queue in others and not books.has_only_cpus(ask.job)]
+        self._foreign = [one for one in foreign if gpus(one.running) and ask.account in books.accounts_of(one.running)]
+        self._without_gpus = [one for one in foreign if books.has_only_cpus(one.workload)]
 
     def by_priority_or_quota(self) -> bool:
         books, ask = self._books, self._ask
-        if self._has_lower and self._makes_room(()):
+        if self._has_lower and can_start(books, ask._replace(account=None), self._staying, self._kept):
             return True
         if not self._foreign or not is_in_quota(books, ask, self._charged):
             return False
         above = {one.gang for one in victims_of(books, ask, [one for one in self._staying if one.runs])}
-        quotas = {name: one.quota for name, one in books.queues.items()}
-        return self._makes_room(above & {*self._foreign}) or self._reclaims(quotas)
+        quotas = {name: books.quota(one, ask.account) for name, one in books.queues.items()}
+        return self._makes_room(above & {*self._foreign}) or self._reclaims(quotas, books.nodes)
+
+    def by_stranded_gpus(self) -> bool:
+        """Whether it is within its quota, and pods without GPUs are in its way, alone or beside borrowers."""
+        books, ask = self._books, self._ask
+        if not self._without_gpus or not is_in_quota(books, ask, self._charged):
+            return False
+        rest = Victims(books, ask, _without(self._staying, self._without_gpus), self._kept, is_sure=self._is_sure)
+        return self._makes_room(self._without_gpus) or rest.by_priority_or_quota()
 
     @property
     def has_room_in_other_queues(self) -> bool:
         return bool(self._foreign) and self._makes_room(self._foreign)
 
-    def by_share(self, shares: Mapping[str, float]) -> bool:
+    def by_share(self, parts: Parts) -> bool:
         """A share may be rounded either way."""
         books, ask = self._books, self._ask
-        own, other = (floor, ceil) if self._is_sure else (ceil, floor)
+        least = {name: floor(one) for name, one in parts.least.items()}
+        most = {name: ceil(one) for name, one in parts.most.items()}
+        own, other = (least, most) if self._is_sure else (most, least)
         path = books.path(ask.job.queue)
-        if any(gpus(books.below(one, self._charged)) + sum(ask.sizes) > own(shares[one.name]) for one in path):
+        if any(gpus(books.below(one, self._charged, ask.account)) + sum(ask.sizes) > own[one.name] for one in path):
             return False
-        return self._reclaims({name: max(one.quota, other(shares[name])) for name, one in books.queues.items()})
+        bounds = {name: max(books.quota(one, ask.account), other[name]) for name, one in books.queues.items()}
+        return self._reclaims(bounds, parts.nodes)
 
     def _is_exposed(self, gang: Gang) -> bool:
         books, victim, pods = self._books, gang.workload, gang.running
@@ -68,10 +85,11 @@ class Victims:
     def _makes_room(self, victims: Container[Gang]) -> bool:
         return can_start(self._books, self._ask, _without(self._staying, victims), self._kept)
 
-    def _reclaims(self, bounds: Mapping[str, float]) -> bool:
-        """Whether jobs would make room, each of whose queues is above its bound until the last of them goes."""
-        books, running = self._books, [one for one in self._staying if one.runs]
-        excess = {one: gpus(books.below(one, running)) - bounds[name] for name, one in books.queues.items()}
+    def _reclaims(self, bounds: Mapping[str, float], nodes: Container[str]) -> bool:
+        """Whether jobs would make room, whose queues are above their bounds on these nodes until the last one goes."""
+        books, running = self._books, [one for one in self._staying if one.runs and one.node in nodes]
+        account = self._ask.account
+        excess = {one: gpus(books.below(one, running, account)) - bounds[name] for name, one in books.queues.items()}
         own = books.path(self._ask.job.queue)
         sides = {gang: [one for one in books.path(gang.workload.queue) if one not in own] for gang in self._foreign}
         above = [gang for gang, side in sides.items() if all(excess[one] > 0 for one in side)]

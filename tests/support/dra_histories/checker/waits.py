@@ -18,6 +18,7 @@ PATIENCE = {
     "deadlock": 300.0,
     "waste": 300.0,
     "invert": 150.0,
+    "strand": 150.0,
     "share": 300.0,
     "phantom": 300.0,
     "starve": 900.0 + 3 * ev.SMALL_SECONDS,

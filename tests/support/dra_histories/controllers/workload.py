@@ -5,7 +5,18 @@ from math import inf
 
 from dra_histories.checker import events as ev
 from dra_histories.controllers.kueue import Admissions
-from dra_histories.manifests import FRACTION, GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest, reference
+from dra_histories.manifests import (
+    FRACTION,
+    GPU,
+    NAMESPACE,
+    PRODUCT,
+    RACK,
+    RESOURCES,
+    VALUES,
+    claim_spec,
+    manifest,
+    reference,
+)
 from dra_histories.plans import ANNOTATION, GUEST, KUBERNETES, KUEUE, RIVAL, Wish
 from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
@@ -46,11 +57,13 @@ class Workload:
                 is_never_stale=is_never_stale,
                 is_guest=is_guest,
                 is_rivals=wish.source == RIVAL,
+                model=wish.model,
+                cpus=wish.cpus,
             )
         )
         self._working: LivePod | None = None
         for gpus in sorted({wish.gpus, wish.head_gpus} - {0}) if wish.has_claims else ():
-            spec = {"spec": claim_spec(gpus, is_mig=wish.is_mig)}
+            spec = {"spec": claim_spec(gpus, is_mig=wish.is_mig, model=wish.model)}
             self.save(RESOURCES, "ResourceClaimTemplate", f"{self.name}-{gpus}", spec=spec)
 
     @property
@@ -116,7 +129,7 @@ class Workload:
         return self.world.save(manifest(api_version, kind, name, meta, **fields))
 
     def template(self, gpus: int, restart_policy: str = "Always", labels=None, annotations=None) -> dict:
-        wish, limits = self.wish, {"cpu": "100m"}
+        wish, limits = self.wish, {"cpu": str(self.wish.cpus or "100m")}
         spec = {
             "schedulerName": RIVAL if wish.source == RIVAL else "dra-scheduler",
             "priorityClassName": wish.priority,
@@ -124,6 +137,7 @@ class Workload:
             "terminationGracePeriodSeconds": wish.linger + 10,
             "containers": [{"name": "main", "image": "app", "resources": {"limits": limits, "requests": limits}}],
         }
+        spec |= {"nodeSelector": {PRODUCT: wish.model}} if wish.model and not wish.has_claims else {}
         if wish.share_by == ANNOTATION:
             annotations = (annotations or {}) | {FRACTION: str(gpus)}
         elif gpus and wish.has_claims:

@@ -8,6 +8,7 @@ from math import ceil
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Gang, Member, card, gpus, has, loads
+from dra_histories.checker.room import excess_faults
 from dra_histories.manifests import DRIVER
 from dra_histories.plans import RIVAL
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
@@ -114,9 +115,7 @@ class Safety:
             self._counts["binds"] += 1
             self._counts["guests: binds"] += pod.gang.workload.is_guest
             yield from self._devices(pod, new)
-            for queue in self._books.path(pod.gang.workload.queue) if pod.made.gpus else ():
-                if self._books.used(queue) > queue.limit:
-                    yield "limit", f"{pod.made.pod} takes queue {queue.name} over its limit"
+            yield from excess_faults(self._books, pod)
             if not any(_has_company(books, pod, self._unreported) for books in self._views()):
                 yield "part", f"{pod.made.pod} is bound, though the minimum of {pod.gang.name} was never decided"
 
