@@ -24,6 +24,7 @@ nav:
       - use/fractions.md
       - use/placement.md
       - use/queues.md
+      - use/queue-edits.md
       - use/gangs.md
       - use/failures.md
       - use/waiting.md

@@ -15,8 +15,9 @@ from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of
-from dra_scheduling.queues.queue_tree import ROOT, QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import past_usage
+from dra_scheduling.queues.tree_repair import ROOT
 from kube_cel.quantity import NANO_PER_UNIT
 
 

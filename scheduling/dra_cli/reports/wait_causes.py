@@ -57,7 +57,7 @@ _OTHERS = (
 _BY_REASON = {
     **{one.reason: one for one in (_DEVICES, *_LACKING, _ROOM, _RESERVED, _NEW_NODE, _VICTIMS, _GANG, *_OTHERS)},
     **dict.fromkeys((refusals.COUNTERS, refusals.CONSTRAINT, refusals.NO_CHOICE, refusals.NOT_ALL), _DEVICES),
-    **dict.fromkeys(("QueueInvalid", "QueueDoesNotExist", "QueueNotLeaf"), _QUEUE),
+    **dict.fromkeys(("QueueInvalid", "QueueDoesNotExist"), _QUEUE),
     **dict.fromkeys((UNSCHEDULABLE, NOT_SCHEDULED, NO_NEW_NODE), _NO_NODE),
     WAITING_FOR_NODE: _NEW_NODE,
 }

@@ -212,6 +212,7 @@ class SimulatedCluster:
         now = self.api.time
         while (when := self._scheduler.next_time()) is not None and when <= now and self._idle <= self._most_idle:
             self._idle = 0 if self._decide() else self._idle + 1
+        self._store_holds()
         due, when = self.evictions.advance(), self._scheduler.next_time()
         following = due if when is None or self._idle > self._most_idle else min(due, when)
         if following > now:

@@ -30,7 +30,8 @@ from dra_scheduling.model.crds.holds import Hold, ReservedCeiling
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
 from dra_scheduling.model.pods import Pod, claim_keys
-from dra_scheduling.queues.amounts import INFINITE, Amounts, figure
+from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, Amounts, figure
+from dra_scheduling.queues.queue_tree import INVALID_QUEUE
 
 OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
 FREES_QUOTA = (
@@ -131,7 +132,7 @@ class QueueLimits:
             return None
         if (self._planned and (Pod, pod.key) in self._planned) or is_system_pod(pod):
             return None
-        refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
+        refusal = self._queue_refusal(book, entry) or self._foreign_claim(book, entry)
         return refusal or (None if self._is_waived else self._against_ceilings(book, entry, pod))
 
     def headroom(self, pod: Pod) -> Headroom | None:
@@ -252,6 +253,22 @@ class QueueLimits:
             if (claim := book.claims.get(key)) and claim.own.demand.most:
                 yield key, self._planned.get((ResourceClaim, key), claim.own)
 
+    def _queue_refusal(self, book: ChargeBook, pod: PodEntry) -> Refusal | None:
+        """Return why the queue takes no pods. An invalid one in use may refill its quota, for the pods it loses."""
+        tree, queue = self._sources.tree, pod.own.payer.queue
+        refusal = tree.refusal(queue)
+        if refusal is None or refusal.reason != INVALID_QUEUE or not book.sums.get(queue, Figure.STAYING):
+            return refusal
+        new = (claim for _, claim in self._claims_of(book, pod) if claim.payer.stage is Stage.PENDING)
+        most = sum_of(one.demand.most for one in (pod.own, *new))
+        for terms in (one for one in map(tree.terms, tree.path(queue)) if one.errors):
+            # An entry that cannot be read may have limited some of the GPUs.
+            is_read = GPU in most and not tree.written_terms(terms.name).errors
+            for name in (GPU,) if is_read else most.keys() - NODE_RESOURCES:
+                if self._used(book, terms.name, Figure.CHARGED, name) + most[name] > terms.allowance(name).quota:
+                    return replace(refusal, wake=refusal.wake | FREES_QUOTA)
+        return None
+
     def _foreign_claim(self, book: ChargeBook, pod: PodEntry) -> Refusal | None:
         own = pod.own.payer.queue
         for key, claim in self._claims_of(book, pod):
@@ -309,6 +326,7 @@ class QueueLimits:
         if (found := self._limited.get(leaf)) is None:
             allowances = (one for queue in tree.path(leaf) for one in tree.terms(queue).allowances.values())
             found = any(one.limit < INFINITE for one in allowances)
+            found = found or any(tree.terms(queue).errors for queue in tree.path(leaf))
             # Labels can name any number of queues that do not exist.
             if leaf in tree.objects:
                 self._limited[leaf] = found

@@ -9,7 +9,7 @@ from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.restricted_nodes import OPEN, NodeBarrier, Tolerations
-from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.queues.amounts import NO_AMOUNTS, OWN_PODS, Amounts
 
 OTHER_SCHEDULERS = "~other schedulers"
 """Stands in for the queue of their pods, and of managed jobs. It is no valid name, and sorts after all that are."""
@@ -116,7 +116,8 @@ class QueueSums:
         """Return a figure of the queue and its descendants."""
         if self._repeats:
             self.count_repeats()
-        own, below = self._own.get((queue, figure), NO_AMOUNTS), self._of_descendants.get((queue, figure))
+        own = self._own.get((queue.removesuffix(OWN_PODS), figure), NO_AMOUNTS)
+        below = self._of_descendants.get((queue, figure))
         return plus(own, below) if own and below else below or own
 
     def set_paths(self, paths: Mapping[str, tuple[str, ...]]) -> None:

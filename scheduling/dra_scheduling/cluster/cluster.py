@@ -60,7 +60,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.crds.device_usage import DeviceUsage
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
-from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.holds import QUEUE_SPEC, Hold, HoldSet
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.kueue import LocalQueue
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -162,6 +162,7 @@ class Cluster:
         self.volumes.unbound_users = self.placements.unbound_users
         self._held_room = HeldRoom(self.holds, self.nodes, self.claims, self.topology, self.changes, self.placements)
         self.stored_holds = StoredHolds(self.holds)
+        self.holds.watchers.append(self._keep_queue)
         self.jobs = JobIndex(self.placements, grouping, unread_kinds)
         self.faults = FaultyPods(self.pools, self.ledger, self.claims, self.placements, self.jobs)
         self._images = NodeImages(self.changes)
@@ -460,6 +461,11 @@ class Cluster:
             exchange(self.eviction_records, key, value)
         change = self.failed_starts.set_record(key, self.eviction_records.get(key))
         return change | ClusterEvent.VICTIMS if value is None and known and known.spec.pauses else change
+
+    def _keep_queue(self, before: Hold | None, now: Hold | None) -> None:
+        # A trial that empties a node lifts all its holds.
+        if (hold := now or before) and hold.kind == QUEUE_SPEC and not self.holds.is_in_trial:
+            self.holds.wake(self.queues.keep(hold.id, now.queue if now else None))
 
     def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
         self.jobs.set_queues(self.queues.objects)

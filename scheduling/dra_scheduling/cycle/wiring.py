@@ -32,6 +32,7 @@ from dra_scheduling.cycle.gang_health.stale_gangs import StaleGangs
 from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyGangs
 from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
+from dra_scheduling.cycle.holds.queue_edits import QueueEdits
 from dra_scheduling.cycle.holds.reservations import Reservations
 from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.nodes.awaited_launches import AwaitedLaunches
@@ -223,6 +224,7 @@ class Wiring:
             self.idle,
             self.launches,
             self.reservations,
+            QueueEdits(cluster),
             # After all parts that end holds, so that it wakes the pods for all of them.
             self.holds,
             None if settings.patience_seconds is None else self.searches,

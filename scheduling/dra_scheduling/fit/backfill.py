@@ -45,6 +45,7 @@ def share_rank(table: ShareTable, queue: str, demand: Amounts) -> ShareRank:
         return ShareRank.WITHIN_QUOTA
     if table.tree.refusal(queue) is not None:
         return ShareRank.ABOVE_SHARE
+    queue = table.tree.leaf(queue)
     if not table.above_share(queue, demand, table.deserved(queue)):
         return ShareRank.WITHIN_QUOTA
     return ShareRank.ABOVE_SHARE if table.above_share(queue, demand, table.entitled(queue)) else ShareRank.WITHIN_SHARE

@@ -15,6 +15,8 @@ MEMORY, GPU = "memory", "gpu"
 ANY_CAPACITY = "*"
 NODE_RESOURCES = (CPU, MEMORY)
 BUILT_IN_RESOURCES = (GPU, CPU, MEMORY)
+OWN_PODS = " (own pods)"
+"""After a parent's name, it stands for that queue without its descendants."""
 
 Amounts = Mapping[str, int]
 """By resource (`cpu`, `memory`, `gpu` or another device resource), in billionths of a core, a byte or a device."""

@@ -117,9 +117,9 @@ class FairShares:
             self._resources = {
                 name: ResourceShares(name, tree, charges, granules.get(name, 0)) for name in tree.resources
             }
-            return self._updated(total, filter(charges.requested, reversed(list(tree.attached))))
+            return self._updated(total, filter(charges.requested, tree.with_ancestors(map(tree.leaf, tree.attached))))
         if touched or total != self._table.total or before != self._divided:
-            return self._updated(total, tree.with_ancestors(name for name in touched if name in tree.attached))
+            return self._updated(total, tree.with_ancestors(tree.leaf(one) for one in touched if one in tree.attached))
         return self._table
 
     @contextmanager
@@ -133,7 +133,7 @@ class FairShares:
 
     def _updated(self, total: Amounts, bottom_up: Iterable[str]) -> ShareTable:
         tree, charges, table = self._tree, self._charges, self._table
-        requests = [(tree.written_terms(name), charges.requested(name)) for name in bottom_up]
+        requests = [(tree.terms(name), charges.requested(name)) for name in bottom_up]
         for name, one in self._resources.items():
             one.update(self._divided.get(name, 0), requests)
         shares = {name: one.shares for name, one in self._resources.items()}

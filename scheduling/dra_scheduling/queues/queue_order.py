@@ -6,7 +6,7 @@ from typing import TypeVar
 
 from dra_scheduling.basics.keyed_heap import KeyedHeap
 from dra_scheduling.basics.mappings import exchange, plus
-from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.queues.amounts import OWN_PODS, Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_tree import QueueTree
 
@@ -30,10 +30,10 @@ class _Tournament:
 
     def replay(self, queues: Iterable[str]) -> None:
         """Follow queues that have joined or left the players, or whose rank has changed."""
-        for queue in self._tree.with_ancestors(queues):
+        for queue in self._tree.with_ancestors(map(self._tree.leaf, queues)):
             path = self._tree.path(queue)
-            # A queue that was given children may still have pods.
-            best = queue if queue in self._players else self.winner(path)
+            player = queue.removesuffix(OWN_PODS)
+            best = player if player in self._players and self._tree.leaf(player) == queue else self.winner(path)
             if best is None:
                 self.entries.pop(queue, None)
                 self._heaps[path[1:]].discard(queue)
@@ -91,7 +91,7 @@ def in_victim_order(
     the younger queue. Charges are read when the first unit is asked for.
     """
     tree = table.tree
-    held: dict[str, Amounts] = {name: table.charges.staying(name) for queue in units for name in tree.path(queue)}
+    held = {name: table.charges.staying(name) for queue in units for name in tree.path(tree.leaf(queue))}
     bounds = {name: (table.entitled(name), table.deserved(name)) for name in held}
 
     def rank(queue: str, _leaf: str) -> Rank:
@@ -110,7 +110,7 @@ def in_victim_order(
             continue
         amounts = amounts_of(unit)
         yield unit
-        for name in tree.path(winner):
+        for name in tree.path(tree.leaf(winner)):
             held[name] = plus(held[name], amounts, -1)
         tournament.replay((winner,))
     for rest in left.values():

@@ -109,6 +109,9 @@ def exact(number: float, unit: int = NANO_PER_UNIT) -> int:
 def _allowance(resource: str, written: QueueResource | DeviceQuota) -> ResourceTerms:
     unit = SPEC_UNITS.get(resource, NANO_PER_UNIT)
     quota, limit = (INFINITE if one == NO_LIMIT else exact(one, unit) for one in (written.quota, written.limit))
+    if not (written.limit == NO_LIMIT or written.limit >= 0):
+        # Read as 0, an invalid limit would void the quota.
+        limit = quota
     return ResourceTerms(quota, limit, exact(written.over_quota_weight))
 
 

@@ -11,8 +11,9 @@ from dra_scheduling.model.crds.queues import QueueStatus, ShownGPUs
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, Amounts, figure
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_spec import QueueProblem
-from dra_scheduling.queues.queue_tree import PARENT_PATH, QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.queue_warnings import queue_warnings, unlisted_warnings
+from dra_scheduling.queues.tree_repair import PARENT_PATH
 from kube_cel.quantity import NANO_PER_UNIT, Family, Quantity
 
 VALID, ORPHAN, OVER_QUOTA = "Valid", "Orphan", "OverQuota"

@@ -3,19 +3,16 @@
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
 
-from dra_scheduling.basics.refusals import ClusterEvent, Refusal, in_short
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.refusals import ClusterEvent, Refusal
 from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueUsage
 from dra_scheduling.model.shards import OWN_USAGE
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, DeviceResource
-from dra_scheduling.queues.queue_spec import QueueProblem, QueueTerms, terms_of
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, OWN_PODS, DeviceResource
+from dra_scheduling.queues.queue_spec import BEST_EFFORT, QueueProblem, QueueTerms, terms_of
+from dra_scheduling.queues.tree_repair import DEEPEST, ROOT, RepairedTree
 
-ROOT = ""
-"""The parent of the top-level queues."""
-DEEPEST = 16
-"""The most levels. Every charge walks to the top, so a long chain would slow down everybody."""
-PARENT_PATH = "$.spec.parentQueue"
-SHOWN_NAMES = 4
-NO_QUEUE = "QueueDoesNotExist"
+NO_QUEUE, INVALID_QUEUE = "QueueDoesNotExist", "QueueInvalid"
 
 
 def missing_queue_text(queue: str) -> str:
@@ -40,41 +37,35 @@ class _Links:
             for resource in one.defined:
                 self.device_resources.setdefault(resource.name, resource)
         self.paths: dict[str, tuple[str, ...]] = {}
-        self.detached: dict[str, QueueProblem] = {}
         self.open: set[str] = set()
         """The queues that were found to take pods."""
         level = self.children.get(ROOT, [])
         for _ in range(DEEPEST):
             self.paths.update({name: (name, *self.paths.get(terms[name].parent, ())) for name in level})
             level = [child for name in level for child in self.children.get(name, ())]
-        for one in by_age:
-            if one.name not in self.paths and one.name not in self.detached:
-                self._detach(one.name, terms)
+        self.leaves = {name: name + OWN_PODS for name in self.children if name != ROOT}
+        self.terms = dict(terms)
+        self.all_paths = dict(self.paths)
+        for name, leaf in self.leaves.items():
+            self.terms[leaf] = _left_by(terms[name], [terms[child] for child in self.children[name]])
+            self.all_paths[leaf], self.ages[leaf] = (leaf, *self.paths[name]), self.ages[name]
 
-    def _detach(self, name: str, terms: Mapping[str, QueueTerms]) -> None:
-        """Find why a queue does not reach the top. All queues on the way have the same problem."""
-        walked: dict[str, int] = {}
-        while name in terms and name not in walked and name not in self.paths and name not in self.detached:
-            walked[name] = len(walked)
-            name = terms[name].parent
-        if name in self.detached:
-            problem = self.detached[name]
-        elif name in self.paths:
-            problem = QueueProblem("TooDeep", PARENT_PATH, f"queues may be nested at most {DEEPEST} levels deep")
-        elif name in walked:
-            cycle = in_short(sorted(list(walked)[walked[name] :]), SHOWN_NAMES)
-            problem = QueueProblem("ParentCycle", PARENT_PATH, f"the parents form a cycle: {cycle}")
-        else:
-            message = f"the parent of {list(walked)[-1]}, queue {name}, does not exist"
-            problem = QueueProblem("ParentNotFound", PARENT_PATH, message)
-        self.detached.update(dict.fromkeys(walked, problem))
+
+def _left_by(parent: QueueTerms, children: Sequence[QueueTerms]) -> QueueTerms:
+    """Return the terms of a parent's own pods: the quota that it has not given to its children."""
+    allowances = {}
+    for resource, (quota, limit, _) in parent.allowances.items():
+        own, given = min(quota, limit), sum(one.allowance(resource).quota for one in children)
+        allowances[resource] = BEST_EFFORT._replace(quota=max(own - given, 0) if own < INFINITE else own)
+    priority = min(one.priority for one in children)
+    return QueueTerms(name=parent.name + OWN_PODS, parent=parent.name, priority=priority, allowances=allowances)
 
 
 class QueueTree:
     """The Queues of a cluster; false while there are none.
 
-    A queue that is missing, or that does not reach the top, stands alone and has no quota: its running pods stay
-    charged to its name, and can be reclaimed.
+    A queue that is missing stands alone and has no quota: its running pods stay charged to its name, and can be
+    reclaimed. All others have a place in the `repaired` tree.
     """
 
     def __init__(self) -> None:
@@ -85,6 +76,7 @@ class QueueTree:
         self.elsewhere: Callable[[str], str | None] = no_other_shard
         """Returns the message for a queue that another shard has."""
         self._terms: dict[str, QueueTerms] = {}
+        self._kept: dict[str, QueueTerms] = {}
 
     def __len__(self) -> int:
         return len(self.objects)
@@ -107,9 +99,19 @@ class QueueTree:
         self.objects.pop(name, None)
         return ClusterEvent.NOTHING if self._terms.pop(name, None) is None else self._changed()
 
+    def keep(self, name: str, earlier: Queue | None) -> ClusterEvent:
+        """Take over what a Queue was before a harmful edit, or with None forget it."""
+        terms = None if earlier is None else terms_of(earlier)
+        return ClusterEvent.NOTHING if exchange(self._kept, name, terms) == terms else self._changed()
+
+    @cached_property
+    def repaired(self) -> RepairedTree:
+        """The specs as a sound tree."""
+        return RepairedTree(self._terms, self._kept)
+
     @property
     def attached(self) -> Mapping[str, tuple[str, ...]]:
-        """The queues that reach the top, with their paths; parents come before their children."""
+        """The queues of the tree, with their paths; parents come before their children."""
         return self._links.paths
 
     @property
@@ -129,7 +131,11 @@ class QueueTree:
 
     def path(self, queue: str) -> tuple[str, ...]:
         """Return the queue and its ancestors, the top one last."""
-        return self._links.paths.get(queue) or (queue,)
+        return self._links.all_paths.get(queue) or (queue,)
+
+    def leaf(self, queue: str) -> str:
+        """Return the name under which the queue's own pods compete. Those of a parent are like one more child."""
+        return self._links.leaves.get(queue, queue)
 
     def with_ancestors(self, queues: Iterable[str]) -> list[str]:
         """Return the queues and all above them, each once, children before their parents."""
@@ -140,7 +146,7 @@ class QueueTree:
         return sorted(depths, key=depths.__getitem__, reverse=True)
 
     def children(self, queue: str) -> Sequence[str]:
-        """Return the queues that name this one as their parent, oldest first."""
+        """Return the queues directly below this one, oldest first."""
         return self._links.children.get(queue, ())
 
     def age(self, queue: str) -> int:
@@ -153,14 +159,14 @@ class QueueTree:
 
     def terms(self, queue: str) -> QueueTerms:
         """Return the terms that are in force."""
-        return self._terms[queue] if queue in self._links.paths else QueueTerms(name=queue)
+        return self._links.terms.get(queue) or QueueTerms(name=queue)
 
     def detachment(self, queue: str) -> QueueProblem | None:
         """Return why an existing queue does not reach the top, or None."""
-        return self._links.detached.get(queue)
+        return self.repaired.detached.get(queue)
 
     def errors(self, queue: str) -> tuple[QueueProblem, ...]:
-        """Return the problems for which neither the queue nor its descendants take new pods."""
+        """Return what is wrong with the queue as it is written."""
         detached, own = self.detachment(queue), self.written_terms(queue).errors
         return own if detached is None else (detached, *own)
 
@@ -171,17 +177,14 @@ class QueueTree:
         if queue not in self.objects:
             return _refusal(NO_QUEUE, self.elsewhere(queue) or missing_queue_text(queue))
         for name in self.path(queue):
-            for error in self.errors(name):
-                return _refusal("QueueInvalid", f"queue {name} is invalid: {error}")
-        if children := self.children(queue):
-            names = in_short(children, SHOWN_NAMES)
-            return _refusal("QueueNotLeaf", f"queue {queue} has child queues ({names}): pods run in leaf queues only")
+            for error in self.terms(name).errors:
+                return _refusal(INVALID_QUEUE, f"queue {name} is invalid: {error}")
         self._links.open.add(queue)
         return None
 
     def diverging_ancestors(self, one: str, other: str) -> tuple[str, str]:
         """Return the ancestors of two queues just below their lowest common one; where none is, the queues."""
-        pairs = zip(reversed(self.path(one)), reversed(self.path(other)), strict=False)
+        pairs = zip(reversed(self.path(self.leaf(one))), reversed(self.path(self.leaf(other))), strict=False)
         return next((pair for pair in pairs if pair[0] != pair[1]), (one, other))
 
     def min_runtime(self, preemptor: str, victim: str) -> float:
@@ -191,18 +194,19 @@ class QueueTree:
         `reclaimMinRuntime` from the victim's diverging ancestor upwards (KAI's `lca` method).
         """
         if preemptor == victim:
-            found = [self.written_terms(name).preempt_min_runtime for name in self.path(victim)]
+            found = [self.terms(name).preempt_min_runtime for name in self.path(victim)]
         else:
             path = self.path(self.diverging_ancestors(preemptor, victim)[1])
-            found = [self.written_terms(name).reclaim_min_runtime for name in path]
+            found = [self.terms(name).reclaim_min_runtime for name in path]
         return next((seconds for seconds in found if seconds is not None), 0.0)
 
     @cached_property
     def _links(self) -> _Links:
-        return _Links(self._terms)
+        return _Links(self.repaired.terms)
 
     def _changed(self) -> ClusterEvent:
         vars(self).pop("_links", None)
+        vars(self).pop("repaired", None)
         self.revision += 1
         return ClusterEvent.QUEUES
 
@@ -216,3 +220,6 @@ class QueueTree:
 
 def _refusal(reason: str, message: str) -> Refusal:
     return Refusal(reason=reason, message=message, wake=ClusterEvent.QUEUES | ClusterEvent.POD)
+
+
+keep_old_names(__name__)

@@ -6,7 +6,8 @@ from dra_scheduling.basics.refusals import in_short
 from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, figure
 from dra_scheduling.queues.queue_spec import QueueProblem, QueueTerms
-from dra_scheduling.queues.queue_tree import SHOWN_NAMES, QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.queues.tree_repair import PARENT_PATH, SHOWN_NAMES
 
 
 def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tuple[QueueProblem, ...]:
@@ -15,6 +16,7 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
         return ()
     terms = tree.terms(queue)
     return (
+        *_about_move(tree, terms),
         *_about_limits(tree, terms),
         *_about_children(tree, terms),
         *_about_devices(tree, terms, classes),
@@ -35,6 +37,19 @@ def unlisted_warnings(terms: QueueTerms, unlisted: Mapping[str, Collection[str]]
 def listing_advice(resource: str) -> str:
     """Return how to make a DeviceClass count for the resource."""
     return "add it to " + ("DRA_GPU (--gpu)" if resource == GPU else "the resource's deviceClasses")
+
+
+def parent_warning(tree: QueueTree, queue: str) -> str:
+    """Return the warning for pods that name a queue with children; empty for any other queue."""
+    names = in_short(tree.children(queue), SHOWN_NAMES)
+    return names and f"queue {queue} has child queues ({names}): its own pods have only the quota that these leave"
+
+
+def _about_move(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    if terms.name in tree.repaired.delayed_moves:
+        parent = tree.written_terms(terms.name).parent
+        message = f"the move is delayed, since the quota of {parent} does not cover its children's; raise it"
+        yield QueueProblem("MoveDelayed", PARENT_PATH, message)
 
 
 def _about_default(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:

@@ -73,7 +73,7 @@ class ReclaimRights:
         if self._returning:
             positions |= {own: replace(positions[own], held=self._held_again(own)) for own, _ in pairs.values()}
         self._pairs = {queue: (positions[own], positions[other]) for queue, (own, other) in pairs.items()}
-        below = {one for queue, (_, payer) in pairs.items() if queue != payer for one in table.tree.path(queue)}
+        below = {one for queue, (_, payer) in pairs.items() if queue != payer for one in self._path(queue)}
         self._held_below = {name: table.charges.staying(name) for name in below}
         self._guaranteed: dict[str, frozenset[str]] = {}
 
@@ -152,7 +152,10 @@ class ReclaimRights:
 
     def charged_for(self, victim: VictimCharge) -> tuple[str, ...]:
         """Return the victim's queue and all its ancestors."""
-        return self._table.tree.path(victim.queue)
+        return self._path(victim.queue)
+
+    def _path(self, queue: str) -> tuple[str, ...]:
+        return self._table.tree.path(self._table.tree.leaf(queue))
 
     def _guaranteed_by(self, parent: str) -> frozenset[str]:
         """Return the resources in which the parent's quota covers those of all its children."""
@@ -166,7 +169,7 @@ class ReclaimRights:
         """Return what the reclaimer's side holds once its moved pods are back. They would take it over its share."""
         held = self._table.charges.staying(queue)
         for other, amounts in self._returning.items():
-            if queue in self._table.tree.path(other):
+            if queue in self._path(other):
                 held = plus(held, amounts)
         return held
 
@@ -196,9 +199,10 @@ class ReclaimRights:
         for queue in () if job.is_preemptible else table.tree.path(job.queue):
             if excess := self._excess(queue, table.charges.non_preemptible(queue), table.deserved(queue), "quota"):
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
-        held = plus(self._held_again(job.queue), job.released, -1)
-        if excess := self._excess(job.queue, held, table.fair_share(job.queue), "fair share"):
-            return _refusal("OverFairShare", f"queue {job.queue} {excess}")
+        leaf = table.tree.leaf(job.queue)
+        held = plus(self._held_again(leaf), job.released, -1)
+        if excess := self._excess(leaf, held, table.fair_share(leaf), "fair share"):
+            return _refusal("OverFairShare", f"queue {leaf} {excess}")
         return None
 
     def _excess(self, queue: str, held: Amounts, share: Amounts, noun: str) -> str:

@@ -7,8 +7,9 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.model.crds.queues import QueueUsage
 from dra_scheduling.queues.amounts import Amounts, QueueCharges, granule
 from dra_scheduling.queues.queue_spec import QueueTerms, exact
-from dra_scheduling.queues.queue_tree import DEEPEST, ROOT, QueueTree
+from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.share_division import Bid, divide
+from dra_scheduling.queues.tree_repair import DEEPEST, PARENT_PATH, ROOT
 from kube_cel.quantity import NANO_PER_UNIT
 
 _NO_BID = Bid(0, 0, 0, 0)
@@ -65,6 +66,8 @@ class ResourceShares:
             if queue.errors:
                 # Its pending pods cannot start.
                 limit = min(limit, self._charges.staying(name).get(resource, 0))
+                # Cut from its parent, it must not borrow like a top queue.
+                weight = 0 if queue.errors[0].path == PARENT_PATH else weight
             asked = request - below[name].ruled_out if name in below else request
             kept = self._kept_above(name, min(quota, limit)) if asked > quota or asked > limit else 0
             if asked > limit:

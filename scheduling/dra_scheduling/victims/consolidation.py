@@ -187,7 +187,7 @@ class Consolidate(Rights):
     def _next_victim(self) -> str:
         """Return why the job would soon be reclaimed: its queue is above its share, and another is short of its own."""
         table, demand = self._cluster.shares.current(), self._cluster.charges.demand(self._pods)
-        queue, held = self._job.queue, table.charges.staying
+        queue, held = table.tree.leaf(self._job.queue), table.charges.staying
         names = [name for name in demand if name not in NODE_RESOURCES] or demand
         for name in sorted(table.contended.intersection(names)):
             if table.above_share(queue, {name: demand[name]}, table.entitled(queue)):

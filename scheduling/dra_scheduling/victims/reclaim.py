@@ -66,7 +66,8 @@ class Reclaim(Rights):
         """Whether the job's queue stays within its fair share with `least`. Those of most waiting jobs do not."""
         table = occupants.cluster.shares.current()
         shared = {name: amount for name, amount in least.items() if name in table.shares}
-        return not table.above_share(job.queue, shared, table.fair_share(job.queue))
+        leaf = table.tree.leaf(job.queue)
+        return not table.above_share(leaf, shared, table.fair_share(leaf))
 
     @property
     def is_relevant(self) -> bool:
@@ -278,7 +279,7 @@ class ReclaimAndPreempt(Reclaim):
 def _rank_class(table: ShareTable, queue: str) -> object:
     """Return a value that is equal for queues among which lost work decides, however far above its share each is."""
     found = []
-    for name in table.tree.path(queue):
+    for name in table.tree.path(table.tree.leaf(queue)):
         held = table.charges.staying(name)
         is_over = (table.dominant_share(held, bound) > 1 for bound in (table.entitled(name), table.deserved(name)))
         found.append((*is_over, table.tree.terms(name).priority))

@@ -78,7 +78,7 @@ def test_queues_outside_of_the_tree_are_listed_with_their_problem() -> None:
     [
         "error Queue a .*form a cycle",
         r"warning Queue speech \$.spec.resources.gpu: .*add up to 2",
-        "error .*queue speech has child queues",
+        "warning .*queue speech has child queues",
         "warning .*queue vision does not exist",
     ],
 )

@@ -65,7 +65,7 @@ def test_a_problem_is_a_condition_of_that_queue_alone(expected: str) -> None:
     assert f"{valid.status} {valid.reason}" == head
     assert text in valid.message
     assert orphan.is_true == ("ParentNotFound" in head)
-    assert valid.is_true == (refusal is None or refusal.reason == "QueueNotLeaf")
+    assert valid.is_true == (refusal is None)
     assert (tree.refusal("good"), table.fair_share("good")["gpu"]) == (None, nano(8)["gpu"])
 
 

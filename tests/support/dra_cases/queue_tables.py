@@ -47,7 +47,7 @@ class GivenCharges:
         self._requested: dict[str, Amounts] = {}
         for sums, figures in ((self._held, held), (self._requested, held), (self._requested, pending)):
             for leaf, units in figures.items():
-                sums.update({name: plus(sums.get(name, {}), nano(units)) for name in tree.path(leaf)})
+                sums.update({name: plus(sums.get(name, {}), nano(units)) for name in tree.path(tree.leaf(leaf))})
 
     def touched_since(self, mark: int) -> tuple[int, list[str]]:
         return self.revision, [] if mark == self.revision else list(self._requested)

@@ -50,7 +50,7 @@ spec:
                   description: A name for people. It has no effect.
                   type: string
                 parentQueue:
-                  description: The queue whose share this one divides with its siblings. Pods run in leaf queues only.
+                  description: The queue whose share this one divides with its siblings.
                   type: string
                   maxLength: 253
                 priority:

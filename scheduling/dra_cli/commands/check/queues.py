@@ -6,14 +6,14 @@ from dra_cli.commands.check.findings import Remarks, error, warning
 from dra_cli.commands.check.podgroups import cluster_of_jobs
 from dra_cli.emulation.loaded_manifests import LoadedManifests
 from dra_deprecated.old_members import old_arguments
-from dra_scheduling.basics.refusals import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
-from dra_scheduling.queues.queue_warnings import queue_warnings
+from dra_scheduling.queues.queue_tree import NO_QUEUE, QueueTree
+from dra_scheduling.queues.queue_warnings import parent_warning, queue_warnings
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -35,7 +35,7 @@ class QueueChecks:
                 yield (warning if one.reason == "ParentNotFound" else error)(one.path, one.message)
             yield from (warning(one.path, one.message) for one in queue_warnings(tree, value.name, self._classes))
         elif isinstance(value, PodGroup) and value.spec.queue:
-            yield from _refused("$.spec.queue", tree.refusal(value.spec.queue))
+            yield from _refused("$.spec.queue", tree, value.spec.queue)
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield why the queue of a pending pod does not take it."""
@@ -44,7 +44,7 @@ class QueueChecks:
             and (job := self._cluster.jobs.job_of(pod)).fault is None
             and job.charged_queue
         ):
-            yield from _refused("$.metadata.labels", self._cluster.queues.refusal(job.queue))
+            yield from _refused("$.metadata.labels", self._cluster.queues, job.queue)
             if job.queue in self._cluster.queues.objects:
                 own = self._scope(self._scope(DEFAULT_SHARD).shard_of(pod))
                 if elsewhere := own.queue_elsewhere(job.queue):
@@ -58,7 +58,8 @@ class QueueChecks:
         return self._scopes[shard]
 
 
-def _refused(path: str, refusal: Refusal | None) -> Remarks:
+def _refused(path: str, tree: QueueTree, queue: str) -> Remarks:
     # An invalid queue has a finding of its own.
-    if refusal is not None and refusal.reason != "QueueInvalid":
-        yield (warning if refusal.reason == "QueueDoesNotExist" else error)(path, refusal.message)
+    refusal = tree.refusal(queue)
+    if message := refusal.message if refusal and refusal.reason == NO_QUEUE else parent_warning(tree, queue):
+        yield warning(path, message)

@@ -30,6 +30,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import Shard
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.model.workloads import BatchJob, OwnerObject
+from dra_scheduling.queues.queue_warnings import parent_warning
 from dra_scheduling.wire import KubernetesObject
 
 JOB_KINDS = (Pod, *get_args(JobObject | OwnerObject))
@@ -60,7 +61,7 @@ def queue_findings(
         pending = tuple(pod for pod in pending if scope.shard_of(pod) in with_queues)
     waiting = grouped_by(pending, lambda pod: _queue_of(state.jobs, pod))
     found = [
-        Diagnosis(Health.WARNING, f"queue {name} is invalid: {error}", "correct the Queue; it takes no pods until then")
+        Diagnosis(Health.WARNING, f"queue {name} is invalid: {error}", "correct the Queue")
         for name in sorted(tree.objects)
         for error in tree.errors(name)
     ]
@@ -68,8 +69,8 @@ def queue_findings(
         pods = waiting.get(name, ())
         if name not in tree.objects:
             found.append(_of_pods(MissingQueue(name).cause, MissingQueue(name).remedy, pods))
-        elif pods and tree.children(name) and (refusal := tree.refusal(name)) is not None:
-            found.append(_of_pods(refusal.message, f"name one of its children: {some_of(tree.children(name))}", pods))
+        elif pods and (text := parent_warning(tree, name)):
+            found.append(Diagnosis(Health.WARNING, text, f"name one of its children: {some_of(tree.children(name))}"))
     return found or [Diagnosis(Health.OK, f"{counted(len(tree.objects), 'Queue')}, and no pod waits for a missing one")]
 
 

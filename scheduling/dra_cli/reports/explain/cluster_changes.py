@@ -67,7 +67,7 @@ def higher_limits(trial: JobTrial) -> Iterator[Proposal]:
     demand = cluster.charges.demand(trial.pods[: _needed(trial)]) if cluster.queues else {}
     queues, texts = dict[str, Queue](), []
     for one in cluster.limits.ceilings(trial.lead, demand):
-        path = cluster.queues.terms(one.queue).paths.get(one.resource, "")
+        path = cluster.queues.written_terms(one.queue).paths.get(one.resource, "")
         if one.is_exceeded_by(demand) and path.startswith("$.spec."):
             unit, field = SPEC_UNITS.get(one.resource, NANO_PER_UNIT), "limit" if one.reason == OVER_LIMIT else "quota"
             value = -(-(one.used + demand[one.resource]) // unit)

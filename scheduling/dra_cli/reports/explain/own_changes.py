@@ -113,7 +113,8 @@ def with_new_claims(trial: JobTrial) -> Iterator[Proposal]:
 
 def near_queue(cluster: Cluster, missing: str) -> str:
     """Return the usable queue that a missing one may be a misspelling of, else nothing."""
-    usable = [ObjectKey("", name) for name in cluster.queues.objects if cluster.queues.refusal(name) is None]
+    tree = cluster.queues
+    usable = [ObjectKey("", name) for name in tree.objects if not (tree.refusal(name) or tree.children(name))]
     near = near_keys(ObjectKey("", missing), usable) if missing != DEFAULT_QUEUE else []
     return near[0].name if near else ""
 

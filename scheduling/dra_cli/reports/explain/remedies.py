@@ -67,7 +67,6 @@ POD_REMEDIES = {
     "TooManyDrivers": "other drivers get an executor or end, or the pod has a higher priority",
     "DriverBehindReservation": "the reserving job has started, or the pod ends in time or has a higher priority",
     "QueueInvalid": "the field of the Queue that the message names is corrected",
-    "QueueNotLeaf": "the pod names a queue without children",
     "ClaimOfAnotherQueue": "the pod is in the claim's queue, or has a claim of its own",
     "InvalidPodRule": "the pod is created again with that field corrected",
     "VolumeClaimNotFound": "the PersistentVolumeClaim is created in the pod's namespace",

@@ -75,7 +75,7 @@ NOT_ON_THESE_NODES = "not on the nodes as they are"
 MISTAKES = frozenset(
     {
         *("ClaimMissing", "ClaimUnnamed", "ClaimOfAnotherQueue", "DeviceClassMissing", "AdminAccessNotAllowed"),
-        *("QueueInvalid", "QueueNotLeaf", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported"),
+        *("QueueInvalid", "PodGroupInvalid", "InvalidPodRule", "FractionNotSupported"),
         *("VolumeClaimNotFound", "VolumeClaimUnusable"),
     }
 )

@@ -79,7 +79,8 @@ class OutrankedReclaims:
         table, charges = cluster.shares.current(), cluster.charges
         change = plus(charges.demand(placed), charges.freed_by(one.pod for one in found.pods).get(job.queue, {}), -1)
         growth = {name: amount for name, amount in change.items() if amount > 0}
-        if not table.above_share(job.queue, growth, table.entitled(job.queue)):
+        leaf = table.tree.leaf(job.queue)
+        if not table.above_share(leaf, growth, table.entitled(leaf)):
             return None
         # The rival's own victims may make room in its share, so only its demand has to fit.
         firsts = (

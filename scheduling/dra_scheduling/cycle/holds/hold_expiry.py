@@ -63,7 +63,8 @@ class HoldEnds(LoopPart):
 
     def saved(self) -> Mapping[str, object]:
         """Return the held places and reservations. Cool-downs and whole nodes are in the state of their own parts."""
-        places = sorted((one for one in self._book if one.pod or one.reservation or one.quota), key=lambda one: one.key)
+        own = (one for one in self._book if one.pod or one.reservation or one.quota or one.queue)
+        places = sorted(own, key=lambda one: one.key)
         return {"holds": tuple(places), "writes_holds": self._stored.is_writing}
 
     def _end_unusable(self, holds: Iterable[Hold]) -> None:

@@ -199,7 +199,11 @@ def _is_planned_for_pods(cluster: Cluster, node: str) -> bool:
 
 def _nodes_for(cluster: Cluster, gang: ShortGang, fresh: Collection[str]) -> set[str]:
     """Return the nodes on which nothing is held for another job; of one domain, if the gang requires that."""
-    free = {name for name in fresh if all(JobKey(*one.beneficiary) == gang.job.key for one in cluster.holds.on(name))}
+    free = {
+        name
+        for name in fresh
+        if all(one.queue or JobKey(*one.beneficiary) == gang.job.key for one in cluster.holds.on(name))
+    }
     domains = required_domains(cluster, gang.job) if free else None
     return free if domains is None else max(map(free.intersection, domains.values()), key=len, default=set())
 

@@ -11,12 +11,13 @@ from msgspec.structs import replace
 
 from dra_scheduling.model.base import ClusterScopedObject, Value
 from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.model.volume_sources import Volume
 
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
-RESERVATION, QUOTA, FRESH_NODE = "reservation", "quota", "fresh-node"
+RESERVATION, QUOTA, FRESH_NODE, QUEUE_SPEC = "reservation", "quota", "fresh-node", "queue-spec"
 """The kinds of holds. Each has one part of the loop that makes them."""
 _BIND, _GANG_MOVE = "bind ", "for the move of "
 CONTROLLER = "controller"
@@ -161,6 +162,8 @@ class Hold(Value, frozen=True, kw_only=True):
     """It is charged to no queue and keeps nothing of its `node`, which only says where it is stored."""
     is_gang_move: bool = False
     """Whether it is a new place of a gang that could not be repaired where it ran. No promise stands behind it."""
+    queue: Queue | None = None
+    """A Queue as it was before a harmful edit. Like `quota`, it keeps nothing of its `node`."""
 
     @property
     def key(self) -> ObjectKey:

@@ -1,0 +1,77 @@
+"""Keeps the spec that a queue in use had before a harmful edit. It is a hold, so that a restart and `dra` find it.
+
+An edit that no replica saw leaves no earlier spec. `tree_repair` has the rules for both cases.
+"""
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.refusals import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.part import LoopPart, ObservedChange, hears
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.holds import QUEUE_SPEC, Hold
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, Queue
+from dra_scheduling.queues.queue_spec import terms_of
+
+GRACE_SECONDS = 600.0
+"""A deletion or a move may be meant, so it takes effect after this time. An invalid edit never does."""
+
+
+class QueueEdits(LoopPart):
+    """The part that makes and ends the holds of earlier specs."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster, self._tree, self._book = cluster, cluster.queues, cluster.holds
+        self._new: Hold | None = None
+        self._awaits_takeover = False
+
+    @hears(Queue)
+    def before_change(self, change: ObservedChange) -> None:
+        """Keep the spec of a Queue with running pods that is deleted, moved or made invalid."""
+        cluster, tree, new = self._cluster, self._tree, change.value
+        if not isinstance(new, Queue) or (old := tree.objects.get(new.name)) is None:
+            return
+        if not (change.is_removed or new.spec.parent_queue != old.spec.parent_queue or terms_of(new).errors):
+            return
+        is_sound = old.name not in tree.repaired.kept and not tree.terms(old.name).errors
+        if is_sound and cluster.nodes and cluster.charges.charged(old.name):
+            notes = {key: text for key, text in old.metadata.annotations.items() if key == DEVICE_QUOTAS_ANNOTATION}
+            metadata = ObjectMeta(name=old.name, creation_timestamp=old.metadata.creation_timestamp, annotations=notes)
+            kept, reason = Queue(metadata, old.spec), f"for the pods of queue {old.name}"
+            self._new = Hold(kind=QUEUE_SPEC, id=old.name, node=min(cluster.nodes), reason=reason, queue=kept)
+            self._book.put(self._new)
+
+    @hears(Queue)
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
+        """Follow an edit of the tree. A follower drops the hold for a harmless one too, since no HoldSet will."""
+        new, self._new = self._new, None
+        if new and new.id not in self._tree.repaired.kept:
+            self._book.end(new)
+        if wake:
+            self.advance(change.now)
+
+    def advance(self, now: float) -> None:
+        """End the holds that are not needed, and time the others. Only a leader is sure to have seen all Queues."""
+        cluster, tree = self._cluster, self._tree
+        holds = self._book.of_kind(QUEUE_SPEC)
+        self._awaits_takeover = bool(holds) and not cluster.stored_holds.is_writing
+        for hold in () if self._awaits_takeover else holds:
+            is_deleted = not self._is_named(hold.id)
+            # Without any Queue, nothing is charged.
+            is_idle = is_deleted and not (cluster.charges.charged(hold.id) if tree else cluster.placements.pods)
+            if is_idle or hold.id not in tree.repaired.kept:
+                self._book.end(hold)
+                continue
+            may_be_meant = is_deleted or hold.id in tree.repaired.delayed_moves
+            until = (hold.until or now + GRACE_SECONDS) if may_be_meant else None
+            node = hold.node if hold.node in cluster.nodes else min(cluster.nodes, default=hold.node)
+            if (until, node) != (hold.until, hold.node):
+                self._book.put(replace(hold, until=until, node=node))
+
+    def next_time(self) -> float | None:
+        """Return now if there are holds before the first decision, with which a leader begins to write them."""
+        return 0.0 if self._awaits_takeover else None
+
+    def _is_named(self, queue: str) -> bool:
+        """Whether the Queue exists, or one below it."""
+        return queue in self._tree.objects or any(map(self._is_named, self._tree.children(queue)))
